@@ -1,2 +1,2 @@
-// Clusters of fifteen processes share two cores: one at a time.
+// One cluster at a time in this process. eng/test starts a process for each processor.
 [assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]

@@ -40,7 +40,7 @@ public sealed class SubnetClaims(string folder)
     /// <exception cref="ClusterException">All are taken.</exception>
     public int Claim(string clusterFolder)
     {
-        Directory.CreateDirectory(folder);
+        using var locked = Lock();
         for (var subnet = 10; subnet <= 250; subnet++)
         {
             if (TryClaim(subnet, clusterFolder))
@@ -53,22 +53,24 @@ public sealed class SubnetClaims(string folder)
     /// <exception cref="ClusterException">Another cluster has it now.</exception>
     public void Renew(int subnet, string clusterFolder)
     {
-        Directory.CreateDirectory(folder);
+        using var locked = Lock();
         if (Owner(subnet) is { } owner && owner != clusterFolder && Directory.Exists(owner))
             throw new ClusterException($"the subnet {subnet} is used by the cluster in {owner}: delete that one first");
         File.WriteAllText(FileOf(subnet), clusterFolder);
     }
 
     /// <summary>The subnet that a cluster has now.</summary>
-    public int? Of(string clusterFolder) =>
-        Directory.Exists(folder) && Directory.EnumerateFiles(folder).FirstOrDefault(f => File.ReadAllText(f) == clusterFolder) is { } file
+    public int? Of(string clusterFolder)
+    {
+        using var locked = Lock();
+        return Directory.EnumerateFiles(folder).FirstOrDefault(f => File.ReadAllText(f) == clusterFolder) is { } file
             ? int.Parse(Path.GetFileName(file), CultureInfo.InvariantCulture)
             : null;
+    }
 
     public void Release(string clusterFolder)
     {
-        if (!Directory.Exists(folder))
-            return;
+        using var locked = Lock();
         foreach (var file in Directory.EnumerateFiles(folder).Where(f => File.ReadAllText(f) == clusterFolder))
             File.Delete(file);
     }
@@ -77,21 +79,27 @@ public sealed class SubnetClaims(string folder)
     {
         if (Owner(subnet) is { } owner && Directory.Exists(owner) && owner != clusterFolder)
             return false;
-        File.Delete(FileOf(subnet));
-        try
-        {
-            using var claim = new StreamWriter(new FileStream(FileOf(subnet), FileMode.CreateNew, FileAccess.Write));
-            claim.Write(clusterFolder);
-        }
-        catch (IOException)
-        {
-            // Another cluster was quicker.
+        if (!ListeningPort.IsFree(IPAddress.Parse(string.Create(CultureInfo.InvariantCulture, $"127.0.{subnet}.1")), 6443))
             return false;
+        File.WriteAllText(FileOf(subnet), clusterFolder);
+        return true;
+    }
+
+    /// <summary>Keeps other commands away from the claims. Each needs them for a moment only.</summary>
+    private FileStream Lock()
+    {
+        Directory.CreateDirectory(folder);
+        for (var attempt = 0; ; attempt++)
+        {
+            try
+            {
+                return new FileStream($"{folder}.lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            }
+            catch (IOException) when (attempt < 1000)
+            {
+                Thread.Sleep(10);
+            }
         }
-        if (ListeningPort.IsFree(IPAddress.Parse(string.Create(CultureInfo.InvariantCulture, $"127.0.{subnet}.1")), 6443))
-            return true;
-        File.Delete(FileOf(subnet));
-        return false;
     }
 
     private string? Owner(int subnet) => File.Exists(FileOf(subnet)) ? File.ReadAllText(FileOf(subnet)) : null;

@@ -51,6 +51,14 @@ public sealed class ClusterDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void Clusters_that_start_at_the_same_moment_get_different_subnets()
+    {
+        var claims = new SubnetClaims(Path.Combine(_folder.Path, "claims"));
+        var clusters = Enumerable.Range(0, 100).Select(i => Directory.CreateDirectory(Path.Combine(_folder.Path, $"{i}")).FullName);
+        Assert.Distinct(clusters.AsParallel().WithDegreeOfParallelism(8).Select(claims.Claim).ToList());
+    }
+
+    [Fact]
     public void Two_clusters_get_two_subnets_and_a_claim_dies_with_its_folder()
     {
         var claims = new SubnetClaims(Path.Combine(_folder.Path, "claims"));

@@ -12,6 +12,7 @@ public sealed class ClusterFixture : IAsyncLifetime
 }
 
 [CollectionDefinition(Name)]
+[Trait("Shares", nameof(OneCluster))]
 public sealed class OneCluster : ICollectionFixture<ClusterFixture>
 {
     public const string Name = "one cluster";

@@ -143,6 +143,7 @@ public sealed class TestCluster : IAsyncDisposable
         Exception? last = null;
         while (start.Elapsed < within)
         {
+            var asked = start.Elapsed;
             try
             {
                 if (await ask() is { } answer)
@@ -152,7 +153,11 @@ public sealed class TestCluster : IAsyncDisposable
             {
                 last = failed;
             }
-            await Task.Delay(200, TestContext.Current.CancellationToken);
+            // Most questions start a process. Asking without a pause would take the processors from what is waited for.
+            await Task.Delay(
+                Math.Clamp((int)(start.Elapsed - asked).TotalMilliseconds * 2, 200, 2000),
+                TestContext.Current.CancellationToken
+            );
         }
         throw new TimeoutException($"not seen within {within.TotalSeconds:0} s: {what}", last);
     }
