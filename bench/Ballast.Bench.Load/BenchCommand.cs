@@ -173,7 +173,10 @@ internal static class BenchCommand
         }
         // Only a cluster on this machine has a supervisor that can be watched at its work.
         if (cluster && directory is not null)
-            all.Add(new FailoverWorkload(directory));
+        {
+            var hosts = new ClusterHosts(directory, program, TimeProvider.System);
+            all.AddRange([new FailoverWorkload(hosts, wholeHost: false), new FailoverWorkload(hosts, wholeHost: true)]);
+        }
         return [.. all.Where(w => options.Includes(w.Work))];
     }
 

@@ -11,7 +11,7 @@ namespace Ballast.Client;
 /// </remarks>
 public sealed class WriteFence
 {
-    /// <summary>The request header with the Lease, as <c>NAMESPACE/NAME</c>.</summary>
+    /// <summary>The request header with the Lease, as <c>NAMESPACE/NAME</c>. A server that honours it has it in its answer.</summary>
     public const string LeaseHeader = "Ballast-Lease";
 
     /// <summary>The request header with the Lease's <c>spec.holderIdentity</c>, as the writer believes it to be.</summary>
@@ -36,6 +36,9 @@ public sealed class WriteFence
     public string Holder { get; }
 
     public bool MayWrite => _mayWrite();
+
+    /// <summary>Whether some server has made a write without confirming the fence, as upstream's servers do.</summary>
+    public bool WasIgnored { get; internal set; }
 
     internal void Lost(string message) => _lost(message);
 }

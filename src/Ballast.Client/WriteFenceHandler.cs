@@ -21,6 +21,8 @@ internal sealed class WriteFenceHandler(WriteFence fence, HttpMessageHandler inn
         var response = await base.SendAsync(request, cancel);
         if (response.StatusCode == HttpStatusCode.PreconditionFailed)
             await TellOfLossAsync(response, cancel);
+        else if (response.IsSuccessStatusCode && !response.Headers.Contains(WriteFence.LeaseHeader))
+            fence.WasIgnored = true;
         return response;
     }
 

@@ -27,7 +27,8 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
         var controllers = KnownControllers.Select(flags.Controllers.Value);
         var election = flags.LeaderElection.Configuration;
         using var client = Connect(flags.Kubeconfig.Value);
-        await using var process = new ElectedProcess(election, client, context);
+        var earlyTakeoverAt = flags.EarlyTakeover.EndpointOf(flags.BindAddress, flags.SecurePort.Value);
+        await using var process = new ElectedProcess(election, client, context, earlyTakeoverAt);
         return await process.RunAsync(Server(process.Health), token => LeadAsync(process.Fence, controllers, options, token), cancel);
     }
 

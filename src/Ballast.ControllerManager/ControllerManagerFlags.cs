@@ -78,6 +78,7 @@ internal sealed class ControllerManagerFlags
         );
         TlsKey = flags.String("tls-private-key-file", "", "File containing the default x509 private key matching --tls-cert-file.");
         LeaderElection = new LeaderElectionFlags(flags, "kube-controller-manager");
+        EarlyTakeover = new EarlyTakeoverFlag(flags);
         Controllers = flags.StringSlice(
             "controllers",
             ["*"],
@@ -262,6 +263,8 @@ internal sealed class ControllerManagerFlags
     public Flag<string> TlsKey { get; }
 
     public LeaderElectionFlags LeaderElection { get; }
+
+    public EarlyTakeoverFlag EarlyTakeover { get; }
 
     public Flag<IReadOnlyList<string>> Controllers { get; }
 

@@ -11,6 +11,8 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
 
     private static readonly IReadOnlySet<Endpoint> NoneTried = new HashSet<Endpoint>();
 
+    private readonly LostCalls _lost = new(pool, time);
+
     /// <summary>A read: goes to member after member until one answers.</summary>
     public Task<T> ReadAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call,
@@ -30,7 +32,7 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
     )
     {
         var asked = pool.Pick(NoneTried);
-        var first = CallAsync(call, options.ReadTimeout, repeatable: true, requireLeader, cancel, asked);
+        var first = CallAsync(call, options.ReadTimeout, repeatable: true, requireLeader, cancel, asked, _lost);
         if (pool.Endpoints.Count == 1)
             return await first.ConfigureAwait(false);
         try
@@ -45,7 +47,8 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
                 repeatable: true,
                 requireLeader,
                 cancel,
-                pool.Pick(new HashSet<Endpoint> { asked })
+                pool.Pick(new HashSet<Endpoint> { asked }),
+                _lost
             );
             var earlier = await Task.WhenAny(first, second).ConfigureAwait(false);
             var later = earlier == first ? second : first;
@@ -62,6 +65,10 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
     /// <summary>A write: goes to another member only when it surely was not carried out.</summary>
     public Task<T> WriteAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel) =>
         CallAsync(call, options.WriteTimeout, repeatable: false, requireLeader: true, cancel);
+
+    /// <summary>A write that is given up as soon as it is known to be <see cref="LostCalls">lost</see>.</summary>
+    public Task<T> TransactAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel) =>
+        CallAsync(call, options.WriteTimeout, repeatable: false, requireLeader: true, cancel, lost: _lost);
 
     /// <summary>A call to one member, once.</summary>
     public async Task<T> AtAsync<T>(
@@ -89,7 +96,8 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
         bool repeatable,
         bool requireLeader,
         CancellationToken cancel,
-        Endpoint? startAt = null
+        Endpoint? startAt = null,
+        LostCalls? lost = null
     )
     {
         var started = time.GetTimestamp();
@@ -102,7 +110,7 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
             try
             {
                 using var pending = call(endpoint.Invoker, Options(timeout, requireLeader, cancel));
-                return await pending.ResponseAsync.ConfigureAwait(false);
+                return await (lost?.WaitAsync(endpoint, pending.ResponseAsync) ?? pending.ResponseAsync).ConfigureAwait(false);
             }
             catch (RpcException e)
             {

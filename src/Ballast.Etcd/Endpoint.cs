@@ -1,3 +1,4 @@
+using Etcdserverpb;
 using Grpc.Core;
 using Grpc.Net.Client;
 
@@ -9,6 +10,7 @@ internal sealed class Endpoint : IDisposable
     private readonly GrpcChannel _channel;
     private int _outstanding;
     private volatile bool _failed;
+    private volatile bool _silent;
 
     public Endpoint(Uri address, EtcdOptions options, EtcdTransportSecurity? security)
     {
@@ -52,6 +54,23 @@ internal sealed class Endpoint : IDisposable
     {
         get => _failed;
         set => _failed = value;
+    }
+
+    /// <summary>Whether it is silent while others answer. All fail during an election, but this one is the last resort.</summary>
+    public bool Silent
+    {
+        get => _silent;
+        set => _silent = value;
+    }
+
+    /// <summary>What the member knows by itself. It answers without the others, and without its disk.</summary>
+    /// <exception cref="RpcException">It does not answer in time.</exception>
+    public async Task<StatusResponse> StatusAsync(TimeSpan timeout, CancellationToken cancel)
+    {
+        using var call = new Maintenance.MaintenanceClient(Invoker).StatusAsync(new(), null, DateTime.UtcNow + timeout, cancel);
+        var status = await call.ConfigureAwait(false);
+        Silent = false;
+        return status;
     }
 
     public void Enter() => Interlocked.Increment(ref _outstanding);

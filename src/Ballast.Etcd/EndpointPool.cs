@@ -1,4 +1,3 @@
-using Etcdserverpb;
 using Grpc.Core;
 
 namespace Ballast.Etcd;
@@ -45,7 +44,10 @@ internal sealed class EndpointPool : IDisposable
     }
 
     private static long Rank(Endpoint endpoint, IReadOnlySet<Endpoint> tried) =>
-        endpoint.Outstanding + (endpoint.Failed ? 1L << 32 : 0) + (tried.Contains(endpoint) ? 1L << 33 : 0);
+        endpoint.Outstanding
+        + (endpoint.Failed ? 1L << 32 : 0)
+        + (tried.Contains(endpoint) ? 1L << 33 : 0)
+        + (endpoint.Silent ? 1L << 34 : 0);
 
     public Endpoint At(Uri address) =>
         _endpoints.FirstOrDefault(e => e.Address == address)
@@ -64,7 +66,6 @@ internal sealed class EndpointPool : IDisposable
 
     private async Task ProbeUntilHealthyAsync(Endpoint endpoint, CancellationToken stop)
     {
-        var maintenance = new Maintenance.MaintenanceClient(endpoint.Invoker);
         try
         {
             while (true)
@@ -72,9 +73,7 @@ internal sealed class EndpointPool : IDisposable
                 await Task.Delay(ProbeInterval, _time, stop).ConfigureAwait(false);
                 try
                 {
-                    var status = await maintenance
-                        .StatusAsync(new StatusRequest(), deadline: DateTime.UtcNow.AddSeconds(2), cancellationToken: stop)
-                        .ConfigureAwait(false);
+                    var status = await endpoint.StatusAsync(2 * ProbeInterval, stop).ConfigureAwait(false);
                     if (status.Leader == 0)
                         continue;
                     endpoint.Failed = false;

@@ -114,7 +114,9 @@ internal sealed class KeyValueCalls(Calls calls) : IKeyValues
                 }
             );
         }
-        var response = await calls.WriteAsync((invoker, o) => new KV.KVClient(invoker).TxnAsync(request, o), cancel).ConfigureAwait(false);
+        var response = await calls
+            .TransactAsync((invoker, o) => new KV.KVClient(invoker).TxnAsync(request, o), cancel)
+            .ConfigureAwait(false);
         if (response.Succeeded)
             return new TransactionResult(true, response.Header.Revision, null);
         var current = response.Responses[0].ResponseRange.Kvs;

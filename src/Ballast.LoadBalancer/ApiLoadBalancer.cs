@@ -39,7 +39,7 @@ public sealed class ApiLoadBalancer : IDisposable
         _pool.Start(options.Backends, remembered);
         var metrics = new LoadBalancerMetrics(registry, _pool);
         var policy = new LeastConnectionsPolicy();
-        _probe = new ReadyzProbe(trust);
+        _probe = new ReadyzProbe(trust, time);
         _health = new HealthMonitor(
             _pool,
             _probe,

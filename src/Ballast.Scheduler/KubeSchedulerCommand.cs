@@ -29,6 +29,7 @@ public static class KubeSchedulerCommand
             var key = flags.String("tls-private-key-file", "", "File containing the x509 private key matching --tls-cert-file.");
             var clientCa = flags.String("client-ca-file", "", "Clients with a certificate signed by this CA may read /metrics.");
             var election = new LeaderElectionFlags(flags, Component);
+            var earlyTakeover = new EarlyTakeoverFlag(flags);
             flags.Accepted("authentication-kubeconfig", "clients are recognized by their certificate.");
             flags.Accepted("authorization-kubeconfig", "a client whose certificate is trusted may read /metrics.");
             flags.Accepted("profiling", "no profiling endpoint is served.");
@@ -54,6 +55,10 @@ public static class KubeSchedulerCommand
                     configuration,
                     path,
                     configuration.LeaderElection?.ToConfiguration() ?? election.Configuration,
+                    // No fence stops what an extender does.
+                    configuration.Extenders.Count > 0
+                        ? null
+                        : earlyTakeover.EndpointOf(serving.Address, serving.Port),
                     serving,
                     authority,
                     context,
@@ -66,6 +71,7 @@ public static class KubeSchedulerCommand
         SchedulerConfiguration configuration,
         string kubeconfig,
         LeaderElectionConfiguration election,
+        IPEndPoint? earlyTakeoverAt,
         SecureServing serving,
         CertificateAuthorities? clients,
         ComponentContext context,
@@ -75,7 +81,7 @@ public static class KubeSchedulerCommand
         try
         {
             using var candidate = ClientFactory.Create(kubeconfig, Component);
-            await using var process = new ElectedProcess(election, candidate, context);
+            await using var process = new ElectedProcess(election, candidate, context, earlyTakeoverAt);
             using var leader = ClientFactory.Create(kubeconfig, Component, process.Fence);
             var events = new EventRecorder(leader, "default-scheduler", "", context.Time, context.Logs.CreateLogger<EventRecorder>());
             using var scheduler = new KubeScheduler(configuration, leader, events, Random.Shared, context.Time, context.Logs);

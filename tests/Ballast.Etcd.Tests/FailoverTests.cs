@@ -158,6 +158,24 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task Writes_that_were_lost_with_the_leader_are_given_up_without_waiting_for_a_timeout()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(3);
+        using var client = cluster.CreateClient();
+        for (var i = 0; i < 3; i++)
+            await client.KeyValues.CreateAsync($"before/{i}", Value, 0, Cancel);
+        await (await cluster.LeaderAsync(Cancel)).PauseAsync();
+
+        // One goes to each member: the followers forward theirs to the leader.
+        var writes = Enumerable.Range(0, 3).Select(i => client.KeyValues.CreateAsync($"k/{i}", Value, 0, Cancel)).ToList();
+        var lost = (await Task.WhenAll(writes.Select(w => Record.ExceptionAsync(() => w).AsTask()))).OfType<EtcdException>().ToList();
+
+        Assert.NotEmpty(lost);
+        Assert.All(lost, e => Assert.Equal(EtcdError.Unknown, e.Error));
+        Assert.All(lost, e => Assert.Matches("the member does not answer|leader changed", e.Message));
+    }
+
+    [Fact]
     public async Task A_leader_that_hears_the_others_and_is_not_heard_is_replaced()
     {
         await using var peers = new PeerNetwork();

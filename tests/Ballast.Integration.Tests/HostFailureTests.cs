@@ -54,7 +54,7 @@ public sealed class HostFailureTests(ClusterFixture fixture) : ClusterTest(fixtu
     }
 
     [Fact]
-    public async Task The_schedulers_host_dies_and_another_binds_within_17_s()
+    public async Task The_schedulers_host_dies_and_another_binds_before_the_lease_has_expired()
     {
         var leader = await Cluster.LeaderHostAsync("kube-scheduler");
         (await Cluster.BallastAsync("node", "kill", leader)).MustSucceed();
@@ -74,7 +74,8 @@ public sealed class HostFailureTests(ClusterFixture fixture) : ClusterTest(fixtu
                 TimeSpan.FromSeconds(40),
                 "the pod is bound"
             );
-            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(17.5), $"bound after {clock.Elapsed.TotalSeconds:0.0} s");
+            // The last renewal was at most 2 s before the kill, and holds for 15 s.
+            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(12.5), $"bound after {clock.Elapsed.TotalSeconds:0.0} s");
         }
         finally
         {

@@ -79,6 +79,9 @@ internal static class Works
     public static Work Failover { get; } =
         new("failover", "scheduler killed until the next pod is bound", "s", new() { Seconds = 15.4 }, new() { Seconds = 3 });
 
+    public static Work HostFailover { get; } =
+        new("host-failover", "its host killed until the next pod is bound", "s", new() { Seconds = 15.4 }, new() { Seconds = 5 });
+
     public static Work Schedule { get; } = Scheduling("schedule", "10,000 pods on 5,000 nodes, all bound", 10_000, 270, 1000);
 
     public static Work ScheduleSpread { get; } = Scheduling("schedule-spread", "5,000 pods, spread over zones", 5000, 85, 170);
@@ -114,6 +117,7 @@ internal static class Works
         ScheduleVolumes,
         SchedulePreemption,
         Failover,
+        HostFailover,
     ];
 
     /// <summary>With 5,000 nodes. The reference is what upstream's scheduler_perf must reach.</summary>

@@ -15,7 +15,7 @@ internal static class LeaseHeaders
 
     private static readonly GroupResource Leases = new("coordination.k8s.io", "leases");
 
-    /// <summary>Null where the client names no Lease.</summary>
+    /// <summary>Reads the fence, and confirms it in the answer. Null where the client names no Lease.</summary>
     /// <exception cref="StatusException">The headers say something else than a Lease and its holder.</exception>
     public static LeaseFence? Read(HttpRequest request, IResourceCatalog catalog)
     {
@@ -24,6 +24,7 @@ internal static class LeaseHeaders
             return null;
         if (lease.Split('/') is not [{ Length: > 0 } ns, { Length: > 0 } name] || holder.Length == 0)
             throw StatusException.BadRequest($"the header {Lease} must be NAMESPACE/NAME of a Lease, and {Holder} its holder's identity");
+        request.HttpContext.Response.Headers[Lease] = "fenced";
         return new(catalog.Find(Leases) ?? throw StatusException.ServiceUnavailable("leases are not served"), ns, name, holder);
     }
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.Client.Events;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
@@ -24,7 +25,13 @@ public sealed class ElectedProcess : IAsyncDisposable
     /// <param name="configuration">Whether and for what it competes.</param>
     /// <param name="client">For the Lease and the events about it: a candidate's, without a fence.</param>
     /// <param name="context">Logs and clock.</param>
-    public ElectedProcess(LeaderElectionConfiguration configuration, ApiClient client, ComponentContext context)
+    /// <param name="earlyTakeoverAt">Where the process serves, if it takes part in an <see cref="EarlyTakeover"/>.</param>
+    public ElectedProcess(
+        LeaderElectionConfiguration configuration,
+        ApiClient client,
+        ComponentContext context,
+        IPEndPoint? earlyTakeoverAt = null
+    )
     {
         _context = context;
         _logger = context.Logs.CreateLogger<ElectedProcess>();
@@ -33,7 +40,12 @@ public sealed class ElectedProcess : IAsyncDisposable
         var (_, options, ns, name) = configuration;
         _events = new(client, client.UserAgent, "", context.Time, context.Logs.CreateLogger<EventRecorder>());
         var lease = new LeaseLock(client, ns, name, LeaseLock.NewIdentity(Environment.MachineName), _events);
-        _elector = new(lease, options, name, context.Time, Random.Shared, context.Logs.CreateLogger<LeaderElector>());
+        _elector = new(lease, options, name, context.Time, Random.Shared, context.Logs.CreateLogger<LeaderElector>())
+        {
+            EarlyTakeover = earlyTakeoverAt is null
+                ? null
+                : new(earlyTakeoverAt, (peer, cancel) => TcpProbe.AcceptsAsync(peer, context.Time, cancel)),
+        };
     }
 
     /// <summary>For the clients that the work writes with; null without an election.</summary>

@@ -76,6 +76,9 @@ public sealed class LeaderElector
     /// <summary>Called with the identity of each new leader seen, this one included; on the election's loop, so it must be quick.</summary>
     public Action<string>? NewLeader { get; init; }
 
+    /// <summary>Null to wait for every lease to expire, and to have others wait for this one's.</summary>
+    public EarlyTakeover? EarlyTakeover { get; init; }
+
     /// <summary>For the clients that the work writes with. A write that a server refuses under it ends the leadership at once.</summary>
     public WriteFence Fence { get; }
 
@@ -156,6 +159,8 @@ public sealed class LeaderElector
             (_observed is null ? _options.RetryPeriod / 4 : _options.RetryPeriod)
             * (1 + _random.NextDouble() * LeaderElectionOptions.JitterFactor);
         var pause = _observed is { } record && UntilExpiry(record) is { Ticks: > 0 } left ? Least(rhythm, left) : rhythm;
+        if (_observed is { } held && EarlyTakeover?.CanJudge(held) == true)
+            pause = Least(pause, UntilOverdue > TimeSpan.Zero ? UntilOverdue : _options.RetryPeriod / 8);
         var period = Task.Delay(pause, _time, either.Token);
         await Task.WhenAny(changed, period);
         await either.CancelAsync();
@@ -231,10 +236,14 @@ public sealed class LeaderElector
             if (current != _observed)
                 Observe(current);
             var ours = current.HolderIdentity == _lock.Identity;
-            if (!ours && current.HolderIdentity.Length > 0 && UntilExpiry(current) > TimeSpan.Zero)
-                return false;
             if (!ours && _leading)
-                return false; // taken and let go by another meanwhile: our term is over, whoever leads now
+                return false; // taken by another meanwhile: our term is over, whoever leads now
+            if (!ours)
+            {
+                limit.CancelAfter(patience); // a slow read does not cut the takeover short
+                if (!await IsFreeAsync(current, both.Token))
+                    return false;
+            }
             return await WriteAsync(
                 ours ? NewRecord(current.LeaderTransitions, current.AcquireTime) : NewRecord(current.LeaderTransitions + 1, acquired: null),
                 _lock.UpdateAsync,
@@ -262,6 +271,23 @@ public sealed class LeaderElector
             return false;
         }
     }
+
+    private async Task<bool> IsFreeAsync(LeaderElectionRecord record, CancellationToken cancel)
+    {
+        if (record.HolderIdentity.Length == 0 || UntilExpiry(record) <= TimeSpan.Zero)
+            return true;
+        if (EarlyTakeover is null || !await EarlyTakeover.IsGoneAsync(record, UntilOverdue <= TimeSpan.Zero, cancel))
+            return false;
+        _logger.LogWarning(
+            "{Holder} missed a renewal and does not answer at {Endpoint}: taking over",
+            record.HolderIdentity,
+            record.Endpoint
+        );
+        return true;
+    }
+
+    /// <summary>Until the holder's next renewal should have been seen.</summary>
+    private TimeSpan UntilOverdue => _options.RetryPeriod * 1.1 - _time.GetElapsedTime(_observedAt);
 
     /// <summary>Writes without reading first, as the leader usually may; where that is refused the slow way decides.</summary>
     private async Task<bool> TryRenewFastAsync(LeaderElectionRecord mine, CancellationToken cancel)
@@ -319,7 +345,10 @@ public sealed class LeaderElector
     private LeaderElectionRecord NewRecord(int transitions, DateTimeOffset? acquired)
     {
         var now = _time.GetUtcNow();
-        return new(_lock.Identity, (int)Math.Ceiling(_options.LeaseDuration.TotalSeconds), acquired ?? now, now, transitions);
+        return new(_lock.Identity, (int)Math.Ceiling(_options.LeaseDuration.TotalSeconds), acquired ?? now, now, transitions)
+        {
+            Endpoint = Fence.WasIgnored ? null : EarlyTakeover?.Own,
+        };
     }
 
     private async Task<bool> EndedInTimeAsync(Task work)

@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.Client.Events;
 using k8s.Autorest;
 using k8s.Models;
@@ -12,6 +13,9 @@ namespace Ballast.Client.LeaderElection;
 /// <param name="events">Where changes of leadership are told; null for nowhere.</param>
 public sealed class LeaseLock(ApiClient client, string ns, string name, string identity, IEventRecorder? events = null) : ILeaderLock
 {
+    /// <summary><c>HOLDER@ADDRESS:PORT</c>. It names the holder, because client-go keeps annotations when it takes a Lease.</summary>
+    public const string EarlyTakeoverAnnotation = "lease.ballast.dev/early-takeover";
+
     private static readonly TimeSpan WatchTimeout = TimeSpan.FromMinutes(5);
 
     private readonly ResourceClient<V1Lease> _leases = client.Resources<V1Lease>();
@@ -31,23 +35,26 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
     public async Task<LeaderElectionRecord?> GetAsync(CancellationToken cancel)
     {
         _last = await _leases.FindAsync(ns, name, cancel);
-        return _last is null ? null : RecordOf(_last.Spec);
+        return _last is null ? null : RecordOf(_last.Spec) with { Endpoint = EndpointOf(_last) };
     }
 
     public async Task CreateAsync(LeaderElectionRecord record, CancellationToken cancel) =>
         _last = await _leases.CreateAsync(
-            new V1Lease
-            {
-                Metadata = new() { NamespaceProperty = ns, Name = name },
-                Spec = SpecOf(record, new()),
-            },
+            new V1Lease { Metadata = MetadataOf(record, new() { NamespaceProperty = ns, Name = name }), Spec = SpecOf(record, new()) },
             cancel
         );
 
     public async Task UpdateAsync(LeaderElectionRecord record, CancellationToken cancel)
     {
         var last = _last ?? throw new InvalidOperationException("get or create the lease before updating it");
-        _last = await _leases.UpdateAsync(last with { Spec = SpecOf(record, last.Spec ?? new()) }, cancel);
+        _last = await _leases.UpdateAsync(
+            last with
+            {
+                Metadata = MetadataOf(record, last.Metadata),
+                Spec = SpecOf(record, last.Spec ?? new()),
+            },
+            cancel
+        );
     }
 
     public async Task WaitForChangeAsync(CancellationToken cancel)
@@ -102,6 +109,21 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
             spec?.RenewTime ?? default,
             spec?.LeaseTransitions ?? 0
         );
+
+    private static IPEndPoint? EndpointOf(V1Lease lease) =>
+        lease.GetAnnotation(EarlyTakeoverAnnotation)?.Split('@') is [var holder, var address]
+        && holder == lease.Spec?.HolderIdentity
+        && IPEndPoint.TryParse(address, out var endpoint)
+            ? endpoint
+            : null;
+
+    private static V1ObjectMeta MetadataOf(LeaderElectionRecord record, V1ObjectMeta metadata)
+    {
+        var annotations = metadata.Annotations?.Where(a => a.Key != EarlyTakeoverAnnotation).ToDictionary() ?? [];
+        if (record.Endpoint is { } endpoint)
+            annotations[EarlyTakeoverAnnotation] = $"{record.HolderIdentity}@{endpoint}";
+        return metadata with { Annotations = annotations.Count > 0 ? annotations : null };
+    }
 
     private static V1LeaseSpec SpecOf(LeaderElectionRecord record, V1LeaseSpec spec) =>
         spec with

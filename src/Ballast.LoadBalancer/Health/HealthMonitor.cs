@@ -18,6 +18,8 @@ internal sealed class HealthMonitor(
     // One missed check may be a busy machine; its connections are only cut when the server stays silent, on them too.
     private const int FailuresToEvict = 5;
 
+    private static readonly TimeSpan SlowCheck = TimeSpan.FromMilliseconds(250);
+
     private readonly ConcurrentDictionary<Backend, SemaphoreSlim> _wakeups = new();
 
     public async Task RunAsync(CancellationToken cancel)
@@ -73,7 +75,11 @@ internal sealed class HealthMonitor(
             while (!cancel.IsCancellationRequested)
             {
                 var started = time.GetTimestamp();
-                await CheckAsync(backend, cancel);
+                var check = CheckAsync(backend, cancel);
+                await check.WaitAsync(SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!check.IsCompleted)
+                    await EvictIfHostIsGoneAsync(backend, started, cancel);
+                await check;
                 if (MustEvict(backend))
                     Evict(backend);
                 if (!backend.Listed && !backend.Seed && backend.Connections == 0)
@@ -109,6 +115,22 @@ internal sealed class HealthMonitor(
         metrics.Checked(backend);
         if (changed)
             LogChange(backend);
+    }
+
+    /// <summary>
+    /// A host that loses power closes no connection, and its clients would wait for their own timeouts. Another host must be within reach:
+    /// otherwise the fault may be on this side.
+    /// </summary>
+    internal async Task EvictIfHostIsGoneAsync(Backend backend, long since, CancellationToken cancel)
+    {
+        if (backend.Connections == 0 || backend.LastHeard > since)
+            return;
+        var others = pool.Backends.Where(b => b != backend && b.Listed);
+        var accepts = await Task.WhenAll(others.Prepend(backend).Select(b => probe.AcceptsAsync(b.Address, cancel)));
+        if (accepts[0] != false || !accepts.Contains(true) || backend.LastHeard > since)
+            return;
+        ReportFailure(backend, "its host accepts no connections");
+        Evict(backend);
     }
 
     /// <summary>Whether its connections are better off elsewhere. Never when there is no elsewhere.</summary>

@@ -10,4 +10,7 @@ internal interface IHealthProbe
     /// or <see cref="OperationCanceledException"/> when the time given by the token is up.
     /// </summary>
     ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel);
+
+    /// <summary>Whether the server's host accepts connections for it, however busy it is. Null if that cannot be told.</summary>
+    Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel);
 }

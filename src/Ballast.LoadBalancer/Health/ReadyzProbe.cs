@@ -1,10 +1,11 @@
 using System.Net;
+using Ballast.ComponentBase.Health;
 using Ballast.LoadBalancer.Backends;
 
 namespace Ballast.LoadBalancer.Health;
 
 /// <summary><c>GET /readyz</c> over TLS, the server's certificate checked against the cluster's CA.</summary>
-internal sealed class ReadyzProbe(ClusterTrust trust) : IHealthProbe, IDisposable
+internal sealed class ReadyzProbe(ClusterTrust trust, TimeProvider time) : IHealthProbe, IDisposable
 {
     // Connections are kept between checks to spare the servers a handshake a second, but not for long: accepting is checked too.
     private readonly HttpClient _http = new(trust.CreateHandler(TimeSpan.FromSeconds(10)))
@@ -18,6 +19,9 @@ internal sealed class ReadyzProbe(ClusterTrust trust) : IHealthProbe, IDisposabl
         using var response = await _http.GetAsync(new Uri($"https://{address}/readyz"), cancel).ConfigureAwait(false);
         return response.StatusCode == HttpStatusCode.OK ? null : $"/readyz answers {(int)response.StatusCode}";
     }
+
+    public async Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel) =>
+        IPAddress.TryParse(address.Host, out var host) ? await TcpProbe.AcceptsAsync(new(host, address.Port), time, cancel) : null;
 
     public void Dispose() => _http.Dispose();
 }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Ballast.Client.LeaderElection;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Serving;
+using Ballast.Testing;
 using Ballast.Testing.Api;
 using k8s.Autorest;
 using k8s.Models;
@@ -125,6 +126,35 @@ public sealed class ElectedProcessTests : IDisposable
         clock.Missed = TimeSpan.Zero;
         await _stop.CancelAsync();
         await EndOf(run);
+    }
+
+    [Fact]
+    public async Task It_agrees_to_an_early_takeover_until_a_server_ignores_its_fence()
+    {
+        var port = new IPEndPoint(IPAddress.Loopback, 10259);
+        var standby = new LeaseLock(_client, "kube-system", "test", "standby");
+        await using var process = new ElectedProcess(Elected, _client, Context(), port);
+        var run = process.RunAsync(Server(process), LeadAsync, _stop.Token);
+        await _leads.Task.WaitAsync(Cancel);
+        Assert.Equal(port, (await standby.GetAsync(Cancel))!.Endpoint);
+
+        await _server.CreateClient("tester", process.Fence).Resources<V1ConfigMap>().CreateAsync(Map, Cancel);
+
+        await Eventually.TrueAsync(async () => (await standby.GetAsync(Cancel))!.Endpoint is null, "it no longer agrees");
+        await _stop.CancelAsync();
+        await EndOf(run);
+    }
+
+    [Fact]
+    public async Task An_earlier_holders_agreement_does_not_bind_the_next()
+    {
+        var lease = new LeaseLock(_client, "kube-system", "test", "a");
+        await lease.CreateAsync(
+            new("a", 15, DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch, 0) { Endpoint = new(IPAddress.Loopback, 1) },
+            Cancel
+        );
+        await _client.Resources<V1Lease>().MergePatchAsync("kube-system", "test", new { spec = new { holderIdentity = "b" } }, Cancel);
+        Assert.Null((await lease.GetAsync(Cancel))!.Endpoint);
     }
 
     public void Dispose()

@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.Client.LeaderElection;
 using Ballast.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -201,6 +202,44 @@ public sealed class LeaderElectorTests : IAsyncDisposable
             (LeaderElectionOptions.Default with { RetryPeriod = TimeSpan.FromSeconds(9) }).Problem
         );
         Assert.Null(LeaderElectionOptions.Default.Problem);
+    }
+
+    [Theory]
+    [InlineData(true, true, false, false, true)]
+    [InlineData(false, true, false, false, false)] // upstream's component, whose writes are not fenced
+    [InlineData(true, false, false, false, false)] // behind a firewall
+    [InlineData(true, true, true, false, false)] // slow, or waiting for etcd
+    [InlineData(true, true, false, true, false)] // only the link to this standby is broken
+    public async Task A_leader_is_replaced_early_only_if_it_agreed_and_is_gone(
+        bool agreed,
+        bool accepted,
+        bool accepts,
+        bool renews,
+        bool replaced
+    )
+    {
+        var port = new IPEndPoint(IPAddress.Loopback, 10259);
+        var version = _record.Write(new("a", 15, _time.GetUtcNow(), _time.GetUtcNow(), 0) { Endpoint = agreed ? port : null }, 0);
+        var (work, probes) = (new Work(), 0);
+        var standby = new LeaderElector(
+            new FakeLock(_record, "b", () => _fate),
+            LeaderElectionOptions.Default,
+            "test",
+            _time,
+            new Random(1),
+            NullLogger.Instance
+        )
+        {
+            EarlyTakeover = new(port, (_, _) => Task.FromResult(probes++ == 0 ? accepted : accepts)),
+        };
+        _ = Run(standby, work);
+        for (var second = 0; second < 8; second++)
+        {
+            await PassAsync(1);
+            if (renews)
+                version = _record.Write(_record.Read().Record! with { RenewTime = _time.GetUtcNow() }, version);
+        }
+        await Eventually.TrueAsync(() => work.IsRunning == replaced);
     }
 
     public async ValueTask DisposeAsync()

@@ -98,9 +98,28 @@ public class EvictionTests
         Assert.Equal((BackendState.Ready, null), (_first.Health.State, _first.Health.Reason));
     }
 
+    [Theory]
+    [InlineData(false, true, false, true)]
+    [InlineData(true, true, false, false)] // busy
+    [InlineData(false, false, false, false)] // this host is the one that is cut off
+    [InlineData(false, true, true, false)] // its backlog is full, and it serves those that it has
+    public async Task A_host_that_is_gone_loses_its_connections_at_once(bool accepts, bool otherAccepts, bool sends, bool evicted)
+    {
+        var (connection, since) = (_first.Evicted, _time.GetTimestamp());
+        _probe.Accepts = address => address == _first.Address ? accepts : otherAccepts;
+        if (sends)
+            _first.Heard(since + 1);
+        await _monitor.EvictIfHostIsGoneAsync(_first, since, TestContext.Current.CancellationToken);
+        Assert.Equal(evicted, connection.IsCancellationRequested);
+    }
+
     private sealed class ScriptedProbe : IHealthProbe
     {
         public Func<CancellationToken, Task<string?>> Answer { get; set; } = _ => Task.FromResult<string?>(null);
+
+        public Func<BackendAddress, bool?> Accepts { get; set; } = _ => true;
+
+        public Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel) => Task.FromResult(Accepts(address));
 
         public async ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel) => await Answer(cancel);
     }

@@ -1,0 +1,61 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Ballast.ComponentBase.Health;
+
+/// <summary>
+/// Tells a dead peer from a slow one. The kernel accepts connections for a process however busy that is, so a port that accepts none
+/// means that the process, its host or the link to it is gone.
+/// </summary>
+public static class TcpProbe
+{
+    // The kernel repeats a lost SYN only after a second, so each attempt is a connection of its own.
+    private const int Attempts = 3;
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Whether the port accepts a connection within 600 ms. Nothing is sent over it.</summary>
+    public static async Task<bool> AcceptsAsync(IPEndPoint peer, TimeProvider time, CancellationToken cancel)
+    {
+        var sockets = new List<Socket>(Attempts);
+        try
+        {
+            while (sockets.Count < Attempts)
+            {
+                sockets.Add(StartConnecting(peer));
+                await Task.Delay(Interval, time, cancel);
+                if (sockets.Exists(IsEstablished))
+                    return true;
+            }
+            return false;
+        }
+        finally
+        {
+            sockets.ForEach(socket => socket.Dispose());
+        }
+    }
+
+    private static Socket StartConnecting(IPEndPoint peer)
+    {
+        var socket = new Socket(peer.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
+        try
+        {
+            socket.Connect(peer);
+        }
+        catch (SocketException)
+        {
+            // In progress, or failed: the socket's state says which.
+        }
+        return socket;
+    }
+
+    /// <summary>Asks the kernel, tcp(7). A race between a callback and a timer would blame the peer when this process is slow.</summary>
+    private static bool IsEstablished(Socket socket)
+    {
+        const int tcpInfo = 11;
+        const byte established = 1;
+        const byte closedByPeer = 8;
+        Span<byte> state = stackalloc byte[1];
+        socket.GetRawSocketOption((int)ProtocolType.Tcp, tcpInfo, state);
+        return state[0] is established or closedByPeer;
+    }
+}
