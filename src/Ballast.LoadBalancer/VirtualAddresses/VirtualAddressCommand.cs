@@ -34,7 +34,7 @@ public static class VirtualAddressCommand
                     await new VirtualAddressHolder(
                         address,
                         here,
-                        new BalancerBeside(http, new($"http://{beside}/readyz")).IsReady,
+                        new BalancerBeside(http, new($"http://{beside}/readyz"), context.Time).IsReady,
                         context.Time,
                         context.Logs.CreateLogger<VirtualAddressHolder>()
                     ).RunAsync(cancel);
