@@ -56,14 +56,17 @@ public sealed class CertificateRenewalTests : IDisposable
     {
         var paths = TestHost.Make(_folder.Path, _time);
         var renewed = 0;
-        for (var looks = 0; looks < 3 * 365 * 2; looks++)
+        var (end, step) = (_time.GetUtcNow().AddDays(3 * 365), TimeSpan.Zero);
+        while (_time.GetUtcNow() < end)
         {
-            _time.Advance(TimeSpan.FromHours(12));
+            _time.Advance(step);
             var ends = CertificateExpiration.Of("control-plane-1", paths, paths, _time).Where(c => c.CaName.Length > 0).ToList();
             Assert.All(ends, c =>
                 Assert.True(c.ResidualTime > TimeSpan.FromDays(365 / 3 - 1), $"{c.Name} had {c.ResidualTime} left on {_time.GetUtcNow():u}")
             );
             renewed += new CertificateRenewal(paths, paths, _time).Renew(HostCertificate.All, onlyDue: true).Count;
+            // Twice a day, as on a host, but in long strides while no renewal is near.
+            step = ends.Min(c => c.ResidualTime) > TimeSpan.FromDays(365 / 3 + 11) ? TimeSpan.FromDays(10) : TimeSpan.FromHours(12);
         }
         Assert.Equal(12 * 4, renewed);
     }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
@@ -25,15 +26,21 @@ public sealed class CacheMemoryTests
     [InlineData(3, true)]
     public void Objects_cost_less_than_twice_their_size(int rounds, bool selected)
     {
-        _ = Hold(1, selected: true); // what the runtime makes once is made now
-        var before = GC.GetTotalMemory(forceFullCollection: true);
-        var cache = Hold(rounds, selected);
-        var grown = GC.GetTotalMemory(forceFullCollection: true) - before;
+        // What is freed with the cache: while it fills, pools that other tests left behind shrink.
+        var (size, held) = Measure(rounds, selected);
+        Assert.InRange(held - GC.GetTotalMemory(forceFullCollection: true), size, 2 * size);
+    }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static (long Size, long Held) Measure(int rounds, bool selected)
+    {
+        var cache = Hold(rounds, selected);
         var objects = cache.Current.Objects.Under("");
         var size = objects.Each().Sum(o => (long)o.Json.Length);
         Assert.Equal(Objects, objects.Count);
-        Assert.InRange(grown, size, 2 * size);
+        var held = GC.GetTotalMemory(forceFullCollection: true);
+        GC.KeepAlive(cache);
+        return (size, held);
     }
 
     private static ResourceCache Hold(int rounds, bool selected)
