@@ -18,6 +18,7 @@ public sealed class ApiServerTests
         ["Groups"] = ["Registry", "Storage"],
         ["Registry"] = ["Storage"],
         ["Storage"] = [],
+        ["Configuration"] = [],
     };
 
     /// <summary>Files that use more, and why.</summary>
@@ -38,7 +39,9 @@ public sealed class ApiServerTests
             from source in Sources
             where source.Area != "Server"
             from used in UsedBy(source)
-            where !MayUse.GetValueOrDefault(source.Area, []).Contains(used) && !Exceptions.Any(e => e.File == source.Path && e.Uses == used)
+            where used != "Configuration" // below all the others
+            where
+                !MayUse.GetValueOrDefault(source.Area, []).Contains(used) && !Exceptions.Any(e => e.File == source.Path && e.Uses == used)
             select $"{source.Path} uses {used}: {(MayUse.ContainsKey(source.Area) ? $"{source.Area} may not" : $"{source.Area} has no place among the folders yet")}"
         );
 

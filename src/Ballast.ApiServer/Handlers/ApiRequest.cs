@@ -29,6 +29,9 @@ public sealed class ApiRequest(HttpContext http)
     /// <summary>Sentences for the Warning header, sent when the answer begins.</summary>
     public List<string> Warnings { get; } = [];
 
+    /// <summary>The annotations of the request's audit event; null if the request is not audited.</summary>
+    public AuditAnnotations? AuditAnnotations { get; set; }
+
     /// <summary>Fires when the client is gone, the request's time is up, or the server gives up waiting for it on shutdown.</summary>
     public CancellationToken Cancel { get; set; } = http.RequestAborted;
 

@@ -108,6 +108,7 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
         {
             DryRun = dryRun,
             Warnings = request.Warnings,
+            AuditAnnotations = request.AuditAnnotations,
             ApiVersion = scope.GroupVersion.ToString(),
             Fence = request.Fence,
             Turn = request.Turn,

@@ -132,6 +132,7 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
         {
             Subresource = request.Info.Subresource,
             Warnings = request.Warnings,
+            AuditAnnotations = request.AuditAnnotations,
             ApiVersion = scope.GroupVersion.ToString(),
             Turn = request.Turn,
         };

@@ -117,6 +117,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, TimeProvider time
             FieldManager = options.FieldManager,
             Subresource = request.Info.Subresource,
             Warnings = request.Warnings,
+            AuditAnnotations = request.AuditAnnotations,
             ApiVersion = scope.GroupVersion.ToString(),
             AuthorizeCreation = request.AuthorizeCreation,
             Fence = request.Fence,

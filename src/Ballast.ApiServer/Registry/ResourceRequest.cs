@@ -22,6 +22,9 @@ public sealed record ResourceRequest(UserInfo User, string Namespace, string Nam
     /// <summary>Collects sentences for the Warning header.</summary>
     public ICollection<string> Warnings { get; init; } = [];
 
+    /// <summary>The annotations of the request's audit event; null if the request is not audited.</summary>
+    public AuditAnnotations? AuditAnnotations { get; init; }
+
     /// <summary>The API version the client speaks, which <c>managedFields</c> entries carry.</summary>
     public string ApiVersion { get; init; } = "";
 

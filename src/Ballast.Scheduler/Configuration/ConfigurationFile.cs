@@ -3,6 +3,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Configuration;
 
 namespace Ballast.Scheduler.Configuration;
 
@@ -35,7 +36,7 @@ internal static class ConfigurationFile
         List<string> problems = [.. body.Duplicates];
         if (document["apiVersion"]?.ToString() != ApiVersion || document["kind"]?.ToString() != Kind)
             problems.Add($"apiVersion and kind must be {ApiVersion} and {Kind}");
-        else if (TypedDocument.Read<SchedulerConfiguration>(document, FieldPath.Root, problems) is { } read)
+        else if (TypedDocument.Read<SchedulerConfiguration>(document, "", problems) is { } read)
         {
             var configuration = WithDefaults(read, problems);
             problems.AddRange(ConfigurationValidation.Validate(configuration).Select(e => e.ToString()));
@@ -69,7 +70,7 @@ internal static class ConfigurationFile
             T Read<T>()
                 where T : PluginArgs, new()
             {
-                var read = TypedDocument.Read<T>((JsonObject)args.DeepClone(), at, problems) ?? new T();
+                var read = TypedDocument.Read<T>((JsonObject)args.DeepClone(), at.ToString(), problems) ?? new T();
                 if (read.Kind.Length > 0 && (read.Kind != name + "Args" || read.ApiVersion != ApiVersion))
                     problems.Add(
                         $"{at}: args for plugin {name} were not of type {name}Args.{ApiVersion}, got {read.Kind}.{read.ApiVersion}"

@@ -2,14 +2,13 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Ballast.ApiMachinery.Validation;
 using Ballast.ComponentBase.Flags;
 
-namespace Ballast.Scheduler.Configuration;
+namespace Ballast.ComponentBase.Configuration;
 
 /// <summary>Reads a document into one of the configuration's types. A field that the type does not have, or that holds something else, is
 /// named.</summary>
-internal static class TypedDocument
+public static class TypedDocument
 {
     private static readonly JsonSerializerOptions Options = new()
     {
@@ -19,7 +18,7 @@ internal static class TypedDocument
     };
 
     /// <summary>Null where something is wrong; <paramref name="problems"/> says what.</summary>
-    public static T? Read<T>(JsonObject document, FieldPath path, List<string> problems)
+    public static T? Read<T>(JsonObject document, string path, List<string> problems)
         where T : class
     {
         var before = problems.Count;
@@ -27,13 +26,13 @@ internal static class TypedDocument
         return problems.Count == before ? document.Deserialize<T>(Options) : null;
     }
 
-    private static void Check(JsonNode node, Type type, FieldPath path, List<string> problems)
+    private static void Check(JsonNode node, Type type, string path, List<string> problems)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
         if (ExpectedValue(node, type) is { } expected)
         {
             if (expected.Length > 0)
-                problems.Add($"{path}: {Shown(node)} is not {expected}");
+                problems.Add($"{path}: {Shown(node, type)} is not {expected}");
             return;
         }
         var info = Options.GetTypeInfo(type);
@@ -43,9 +42,9 @@ internal static class TypedDocument
                 for (var i = 0; i < list.Count; i++)
                 {
                     if (list[i] is { } item)
-                        Check(item, info.ElementType!, path.Index(i), problems);
+                        Check(item, info.ElementType!, $"{path}[{i}]", problems);
                     else
-                        problems.Add($"{path.Index(i)}: must not be null");
+                        problems.Add($"{path}[{i}]: must not be null");
                 }
                 break;
             case JsonTypeInfoKind.Enumerable:
@@ -61,14 +60,15 @@ internal static class TypedDocument
                     fields.Remove(name);
                 foreach (var (name, value) in fields)
                 {
+                    var child = path.Length == 0 ? name : $"{path}.{name}";
                     var known =
                         info.Kind == JsonTypeInfoKind.Dictionary
                             ? info.ElementType
                             : info.Properties.FirstOrDefault(p => p.Name == name && p.Set is not null)?.PropertyType;
                     if (known is null)
-                        problems.Add($"unknown field \"{path.Child(name)}\"");
+                        problems.Add($"unknown field \"{child}\"");
                     else
-                        Check(value!, known, path.Child(name), problems);
+                        Check(value!, known, child, problems);
                 }
                 break;
         }
@@ -99,7 +99,8 @@ internal static class TypedDocument
         return null;
     }
 
-    private static string Shown(JsonNode node) => node is JsonValue ? $"\"{node}\"" : "this";
+    // Bytes are often keys, and the message ends up in a log.
+    private static string Shown(JsonNode node, Type type) => node is JsonValue && type != typeof(byte[]) ? $"\"{node}\"" : "this";
 
     private sealed class DurationConverter : JsonConverter<TimeSpan>
     {

@@ -1,0 +1,126 @@
+using System.Security.Cryptography;
+using System.Text;
+using Ballast.ComponentBase.Commands;
+using Microsoft.Extensions.Logging;
+using Prometheus;
+
+namespace Ballast.ApiServer.Configuration;
+
+/// <summary>
+/// What a configuration file says, kept up to date. If the file changes to something that cannot be used, the previous configuration stays
+/// in force, and the log and <c>apiserver_SUBJECT_config_controller_automatic_reloads_total</c> say so.
+/// </summary>
+internal sealed class ReloadingConfiguration<T>
+    where T : class
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    private readonly ConfigurationFile _file;
+    private readonly Func<string, T> _parse;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly ReloadMetrics _metrics;
+    private volatile T _current;
+    private string _textInForce;
+    private string? _textLastSeen;
+    private (string? Text, string Error)? _reported;
+
+    /// <param name="file">The file to follow.</param>
+    /// <param name="subject">Names the metrics: <c>encryption</c>, <c>authentication</c>.</param>
+    /// <param name="parse">Turns the text into what the server works with, or throws a <see cref="FormatException"/>.</param>
+    /// <param name="context">The clock and the log.</param>
+    /// <exception cref="UsageException">The file cannot be used as it is now.</exception>
+    public ReloadingConfiguration(ConfigurationFile file, string subject, Func<string, T> parse, ComponentContext context)
+    {
+        (_file, _parse, _time) = (file, parse, context.Time);
+        (_textInForce, _current) = file.Load(text => (text, parse(text)));
+        _log = context.Logs.CreateLogger("Configuration");
+        _metrics = new(subject);
+        _metrics.InForce(_textInForce);
+    }
+
+    /// <summary>The configuration in force. Safe for concurrent use.</summary>
+    public T Current => _current;
+
+    /// <summary>Runs before a changed file takes effect, and throws to refuse it for now. It must have its own deadline.</summary>
+    public Func<T, CancellationToken, Task> Probe { get; init; } = (_, _) => Task.CompletedTask;
+
+    /// <summary>Follows the file. It compares the text, because the times of a symbolic link say nothing about its target.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(Interval, _time);
+        while (await timer.WaitForNextTickAsync(stop))
+            await CheckAsync(stop);
+    }
+
+    internal async Task CheckAsync(CancellationToken stop)
+    {
+        try
+        {
+            var before = _textLastSeen;
+            var text = _textLastSeen = await File.ReadAllTextAsync(_file.Path, stop);
+            if (text == _textInForce)
+                _reported = null;
+            // Half of a YAML file is often valid YAML, so a change counts only once it has been seen twice.
+            else if (text == before)
+                await ApplyAsync(text, stop);
+        }
+        catch (Exception failure) when (!stop.IsCancellationRequested)
+        {
+            if (_reported == (_textLastSeen, failure.Message))
+                return;
+            _reported = (_textLastSeen, failure.Message);
+            _metrics.Reloaded("failure", _time.GetUtcNow());
+            _log.LogError("Cannot reload {File}, the previous configuration stays in force: {Error}", _file, failure.Message);
+        }
+    }
+
+    private async Task ApplyAsync(string text, CancellationToken stop)
+    {
+        var next = _parse(text);
+        await Probe(next, stop);
+        (_current, _textInForce) = (next, text);
+        _metrics.InForce(text);
+        _metrics.Reloaded("success", _time.GetUtcNow());
+        _log.LogInformation("Reloaded {File}", _file);
+    }
+
+    private sealed class ReloadMetrics(string subject)
+    {
+        private readonly string _server = Hash(Environment.MachineName);
+        private readonly Counter _reloads = Metrics.CreateCounter(
+            $"apiserver_{subject}_config_controller_automatic_reloads_total",
+            $"Reloads of the {subject} configuration, by status.",
+            "status",
+            "apiserver_id_hash"
+        );
+        private readonly Gauge _lastReload = Metrics.CreateGauge(
+            $"apiserver_{subject}_config_controller_automatic_reload_last_timestamp_seconds",
+            $"Time of the last reload of the {subject} configuration, by status.",
+            "status",
+            "apiserver_id_hash"
+        );
+        private readonly Gauge _info = Metrics.CreateGauge(
+            $"apiserver_{subject}_config_controller_last_config_info",
+            $"The hash of the {subject} configuration that is in force.",
+            "hash",
+            "apiserver_id_hash"
+        );
+        private Gauge.Child? _inForce;
+
+        public void Reloaded(string status, DateTimeOffset now)
+        {
+            _reloads.WithLabels(status, _server).Inc();
+            _lastReload.WithLabels(status, _server).SetToTimeUtc(now);
+        }
+
+        public void InForce(string text)
+        {
+            _inForce?.Remove();
+            _inForce = _info.WithLabels(Hash(text), _server);
+            _inForce.Set(1);
+        }
+
+        private static string Hash(string text) => "sha256:" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
+}

@@ -1,0 +1,31 @@
+using System.Collections.Concurrent;
+
+namespace Ballast.ApiServer.Registry;
+
+/// <summary>How much of a request is audited. Each level includes the ones before it.</summary>
+public enum AuditLevel
+{
+    None,
+    Metadata,
+    Request,
+    RequestResponse,
+}
+
+/// <summary>What authorization and admission add to the audit event of one request. Safe for concurrent use.</summary>
+/// <param name="level">The level at which the request is audited.</param>
+public sealed class AuditAnnotations(AuditLevel level)
+{
+    private readonly ConcurrentDictionary<string, string> _all = new(concurrencyLevel: 1, capacity: 4);
+
+    public IReadOnlyDictionary<string, string> All => _all;
+
+    /// <summary>Adds an annotation. The first value of a key stays, so no plugin can overwrite what another has recorded.</summary>
+    /// <param name="key">Has the form <c>plugin.example.com/name</c>.</param>
+    /// <param name="value">Any text.</param>
+    /// <param name="minimumLevel">Use <see cref="AuditLevel.Request"/> if the value shows part of the object, as a patch does.</param>
+    public void Add(string key, string value, AuditLevel minimumLevel = AuditLevel.Metadata)
+    {
+        if (level >= minimumLevel)
+            _all.TryAdd(key, value);
+    }
+}
