@@ -9,14 +9,30 @@ namespace Ballast.ApiServer.Admission;
 /// <summary>How plugins reach other objects: from the cache, and from etcd where the cache does not have them (yet).</summary>
 public sealed class AdmissionObjects(IResourceCatalog catalog)
 {
+    private static readonly GroupResource Namespaces = new("", "namespaces");
+
     /// <summary>Null where there is none.</summary>
-    public async ValueTask<JsonObject?> FindAsync(GroupResource resource, string ns, string name, CancellationToken cancel)
+    public async ValueTask<JsonObject?> FindAsync(GroupResource resource, string ns, string name, CancellationToken cancel) =>
+        (await FindStoredAsync(resource, ns, name, cancel))?.ToDocument();
+
+    /// <exception cref="StatusException">NotFound.</exception>
+    public async ValueTask<StoredObject> NamespaceAsync(string name, CancellationToken cancel) =>
+        await FindStoredAsync(Namespaces, "", name, cancel) ?? throw StatusException.NotFound(Namespaces, name);
+
+    /// <summary>The objects of a namespace as the cache has them, not parsed yet.</summary>
+    public async ValueTask<IReadOnlyList<StoredObject>> ListStoredAsync(GroupResource resource, string ns, CancellationToken cancel) =>
+        (await Store(resource).Objects.ListAsync(new ListQuery(ns + "/") { Consistency = ReadConsistency.Any }, cancel)).Objects;
+
+    /// <summary>Null if the kind is not served.</summary>
+    public ResourceDefinition? ResourceOf(GroupKind kind) =>
+        catalog.Definitions.FirstOrDefault(d => d.Kind == kind.Kind && d.Group == kind.Group);
+
+    private async ValueTask<StoredObject?> FindStoredAsync(GroupResource resource, string ns, string name, CancellationToken cancel)
     {
         var objects = Store(resource).Objects;
         var key = ns.Length == 0 ? name : $"{ns}/{name}";
-        var found = await objects.GetAsync(key, ReadConsistency.Any, cancel)
+        return await objects.GetAsync(key, ReadConsistency.Any, cancel)
             ?? await objects.GetAsync(key, ReadConsistency.Linearizable, cancel);
-        return found?.ToDocument();
     }
 
     /// <summary>As every server would see it now; null where there is none.</summary>
@@ -67,6 +83,6 @@ public sealed class AdmissionObjects(IResourceCatalog catalog)
         }
     }
 
-    private IResourceStore Store(GroupResource resource) =>
+    internal IResourceStore Store(GroupResource resource) =>
         catalog.Find(resource) ?? throw StatusException.Internal($"admission needs {resource}, which are not served");
 }

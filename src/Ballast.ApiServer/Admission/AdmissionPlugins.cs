@@ -1,6 +1,7 @@
 using Ballast.ApiServer.Admission.Plugins;
 using Ballast.ApiServer.Admission.Plugins.LimitRanger;
 using Ballast.ApiServer.Admission.Plugins.NodeRestriction;
+using Ballast.ApiServer.Admission.Plugins.PodSecurity;
 using Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Authorization.Rbac;
@@ -18,23 +19,46 @@ public static class AdmissionPlugins
 {
     private static readonly IReadOnlyList<Entry> Ordered =
     [
+        new("AlwaysAdmit", false, null),
+        new("NamespaceAutoProvision", false, p => new NamespaceAutoProvision(p.Objects)),
         new("NamespaceLifecycle", true, p => new NamespaceLifecycle(p.Objects)),
+        new("NamespaceExists", false, p => new NamespaceExists(p.Objects)),
+        new("LimitPodHardAntiAffinityTopology", false, _ => new LimitPodHardAntiAffinityTopology()),
         new("LimitRanger", true, p => new LimitRanger(p.Objects)),
         new("ServiceAccount", true, p => new ServiceAccount(p.Objects, p.Time)),
         new("NodeRestriction", false, p => new NodeRestriction(p.Objects, p.Authorization.Authorizer)),
         new("TaintNodesByCondition", true, _ => new TaintNodesByCondition()),
-        new("AlwaysPullImages", false, null),
-        new("ImagePolicyWebhook", false, null),
-        new("PodSecurity", true, null),
-        new("PodNodeSelector", false, null),
+        new("AlwaysPullImages", false, _ => new AlwaysPullImages()),
+        new("ImagePolicyWebhook", false, p =>
+            p.Configuration.Required("ImagePolicyWebhook", text => new ImagePolicyWebhook(text, p.Configuration.Context))
+        ),
+        new("PodSecurity", true, p => new PodSecurity(
+            p.Configuration.Optional("PodSecurity", PodSecurityConfiguration.Parse) ?? PodSecurityConfiguration.Default,
+            p.Objects,
+            p.Time
+        )),
+        new("PodNodeSelector", false, p => new PodNodeSelector(
+            p.Configuration.Optional("PodNodeSelector", PodNodeSelector.Kind.Parse) ?? new(),
+            p.Objects
+        )),
         new("Priority", true, p => new Priority(p.Objects)),
         new("DefaultTolerationSeconds", true, _ => new DefaultTolerationSeconds()),
-        new("PodTolerationRestriction", false, null),
-        new("EventRateLimit", false, null),
-        new("ExtendedResourceToleration", false, null),
+        new("PodTolerationRestriction", false, p => new PodTolerationRestriction(
+            p.Configuration.Optional("PodTolerationRestriction", PodTolerationRestriction.Kind.Parse) ?? new(),
+            p.Objects
+        )),
+        new("EventRateLimit", false, p => new EventRateLimit(
+            p.Configuration.Required("EventRateLimit", EventRateLimit.Kind.Parse),
+            p.Time
+        )),
+        new("ExtendedResourceToleration", false, _ => new ExtendedResourceToleration()),
         new("DefaultStorageClass", true, p => new DefaultStorageClass(p.Objects)),
         new("StorageObjectInUseProtection", true, _ => new StorageObjectInUseProtection()),
-        new("OwnerReferencesPermissionEnforcement", false, null),
+        new("PodGroupProtection", true, null),
+        new("OwnerReferencesPermissionEnforcement", false, p => new OwnerReferencesPermissionEnforcement(
+            p.Objects,
+            p.Authorization.Authorizer
+        )),
         new("PersistentVolumeClaimResize", true, p => new PersistentVolumeClaimResize(p.Objects)),
         new("RuntimeClass", true, p => new RuntimeClass(p.Objects)),
         new("CertificateApproval", true, p => new CertificateApproval(p.Authorization.Authorizer)),
@@ -42,13 +66,18 @@ public static class AdmissionPlugins
         new("ClusterTrustBundleAttest", true, null),
         new("CertificateSubjectRestriction", true, _ => new CertificateSubjectRestriction()),
         new("DefaultIngressClass", true, p => new DefaultIngressClass(p.Objects)),
+        new("DenyServiceExternalIPs", false, _ => new DenyServiceExternalIPs()),
         new("PodTopologyLabels", true, p => new PodTopologyLabels(p.Objects)),
-        new("DenyServiceExternalIPs", false, null),
+        new("PodGroupWorkloadExists", true, null),
+        new("NodeDeclaredFeatureValidator", true, null),
+        new("JobValidation", true, null),
+        new("PodResizeValidator", true, p => new PodResizeValidator(p.Objects)),
         new("MutatingAdmissionPolicy", true, null),
         new("MutatingAdmissionWebhook", true, null),
         new("ValidatingAdmissionPolicy", true, null),
         new("ValidatingAdmissionWebhook", true, null),
         new("ResourceQuota", true, p => new ResourceQuota(p.Objects, p.Time)),
+        new("AlwaysDeny", false, _ => new AlwaysDeny()),
     ];
 
     /// <summary>The plugins of a server, in the order they run.</summary>
@@ -57,24 +86,24 @@ public static class AdmissionPlugins
     /// <param name="catalog">Read when writes come; may still be empty now.</param>
     /// <param name="authorization">Asked for rights that a write needs beside its own.</param>
     /// <param name="time">For short waits.</param>
-    /// <exception cref="UsageException">An unknown name, one that is both on and off, or one enabled that this server does not
-    /// have.</exception>
+    /// <param name="configuration">The plugins' settings.</param>
+    /// <exception cref="UsageException">An unknown name, one that is both on and off, or wrong settings.</exception>
     public static IReadOnlyList<IAdmissionPlugin> Create(
         IReadOnlyList<string> enable,
         IReadOnlyList<string> disable,
         IResourceCatalog catalog,
         ServerAuthorization authorization,
-        TimeProvider time
+        TimeProvider time,
+        AdmissionConfiguration? configuration = null
     )
     {
         CheckKnown("enable-admission-plugins", enable);
         CheckKnown("disable-admission-plugins", disable);
         if (enable.Intersect(disable).FirstOrDefault() is { } both)
             throw new UsageException($"[{both}] in enable-admission-plugins and disable-admission-plugins overlapped");
-        if (Ordered.FirstOrDefault(e => e.Make is null && enable.Contains(e.Name)) is { } missing)
-            throw new UsageException($"enable-admission-plugins plugin \"{missing.Name}\" is not available in this server");
-        var parts = new Parts(new AdmissionObjects(catalog), authorization, time);
-        return
+        configuration ??= AdmissionConfiguration.None(time);
+        var parts = new Parts(new AdmissionObjects(catalog), authorization, time, configuration);
+        IAdmissionPlugin[] plugins =
         [
             new RbacEscalation(authorization.Authorizer, authorization.Rules, new RoleRules(catalog)),
             .. Ordered
@@ -82,6 +111,10 @@ public static class AdmissionPlugins
                 .Select(e => e.Make?.Invoke(parts))
                 .OfType<IAdmissionPlugin>(),
         ];
+        CheckKnown("admission-control-config-file", configuration.Unread);
+        return plugins.FirstOrDefault(plugin => configuration.Unread.Contains(plugin.Name)) is { } ignoring
+            ? throw new UsageException($"admission-control-config-file plugin \"{ignoring.Name}\" takes no configuration in this server")
+            : plugins;
     }
 
     private static void CheckKnown(string flag, IReadOnlyList<string> names)
@@ -90,10 +123,15 @@ public static class AdmissionPlugins
             throw new UsageException($"{flag} plugin \"{unknown}\" is unknown");
     }
 
-    private sealed record Parts(AdmissionObjects Objects, ServerAuthorization Authorization, TimeProvider Time);
+    private sealed record Parts(
+        AdmissionObjects Objects,
+        ServerAuthorization Authorization,
+        TimeProvider Time,
+        AdmissionConfiguration Configuration
+    );
 
     /// <param name="Name">Upstream's.</param>
     /// <param name="OnByDefault">Upstream's default.</param>
-    /// <param name="Make">Null where only the place in the order is known.</param>
+    /// <param name="Make">Null if the plugin has nothing to check in this server.</param>
     private sealed record Entry(string Name, bool OnByDefault, Func<Parts, IAdmissionPlugin>? Make);
 }

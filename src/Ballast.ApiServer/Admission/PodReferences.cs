@@ -9,6 +9,12 @@ internal static class PodReferences
     public static IEnumerable<JsonObject> Items(JsonObject parent, string field) =>
         (parent[field] as JsonArray)?.OfType<JsonObject>() ?? [];
 
+    public static IEnumerable<JsonObject> Containers(JsonObject spec) =>
+        Items(spec, "initContainers").Concat(Items(spec, "containers")).Concat(Items(spec, "ephemeralContainers"));
+
+    public static IEnumerable<string> Images(JsonObject? pod) =>
+        Containers(pod?["spec"] as JsonObject ?? []).Select(container => container.StringAt("image") ?? "");
+
     public static IEnumerable<JsonObject> ProjectedSources(JsonObject spec) =>
         Items(spec, "volumes").SelectMany(v => Items(v["projected"] as JsonObject ?? [], "sources"));
 
@@ -39,9 +45,7 @@ internal static class PodReferences
 
     private static IEnumerable<JsonObject?> FromEnvironment(JsonObject spec, string all, string one)
     {
-        foreach (
-            var container in Items(spec, "initContainers").Concat(Items(spec, "containers")).Concat(Items(spec, "ephemeralContainers"))
-        )
+        foreach (var container in Containers(spec))
         {
             foreach (var source in Items(container, "envFrom"))
                 yield return source[all] as JsonObject;

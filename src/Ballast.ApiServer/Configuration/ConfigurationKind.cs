@@ -19,12 +19,10 @@ internal sealed class ConfigurationKind<T>(string kind, params string[] apiVersi
     public T Parse(string text)
     {
         var body = ParseYaml(text);
-        if (
-            body.Value is not JsonObject document
-            || document["kind"]?.ToString() != kind
-            || !apiVersions.Contains($"{document["apiVersion"]}")
-        )
-            throw new FormatException($"expected a document with apiVersion: {apiVersions[0]} and kind: {kind}");
+        if (body.Value is not JsonObject document || !IsOfThisKind(document))
+            throw new FormatException(
+                $"expected a document with {(apiVersions is [var first, ..] ? $"apiVersion: {first} and kind: {kind}" : kind)}"
+            );
         document.Remove("apiVersion");
         document.Remove("kind");
 
@@ -34,6 +32,10 @@ internal sealed class ConfigurationKind<T>(string kind, params string[] apiVersi
             problems.AddRange(Validate(document).Select(error => error.ToString()));
         return problems.Count == 0 ? read! : throw new FormatException(string.Join("; ", problems));
     }
+
+    // The oldest formats have neither a version nor a kind. They are known by their only field.
+    private bool IsOfThisKind(JsonObject document) =>
+        apiVersions.Length == 0 ? document[kind] is not null : document.Kind == kind && apiVersions.Contains(document.ApiVersion);
 
     private static YamlBody ParseYaml(string text)
     {

@@ -52,7 +52,7 @@ internal static class Answer
 
     public static Task StatusAsync(ApiRequest request, StatusException failure)
     {
-        if (failure.RetryAfterSeconds is { } seconds)
+        if (failure.RetryAfterSeconds is > 0 and var seconds)
             request.Http.Response.Headers.RetryAfter = seconds.ToString(System.Globalization.CultureInfo.InvariantCulture);
         return DocumentAsync(request, failure.Code, failure.ToDocument());
     }

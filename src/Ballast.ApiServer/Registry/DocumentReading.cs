@@ -56,6 +56,18 @@ internal static class DocumentReading
             document.Remove(field);
     }
 
+    /// <summary>Removes the fields that Go's <c>omitempty</c> would leave out: null, and empty strings, lists and maps.</summary>
+    public static JsonObject WithoutEmpty(this JsonObject document)
+    {
+        for (var i = document.Count - 1; i >= 0; i--)
+        {
+            var value = document.GetAt(i).Value;
+            if (value is null or JsonArray { Count: 0 } or JsonObject { Count: 0 } || (value is JsonValue && value.ToString().Length == 0))
+                document.RemoveAt(i);
+        }
+        return document;
+    }
+
     /// <summary>The condition of <paramref name="type"/> in <c>status.conditions</c>.</summary>
     public static JsonObject? Condition(this JsonObject document, string type) =>
         document.Objects("status", "conditions").FirstOrDefault(c => c.Text("type") == type);

@@ -90,7 +90,14 @@ public sealed class ApiServer : IAsyncDisposable
         var authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
         _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs);
         admission = new AdmissionChain(
-            AdmissionPlugins.Create(options.EnableAdmissionPlugins, options.DisableAdmissionPlugins, _catalog, _authorization, context.Time)
+            AdmissionPlugins.Create(
+                options.EnableAdmissionPlugins,
+                options.DisableAdmissionPlugins,
+                _catalog,
+                _authorization,
+                context.Time,
+                configuration: new(options.AdmissionControlConfigFile, context)
+            )
         );
         // The others of the control plane are on this host, and listen where this server does where that is a loopback address.
         _componentStatuses = new ComponentHealth(

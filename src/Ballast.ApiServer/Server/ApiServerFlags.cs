@@ -39,6 +39,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<IReadOnlyList<string>> _authorizationMode;
     private readonly Flag<IReadOnlyList<string>> _enableAdmission;
     private readonly Flag<IReadOnlyList<string>> _disableAdmission;
+    private readonly Flag<string> _admissionConfig;
     private readonly Flag<bool> _bootstrapTokens;
     private readonly Flag<bool> _allowPrivileged;
     private readonly Flag<bool> _anonymous;
@@ -150,6 +151,11 @@ internal sealed class ApiServerFlags
             [],
             "Admission plugins that should be disabled although they are in the default enabled plugins list."
         );
+        _admissionConfig = flags.String(
+            "admission-control-config-file",
+            "",
+            "File with an AdmissionConfiguration: the settings of plugins."
+        );
         _bootstrapTokens = flags.Bool(
             "enable-bootstrap-token-auth",
             false,
@@ -256,6 +262,7 @@ internal sealed class ApiServerFlags
             AuthorizationModes = _authorizationMode.Value,
             EnableAdmissionPlugins = _enableAdmission.Value,
             DisableAdmissionPlugins = _disableAdmission.Value,
+            AdmissionControlConfigFile = _admissionConfig.Value,
             EnableBootstrapTokenAuth = _bootstrapTokens.Value,
             AllowPrivileged = _allowPrivileged.Value,
             AnonymousAuth = _anonymous.Value,

@@ -67,6 +67,8 @@ public sealed record ApiServerOptions
 
     public IReadOnlyList<string> DisableAdmissionPlugins { get; init; } = [];
 
+    public string AdmissionControlConfigFile { get; init; } = "";
+
     public bool EnableBootstrapTokenAuth { get; init; }
 
     public bool AllowPrivileged { get; init; }

@@ -18,6 +18,7 @@ public sealed class AdmissionPluginTests : AdmissionTests
                 "ServiceAccount",
                 "NodeRestriction",
                 "TaintNodesByCondition",
+                "PodSecurity",
                 "Priority",
                 "DefaultTolerationSeconds",
                 "DefaultStorageClass",
@@ -29,6 +30,7 @@ public sealed class AdmissionPluginTests : AdmissionTests
                 "CertificateSubjectRestriction",
                 "DefaultIngressClass",
                 "PodTopologyLabels",
+                "PodResizeValidator",
                 "ResourceQuota",
             ],
             Plugins().Select(p => p.Name)
@@ -38,7 +40,7 @@ public sealed class AdmissionPluginTests : AdmissionTests
     [InlineData("NodeRestrictoin", "", "enable-admission-plugins plugin \"NodeRestrictoin\" is unknown")]
     [InlineData("", "Nothing", "disable-admission-plugins plugin \"Nothing\" is unknown")]
     [InlineData("Priority", "Priority", "[Priority] in enable-admission-plugins and disable-admission-plugins overlapped")]
-    [InlineData("AlwaysPullImages", "", "enable-admission-plugins plugin \"AlwaysPullImages\" is not available in this server")]
+    [InlineData("EventRateLimit", "", "admission plugin \"EventRateLimit\" needs an entry in --admission-control-config-file")]
     public void Wrong_names_are_refused(string enable, string disable, string message)
     {
         var authorization = new ServerAuthorization(["AlwaysAllow"], Catalog, TimeProvider.System, NullLoggerFactory.Instance);

@@ -4,8 +4,10 @@ using Ballast.ApiServer.Admission;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Registry;
+using Ballast.ApiServer.Tests.Configuration;
 using Ballast.Testing.ApiServer;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.ApiServer.Tests.Admission;
 
@@ -26,6 +28,28 @@ public abstract class AdmissionTests
             new ServerAuthorization(modes.Length == 0 ? ["AlwaysAllow"] : modes, Catalog, TimeProvider.System, NullLoggerFactory.Instance),
             TimeProvider.System
         );
+
+    protected List<string> Warnings { get; } = [];
+
+    protected AuditAnnotations Annotations { get; } = new(AuditLevel.Metadata);
+
+    protected FakeTimeProvider Time { get; } = new();
+
+    private IAdmissionPlugin? Enabled { get; set; }
+
+    /// <summary>Enables a plugin as the flags do, with its configuration in one line of YAML. The next writes run through it.</summary>
+    protected string Enable(string plugin, string? configuration = null, string authorizationMode = "AlwaysAllow")
+    {
+        using var file = new TemporaryFile(
+            $"apiVersion: apiserver.config.k8s.io/v1\nkind: AdmissionConfiguration\nplugins:\n- name: {plugin}\n  configuration: {configuration}"
+        );
+        var settings = new AdmissionConfiguration(configuration is null ? "" : file.Path, new(NullLoggerFactory.Instance, Time));
+        var authorization = new ServerAuthorization([authorizationMode], Catalog, Time, NullLoggerFactory.Instance);
+        Enabled = AdmissionPlugins
+            .Create([plugin], [], Catalog, authorization, Time, configuration: settings)
+            .Single(p => p.Name == plugin);
+        return plugin;
+    }
 
     protected async Task<JsonObject> CreateAsync(
         string plugin,
@@ -77,9 +101,11 @@ public abstract class AdmissionTests
         )
         {
             Subresource = subresource,
+            Warnings = Warnings,
+            AuditAnnotations = Annotations,
         };
         var attributes = new AdmissionAttributes(operation, Catalog[resource, group].Definition, request, document, old);
-        var chosen = Plugins().Single(p => p.Name == plugin);
+        var chosen = Enabled ?? Plugins().Single(p => p.Name == plugin);
         if (chosen.Handles(operation) && chosen is IMutatingAdmission mutating)
             await mutating.AdmitAsync(attributes, TestContext.Current.CancellationToken);
         if (chosen.Handles(operation) && chosen is IValidatingAdmission validating)

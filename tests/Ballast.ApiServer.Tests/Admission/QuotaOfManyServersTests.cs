@@ -8,10 +8,12 @@ namespace Ballast.ApiServer.Tests.Admission;
 public sealed class QuotaOfManyServersTests(ApiServerFixture fixture)
 {
     [Fact]
-    public async Task Two_servers_together_keep_to_a_quota()
+    public async Task Three_servers_together_keep_to_a_quota()
     {
         await using var other = await TestApiServer.StartAsync(fixture.Etcd);
+        await using var third = await TestApiServer.StartAsync(fixture.Etcd);
         var server = fixture.Server;
+        TestApiServer[] servers = [server, other, third];
         var ns = $"/api/v1/namespaces/{await server.NamespaceAsync()}";
         _ = await server.SendAsync(HttpMethod.Post, $"{ns}/serviceaccounts", """{"metadata":{"name":"default"}}""");
         _ = await server.SendAsync(HttpMethod.Post, $"{ns}/resourcequotas", """{"metadata":{"name":"q"},"spec":{"hard":{"pods":"10"}}}""");
@@ -21,14 +23,14 @@ public sealed class QuotaOfManyServersTests(ApiServerFixture fixture)
             """{"status":{"hard":{"pods":"10"},"used":{"pods":"0"}}}""",
             "application/merge-patch+json"
         );
-        foreach (var each in new[] { server, other })
+        foreach (var each in servers)
             await Eventually.TrueAsync(
                 async () => (await each.SendAsync(HttpMethod.Get, $"{ns}/resourcequotas/q?resourceVersion=0")).Code == HttpStatusCode.OK,
                 "the quota in the cache"
             );
 
         var dry = await CreateAsync(server, "dry", "?dryRun=All");
-        var answers = await Task.WhenAll(Enumerable.Range(0, 40).Select(i => CreateAsync(i % 2 == 0 ? server : other, $"p{i}")));
+        var answers = await Task.WhenAll(Enumerable.Range(0, 40).Select(i => CreateAsync(servers[i % 3], $"p{i}")));
 
         Assert.Equal(HttpStatusCode.Created, dry);
         Assert.Equal(10, answers.Count(a => a == HttpStatusCode.Created));

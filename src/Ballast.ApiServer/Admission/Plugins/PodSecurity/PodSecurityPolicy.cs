@@ -1,0 +1,85 @@
+using System.Globalization;
+using Ballast.ApiMachinery.Validation;
+
+namespace Ballast.ApiServer.Admission.Plugins.PodSecurity;
+
+/// <summary>The Pod Security Standards, from the most permissive to the strictest.</summary>
+internal enum SecurityLevel
+{
+    Privileged,
+    Baseline,
+    Restricted,
+}
+
+/// <summary>A level as Kubernetes 1.<paramref name="Minor"/> defines it.</summary>
+internal readonly record struct Standard(SecurityLevel Level, int Minor)
+{
+    public const int Latest = int.MaxValue;
+
+    public string LevelName => Level.ToString().ToLowerInvariant();
+
+    public string Version => Minor == Latest ? "latest" : $"v1.{Minor}";
+
+    public override string ToString() => $"{LevelName}:{Version}";
+}
+
+/// <summary>The standards that apply in a namespace.</summary>
+internal readonly record struct PodSecurityPolicy(Standard Enforce, Standard Audit, Standard Warn)
+{
+    public const string Prefix = "pod-security.kubernetes.io/";
+    private static readonly Standard Anything = new(SecurityLevel.Privileged, Standard.Latest);
+
+    public static PodSecurityPolicy Privileged { get; } = new(Anything, Anything, Anything);
+
+    public IEnumerable<(string Mode, Standard Standard)> Modes => [("enforce", Enforce), ("audit", Audit), ("warn", Warn)];
+
+    /// <summary>This policy, overridden by a namespace's labels.</summary>
+    public PodSecurityPolicy WithLabels(Func<string, string?> label, List<FieldError> errors)
+    {
+        var policy = With(name => label(Prefix + name), name => FieldPath.Of("metadata").Child("labels").Key(Prefix + name), errors);
+        // Whoever creates a Deployment should hear that its pods will be refused.
+        if (policy.Enforce.Level <= policy.Warn.Level || label(Prefix + "enforce") is null || label(Prefix + "warn") is not null)
+            return policy;
+        return policy with
+        {
+            Warn = label(Prefix + "warn-version") is null ? policy.Enforce : policy.Warn with { Level = policy.Enforce.Level },
+        };
+    }
+
+    /// <summary>This policy, overridden by settings such as <c>enforce</c> and <c>warn-version</c>. A wrong one fails closed.</summary>
+    public PodSecurityPolicy With(Func<string, string?> setting, Func<string, FieldPath> path, List<FieldError> errors)
+    {
+        return new(
+            new(Level("enforce", SecurityLevel.Restricted) ?? Enforce.Level, Minor("enforce-version") ?? Enforce.Minor),
+            new(Level("audit", SecurityLevel.Privileged) ?? Audit.Level, Minor("audit-version") ?? Audit.Minor),
+            new(Level("warn", SecurityLevel.Privileged) ?? Warn.Level, Minor("warn-version") ?? Warn.Minor)
+        );
+
+        SecurityLevel? Level(string name, SecurityLevel ifWrong) =>
+            setting(name) switch
+            {
+                null => null,
+                "privileged" => SecurityLevel.Privileged,
+                "baseline" => SecurityLevel.Baseline,
+                "restricted" => SecurityLevel.Restricted,
+                _ => Wrong(name, "must be one of privileged, baseline, restricted", ifWrong),
+            };
+
+        int? Minor(string name) =>
+            setting(name) switch
+            {
+                null => null,
+                "latest" => Standard.Latest,
+                ['v', '1', '.', .. var digits]
+                    when digits is not ['0', _, ..]
+                        && int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var minor) => minor,
+                _ => Wrong(name, "must be \"latest\" or \"v1.x\"", Standard.Latest),
+            };
+
+        T Wrong<T>(string name, string detail, T instead)
+        {
+            errors.Add(FieldError.Invalid(path(name), setting(name), detail));
+            return instead;
+        }
+    }
+}

@@ -1,0 +1,25 @@
+namespace Ballast.ApiServer.Registry;
+
+/// <summary>Allows <paramref name="burst"/> at once, and <paramref name="perSecond"/> in the long run. Not thread-safe.</summary>
+internal sealed class TokenBucket(double perSecond, int burst, TimeProvider time)
+{
+    private double _taken;
+    private long _updated = time.GetTimestamp();
+
+    public bool TryTake()
+    {
+        var now = time.GetTimestamp();
+        _taken = Math.Max(0, _taken - (time.GetElapsedTime(_updated, now).TotalSeconds * perSecond));
+        _updated = now;
+        if (_taken + 1 > burst)
+            return false;
+        _taken++;
+        return true;
+    }
+
+    public async Task TakeAsync(CancellationToken cancel)
+    {
+        while (!TryTake())
+            await Task.Delay(TimeSpan.FromSeconds(1 / perSecond), time, cancel);
+    }
+}
