@@ -17,7 +17,7 @@ internal sealed class UpWorkload(string program) : IWorkload
         try
         {
             var begun = Stopwatch.GetTimestamp();
-            await RunAsync(["up", .. selection], cancel);
+            await RunAsync(["up", "--runtime", "hollow", .. selection], cancel);
             return new() { Seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds };
         }
         finally

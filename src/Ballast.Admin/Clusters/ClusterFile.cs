@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 using YamlDotNet.Core;
@@ -30,6 +31,7 @@ public static class ClusterFile
         "loadBalancer",
         "controlPlaneEndpoint",
         "network",
+        "runtime",
     ];
 
     /// <param name="path">The file.</param>
@@ -74,6 +76,12 @@ public static class ClusterFile
                     Network = Enum.TryParse<HostNetworkKind>(value, ignoreCase: true, out var network)
                         ? network
                         : throw Wrong(key, value, line, "namespaces or loopback"),
+                },
+                "runtime" => options with
+                {
+                    Runtime = Enum.TryParse<PodRuntime>(value, ignoreCase: true, out var runtime)
+                        ? runtime
+                        : throw Wrong(key, value, line, "containerd or hollow"),
                 },
                 _ => throw new ClusterException($"{path}, line {line}: unknown key \"{key}\"; the keys are {string.Join(", ", Keys)}", 2),
             };

@@ -17,6 +17,7 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
         "kube-scheduler",
         "backup-controller",
         "kubelet",
+        HostContainerd.Component,
         "load-balancer",
         HostDaemons.VirtualAddressHolder,
     ];

@@ -23,6 +23,9 @@ public sealed class ClusterNetwork(ClusterSpec spec)
     /// <summary>Where faults are noted down: as long as the network itself they outlive no restart of the machine.</summary>
     private const string Notes = "/run/ballast/faults";
 
+    /// <summary>A name for this machine's own network, through which the hosts pull images.</summary>
+    public string MachineNamespace => $"{Names}/{Switch}-machine";
+
     private string Switch => SwitchOf(spec.Subnet);
 
     private static string SwitchOf(int subnet) => $"{Prefix}{subnet}";
@@ -40,7 +43,7 @@ public sealed class ClusterNetwork(ClusterSpec spec)
             return "only root may create network namespaces";
         if (new[] { "ip", "nsenter" }.FirstOrDefault(p => DebianPackages.Find(p) is null) is { } missing)
             return $"the program {missing} is missing";
-        return Run(
+        return ShellScript.Run(
             $"""
             probe={Prefix}probe-$$
             trap 'ip netns del $probe 2>/dev/null' EXIT
@@ -113,6 +116,8 @@ public sealed class ClusterNetwork(ClusterSpec spec)
             AtomicFile.Folder(Path.GetDirectoryName(paths.NetworkNamespace)!);
             AtomicFile.Link(paths.NetworkNamespace, $"{Names}/{NamespaceOf(host)}");
         }
+        if (spec.RunsContainers)
+            Must($"[ -e {MachineNamespace} ] || ip netns attach {Path.GetFileName(MachineNamespace)} $$");
     }
 
     /// <summary>Pulls a host's cable: its neighbours hear nothing more from it, not even that a connection is closed.</summary>
@@ -174,8 +179,8 @@ public sealed class ClusterNetwork(ClusterSpec spec)
     {
         var milliseconds = delay.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);
         if (delay == TimeSpan.Zero)
-            Run($"tc -n {Switch} qdisc del dev {host.Name} root");
-        else if (Run($"tc -n {Switch} qdisc replace dev {host.Name} root netem delay {milliseconds}ms") is { } refusal)
+            ShellScript.Run($"tc -n {Switch} qdisc del dev {host.Name} root");
+        else if (ShellScript.Run($"tc -n {Switch} qdisc replace dev {host.Name} root netem delay {milliseconds}ms") is { } refusal)
             throw new ClusterException(
                 $"this machine's kernel cannot delay packets, because it has no netem ({refusal}); --loss works without it"
             );
@@ -199,18 +204,7 @@ public sealed class ClusterNetwork(ClusterSpec spec)
 
     private static void Must(string script)
     {
-        if (Run(script) is { } refusal)
+        if (ShellScript.Run(script) is { } refusal)
             throw new ClusterException($"the network of the hosts cannot be changed: {refusal}");
-    }
-
-    /// <returns>Null on success, else the last thing it said.</returns>
-    private static string? Run(string script)
-    {
-        using var shell = Process.Start(
-            new ProcessStartInfo("sh", ["-e", "-c", script]) { RedirectStandardError = true, Environment = { ["LC_ALL"] = "C" } }
-        )!;
-        var said = shell.StandardError.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        shell.WaitForExit();
-        return shell.ExitCode == 0 ? null : said.LastOrDefault() ?? $"sh ended with {shell.ExitCode}";
     }
 }

@@ -1,3 +1,4 @@
+using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 
@@ -34,6 +35,9 @@ public sealed record ClusterOptions
 
     /// <summary>Null for <see cref="HostNetworkKind.Namespaces"/> where the machine allows that.</summary>
     public HostNetworkKind? Network { get; init; }
+
+    /// <summary>Null for <see cref="PodRuntime.Containerd"/> where the machine allows that.</summary>
+    public PodRuntime? Runtime { get; init; }
 
     /// <summary>HOST:PORT of an external load balancer; null for any other.</summary>
     public string? ControlPlaneEndpoint { get; init; }

@@ -37,7 +37,7 @@ public sealed class ClusterPhases : IDisposable
         _hosts = [.. hosts.Where(h => h.Role != HostRole.LoadBalancer).Select(h => (PhasesOf(h, h == first), ContextOf(h)))];
 
         PhaseContext ContextOf(ClusterHost host) =>
-            new(spec.Configuration, directory.HostOf(host), ClusterSpec.SettingsOf(host), program, new Substeps(steps), time)
+            new(spec.Configuration, directory.HostOf(host), spec.SettingsOf(host), program, new Substeps(steps), time)
             {
                 IsControlPlane = host.Role == HostRole.ControlPlane,
                 HasEtcd = spec.EtcdHosts.Contains(host),

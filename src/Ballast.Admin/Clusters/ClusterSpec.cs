@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Serialization;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 
@@ -64,6 +65,12 @@ public sealed record ClusterSpec
     [JsonIgnore]
     public HostNetworkKind NetworkKind => HasNetwork ? HostNetworkKind.Namespaces : HostNetworkKind.Loopback;
 
+    /// <summary>What runs the nodes' ordinary pods.</summary>
+    public PodRuntime Runtime { get; init; }
+
+    [JsonIgnore]
+    public bool RunsContainers => Runtime == PodRuntime.Containerd;
+
     /// <summary>In the order they are started.</summary>
     public required IReadOnlyList<ClusterHost> Hosts { get; init; }
 
@@ -75,13 +82,15 @@ public sealed record ClusterSpec
 
     /// <summary>What a host is told about itself. Its pods get their addresses from a part of
     /// <see cref="ClusterConfiguration.DefaultPodSubnet"/> that is its own whatever other hosts come and go.</summary>
-    public static HostConfiguration SettingsOf(ClusterHost host) =>
+    public HostConfiguration SettingsOf(ClusterHost host) =>
         new()
         {
+            Runtime = host.Role is HostRole.ControlPlane or HostRole.Worker ? Runtime : PodRuntime.Hollow,
             KubeletArguments =
             [
                 KeyValuePair.Create("pod-cidr", $"10.244.{host.IPAddress.GetAddressBytes()[^1]}.0/24"),
                 KeyValuePair.Create("node-labels", $"topology.kubernetes.io/zone={host.Zone}"),
+                .. RunsContainers ? new[] { KeyValuePair.Create("image-pull-netns", new ClusterNetwork(this).MachineNamespace) } : [],
             ],
         };
 

@@ -99,7 +99,9 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
     private async Task<ClusterSpec> NewAsync(ClusterOptions options, DebianPackages packages, CancellationToken cancel)
     {
         var network = await NetworkAsync(options.Network, packages, cancel);
-        var spec = ClusterSpec.Create(options, SubnetClaims.OfThisMachine().Claim(directory.Path), network);
+        var obstacle = network == HostRange.Loopback ? "hosts that are loopback addresses have no network for pods" : null;
+        var runtime = await new ContainerSupport(steps).ChooseAsync(options.Runtime, obstacle, directory.Path, cancel);
+        var spec = ClusterSpec.Create(options, SubnetClaims.OfThisMachine().Claim(directory.Path), network) with { Runtime = runtime };
         directory.Save(spec);
         return spec;
     }
@@ -158,6 +160,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
                 ("--zones", spec.Zones, options.Zones, spec.Zones != options.Zones),
                 ("--key-algorithm", spec.KeyAlgorithm, options.KeyAlgorithm, spec.KeyAlgorithm != options.KeyAlgorithm),
                 ("--network", spec.NetworkKind, options.Network, spec.NetworkKind != options.Network),
+                ("--runtime", spec.Runtime, options.Runtime, spec.Runtime != options.Runtime),
                 ("--load-balancer", spec.LoadBalancer, options.LoadBalancer, moves),
                 (
                     "--control-plane-endpoint",

@@ -32,7 +32,7 @@ public sealed class HostDaemons(ClusterSpec spec, ClusterHost host, HostPaths pa
 
     /// <summary>The names of a host's daemons, whatever programs do it.</summary>
     public static IReadOnlyList<string> NamesOn(ClusterHost host) =>
-        host.Role == HostRole.LoadBalancer ? [HostBalancer.Component, VirtualAddressHolder] : ["kubelet"];
+        host.Role == HostRole.LoadBalancer ? [HostBalancer.Component, VirtualAddressHolder] : ["kubelet", HostContainerd.Component];
 
     public Daemon Daemon() =>
         host.Role != HostRole.LoadBalancer ? Kubelet()
@@ -74,6 +74,7 @@ public sealed class HostDaemons(ClusterSpec spec, ClusterHost host, HostPaths pa
             program,
             host.Role == HostRole.ControlPlane,
             withApiServer: host.Role != HostRole.Etcd,
-            ClusterSpec.SettingsOf(host).KubeletArguments
+            spec.SettingsOf(host).RunsContainers,
+            spec.SettingsOf(host).KubeletArguments
         );
 }

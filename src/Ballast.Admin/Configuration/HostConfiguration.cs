@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Admin.Hosts;
 
 namespace Ballast.Admin.Configuration;
 
@@ -14,12 +15,20 @@ public sealed record HostConfiguration
     /// <summary>Flags of the kubelet; each wins over the one of the same name.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> KubeletArguments { get; init; } = [];
 
+    /// <summary>What runs its ordinary pods; null until that is decided.</summary>
+    public PodRuntime? Runtime { get; init; }
+
+    public bool RunsContainers => Runtime == PodRuntime.Containerd;
+
+    /// <summary>A container runtime that the machine already has, <c>unix:///PATH</c>; null for a containerd of the host's own.</summary>
+    public string? CriSocket { get; init; }
+
     /// <summary>Checks whose failure is only a warning.</summary>
     public IReadOnlyList<string> IgnorePreflightErrors { get; init; } = [];
 
     internal static HostConfiguration From(ConfigurationNode registration, ConfigurationNode endpoint)
     {
-        registration.Ignore("criSocket", "imagePullPolicy", "imagePullSerial");
+        registration.Ignore("imagePullPolicy", "imagePullSerial");
         if (registration.Children("taints").Count > 0)
             throw registration.Wrong(
                 "taints",
@@ -29,6 +38,7 @@ public sealed record HostConfiguration
         return new()
         {
             Name = registration.Text("name", ""),
+            CriSocket = registration.Text("criSocket"),
             KubeletArguments = registration.Arguments("kubeletExtraArgs"),
             IgnorePreflightErrors = registration.Texts("ignorePreflightErrors"),
             AdvertiseAddress =

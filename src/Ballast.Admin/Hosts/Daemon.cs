@@ -14,6 +14,9 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
 {
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
+    /// <summary>Another daemon, which is started and restarted with this one.</summary>
+    public Daemon? Requires { get; init; }
+
     /// <summary>The file that keeps it running.</summary>
     public string FileOn(HostPaths paths) => SystemdUnit.IsUsedOn(paths) ? new SystemdUnit(this).File : paths.Supervisor(Name);
 
@@ -21,6 +24,7 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
     /// started.</summary>
     public bool EnsureRunning(HostPaths paths)
     {
+        Requires?.EnsureRunning(paths);
         if (SystemdUnit.IsUsedOn(paths))
             return new SystemdUnit(this).EnsureRunning();
         var script = paths.Supervisor(Name);
@@ -49,6 +53,8 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
     /// on.</summary>
     public async Task RestartAsync(HostPaths paths, TimeProvider time, CancellationToken cancel)
     {
+        if (Requires is { } required && !required.IsWritten(paths))
+            await required.RestartAsync(paths, time, cancel);
         if (SystemdUnit.IsUsedOn(paths))
         {
             new SystemdUnit(this).Restart();
@@ -59,6 +65,10 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
         await new HostProcesses(paths).StopDaemonAsync(Name, Name == "load-balancer" ? TimeSpan.Zero : Grace, time, cancel);
         EnsureRunning(paths);
     }
+
+    private bool IsWritten(HostPaths paths) =>
+        File.Exists(FileOn(paths))
+        && File.ReadAllText(FileOn(paths)) == (SystemdUnit.IsUsedOn(paths) ? new SystemdUnit(this).Render() : Script(paths));
 
     private string Script(HostPaths paths)
     {

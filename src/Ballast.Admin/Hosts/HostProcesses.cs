@@ -14,6 +14,8 @@ public sealed partial class HostProcesses(HostPaths paths)
     /// <summary>Holds the host's root folder.</summary>
     public const string Marker = "BALLAST_HOST";
 
+    private const string Container = "container";
+
     private const int Sigcont = 18;
     private const int Sigkill = 9;
     private const int Sigstop = 19;
@@ -24,7 +26,8 @@ public sealed partial class HostProcesses(HostPaths paths)
     private static readonly string[][] StopOrder =
     [
         ["supervisor"],
-        ["kubelet"],
+        ["kubelet", HostContainerd.Component],
+        [Container],
         ["backup-controller", "kube-scheduler", "kube-controller-manager"],
         ["virtual-address"],
         ["load-balancer"],
@@ -32,7 +35,11 @@ public sealed partial class HostProcesses(HostPaths paths)
         ["etcd"],
     ];
 
-    /// <summary>All there are now.</summary>
+    private static readonly TimeSpan UntilReaped = TimeSpan.FromSeconds(30);
+
+    private readonly HostContainerd _containerd = new(paths);
+
+    /// <summary>All there are now, except those in containers.</summary>
     public IReadOnlyList<HostProcess> List()
     {
         // Preceded by a NUL, so that the end of another variable's value does not count.
@@ -48,7 +55,7 @@ public sealed partial class HostProcesses(HostPaths paths)
             try
             {
                 ReadOnlySpan<byte> environment = [0, .. File.ReadAllBytes(folder + "/environ")];
-                if (environment.IndexOf(marker) < 0)
+                if (environment.IndexOf(marker) < 0 || (IsInPod(folder) && !IsInPod("/proc/self")))
                     continue;
                 var stat = File.ReadAllText(folder + "/stat");
                 var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
@@ -93,7 +100,7 @@ public sealed partial class HostProcesses(HostPaths paths)
         bool IsDaemon(HostProcess process) => process.Component == daemon || process.Supervises(daemon);
     }
 
-    /// <summary>SIGKILL to everything, until nothing is left.</summary>
+    /// <summary>SIGKILL to everything, until nothing is left, not even a mount.</summary>
     public async Task KillAsync(TimeProvider time, CancellationToken cancel)
     {
         // What could start others goes first; a second look finds what was started meanwhile.
@@ -102,6 +109,18 @@ public sealed partial class HostProcesses(HostPaths paths)
             SignalAll(Sigkill, p => p.Component == "supervisor");
             SignalAll(Sigkill, _ => true);
         } while (!await GoneAsync(_ => true, TimeSpan.FromMilliseconds(500), time, cancel));
+        for (var start = time.GetTimestamp(); ; await Task.Delay(TimeSpan.FromMilliseconds(50), time, cancel))
+        {
+            try
+            {
+                _containerd.PowerOff();
+                return;
+            }
+            catch (IOException) when (time.GetElapsedTime(start) < UntilReaped)
+            {
+                // A cgroup stays busy for a moment after its last process.
+            }
+        }
     }
 
     public void Pause() => SignalAll(Sigstop, _ => true);
@@ -126,10 +145,16 @@ public sealed partial class HostProcesses(HostPaths paths)
     /// <summary>Tells one process of a component to read its configuration again (SIGUSR2), where it is there.</summary>
     public void Reload(string component, int id) => SignalAll(Sigusr2, p => p.Component == component && p.Id == id);
 
+    /// <summary>A pod chooses its own environment and command line, and must not pass for a daemon by them.</summary>
+    private static bool IsInPod(string process) => File.ReadAllText(process + "/cgroup").Contains("/kubepods/", StringComparison.Ordinal);
+
+    private IEnumerable<HostProcess> WithContainers() =>
+        List().Concat(_containerd.Processes().Select(id => new HostProcess(id, Container, StartTicks: 0, Paused: false)));
+
     private int SignalAll(int signal, Func<HostProcess, bool> which)
     {
         var sent = 0;
-        foreach (var process in List().Where(which))
+        foreach (var process in WithContainers().Where(which))
         {
             if (Kill(process.Id, signal) == 0)
                 sent++;
@@ -140,7 +165,7 @@ public sealed partial class HostProcesses(HostPaths paths)
     private async Task<bool> GoneAsync(Func<HostProcess, bool> which, TimeSpan within, TimeProvider time, CancellationToken cancel)
     {
         var start = time.GetTimestamp();
-        while (List().Any(which))
+        while (WithContainers().Any(which))
         {
             if (time.GetElapsedTime(start) > within)
                 return false;

@@ -10,16 +10,19 @@ public static partial class KubeletDaemon
     /// <param name="program">Full path of the ballast executable.</param>
     /// <param name="isControlPlane">Registers the node with the taint of control planes.</param>
     /// <param name="withApiServer">False where it runs its manifests and nothing else.</param>
+    /// <param name="runsContainers">False for hollow pods.</param>
     /// <param name="arguments">Further flags; each wins over the one of the same name.</param>
     public static Daemon Of(
         Host host,
         string program,
         bool isControlPlane,
         bool withApiServer,
+        bool runsContainers,
         IEnumerable<KeyValuePair<string, string>> arguments
     )
     {
         var (paths, further) = (host.Paths, arguments.ToList());
+        var containerd = new HostContainerd(paths);
         List<string> flags =
         [
             $"--config={paths.KubeletConfig}",
@@ -27,15 +30,17 @@ public static partial class KubeletDaemon
             $"--log-dir={paths.Logs}",
             $"--hostname-override={host.Name}",
             $"--node-ip={host.Address}",
-            "--container-runtime-endpoint=hollow://",
+            RuntimeFlag + (runsContainers ? containerd.Endpoint : "hollow://"),
             "--static-pod-runtime-endpoint=process://",
         ];
+        if (runsContainers)
+            flags.Add($"--cgroup-root={containerd.CgroupRoot}");
         if (withApiServer)
             flags.Add($"--kubeconfig={paths.Kubeconfig("kubelet.conf")}");
         if (isControlPlane)
             flags.Add("--register-with-taints=node-role.kubernetes.io/control-plane=:NoSchedule");
         flags.RemoveAll(f => further.Any(a => f.StartsWith($"--{a.Key}=", StringComparison.Ordinal)));
-        return new("kubelet", [program, "kubelet", .. flags, .. further.Select(a => $"--{a.Key}={a.Value}")]);
+        return With(paths, program, [.. flags, .. further.Select(a => $"--{a.Key}={a.Value}")]);
     }
 
     /// <summary>Keeps the flags where kubeadm does, for those who come later.</summary>
@@ -55,9 +60,29 @@ public static partial class KubeletDaemon
             {
                 Hint = "run the command that set up this host again: ballast init phase kubelet-start, or ballast join",
             };
-        return new("kubelet", [program, "kubelet", .. Word().Matches(kept.Groups["flags"].Value).Select(w => w.Value.Trim('\''))]);
+        return With(paths, program, [.. Word().Matches(kept.Groups["flags"].Value).Select(w => w.Value.Trim('\''))]);
     }
 
+    /// <summary>The path of the CRI socket of a host that has been set up; null where pods are hollow, or there is no kubelet.</summary>
+    public static string? CriSocket(HostPaths paths) =>
+        File.Exists(paths.KubeletFlags)
+            ? Kept(paths, "ballast").Command.LastOrDefault(f => f.StartsWith(SocketFlag, StringComparison.Ordinal))?[SocketFlag.Length..]
+            : null;
+
+    /// <summary>Whether a host that has been set up runs real containers.</summary>
+    public static bool RunsContainers(HostPaths paths) => CriSocket(paths) is not null;
+
+    private static Daemon With(HostPaths paths, string program, IReadOnlyList<string> flags)
+    {
+        var containerd = new HostContainerd(paths);
+        return new("kubelet", [program, "kubelet", .. flags])
+        {
+            Requires = flags.Contains(RuntimeFlag + containerd.Endpoint) ? containerd.Daemon(program) : null,
+        };
+    }
+
+    private const string RuntimeFlag = "--container-runtime-endpoint=";
+    private const string SocketFlag = RuntimeFlag + "unix://";
     private const string FlagsVariable = "KUBELET_KUBEADM_ARGS";
 
     [GeneratedRegex($"^{FlagsVariable}=\"(?<flags>.*)\"$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]

@@ -8,7 +8,14 @@ internal sealed class SystemdUnit(Daemon daemon)
     /// <summary>Exists where systemd is the machine's init.</summary>
     private const string Running = "/run/systemd/system";
 
-    public string File => $"/etc/systemd/system/{daemon.Name}.service";
+    /// <summary>The unit <c>containerd</c> is Debian's or Docker's.</summary>
+    private const string Containerd = "ballast-containerd";
+
+    public string File => FileOf(Name);
+
+    private string Name => daemon.Name == HostContainerd.Component ? Containerd : daemon.Name;
+
+    private static string[] Installed => System.IO.File.Exists(FileOf(Containerd)) ? ["kubelet", Containerd] : ["kubelet"];
 
     /// <summary>Is this the machine itself, and does systemd run on it?</summary>
     public static bool IsUsedOn(HostPaths paths) => paths.Root == "/" && Directory.Exists(Running);
@@ -17,8 +24,8 @@ internal sealed class SystemdUnit(Daemon daemon)
     public bool EnsureRunning()
     {
         Write();
-        var ran = Systemctl.Run("is-active", "--quiet", daemon.Name) == 0;
-        Systemctl.MustRun("enable", "--quiet", "--now", daemon.Name);
+        var ran = Systemctl.Run("is-active", "--quiet", Name) == 0;
+        Systemctl.MustRun("enable", "--quiet", "--now", Name);
         return !ran;
     }
 
@@ -26,21 +33,26 @@ internal sealed class SystemdUnit(Daemon daemon)
     public void Restart()
     {
         Write();
-        Systemctl.MustRun("enable", "--quiet", daemon.Name);
-        Systemctl.MustRun("restart", daemon.Name);
+        Systemctl.MustRun("enable", "--quiet", Name);
+        Systemctl.MustRun("restart", Name);
     }
 
-    /// <summary>Stops it until it is started, or the machine is.</summary>
-    public static void Stop(string name) => Systemctl.MustRun("stop", name);
+    /// <summary>Stops the host's daemons until they are started, or the machine is.</summary>
+    public static void StopAll() => Systemctl.MustRun(["stop", .. Installed]);
 
-    /// <summary>Stops it and takes the unit away.</summary>
-    public static void Remove(string name)
+    /// <summary>Stops the host's daemons and takes their units away.</summary>
+    public static void RemoveAll()
     {
-        Systemctl.Run("disable", "--quiet", "--now", name);
+        foreach (var name in Installed)
+        {
+            Systemctl.Run("disable", "--quiet", "--now", name);
+            System.IO.File.Delete(FileOf(name));
+        }
         SystemdRenewal.Remove();
-        System.IO.File.Delete($"/etc/systemd/system/{name}.service");
         Systemctl.MustRun("daemon-reload");
     }
+
+    private static string FileOf(string unit) => $"/etc/systemd/system/{unit}.service";
 
     private void Write()
     {
@@ -60,7 +72,7 @@ internal sealed class SystemdUnit(Daemon daemon)
             [Unit]
             Description={daemon.Name} of Ballast
             Wants=network-online.target
-            After=network-online.target
+            After=network-online.target{(daemon.Requires is null ? "" : $" {Containerd}.service")}
             StartLimitIntervalSec=0
 
             [Service]

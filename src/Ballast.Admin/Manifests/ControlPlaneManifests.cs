@@ -128,6 +128,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
             $"ballast/kube-controller-manager:{version}",
             [
                 "kube-controller-manager",
+                "--allocate-node-cidrs=true",
                 $"--authentication-kubeconfig={paths.Kubeconfig("controller-manager.conf")}",
                 $"--authorization-kubeconfig={paths.Kubeconfig("controller-manager.conf")}",
                 $"--bind-address={address}",

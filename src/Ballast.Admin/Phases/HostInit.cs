@@ -22,15 +22,18 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
         CancellationToken cancel
     )
     {
-        using var context = new PhaseContext(init.Cluster, host, init.Host, program, steps, time)
+        IReadOnlyList<IPhase> phases = only is null
+            ? HostPhases.Without(HostPhases.Init, init.SkipPhases)
+            : [HostPhases.Find(HostPhases.Init, only)];
+        var startsKubelet = !dryRun && phases.Any(p => p is KubeletStartPhase);
+        var settings = await new MachineRuntime(host.Paths, steps).DecideAsync(init.Host, startsKubelet, cancel);
+        using var context = new PhaseContext(init.Cluster, host, settings, program, steps, time)
         {
             Patience = patience,
             Tokens = init.Tokens,
             CertificateKey = certificateKey,
         };
-        IReadOnlyList<IPhase> phases = only is null
-            ? HostPhases.Without(HostPhases.Init, init.SkipPhases)
-            : [HostPhases.Find(HostPhases.Init, only)];
+
         if (dryRun)
             HostPhases.List(phases, context);
         else

@@ -51,7 +51,8 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
             },
             cancel
         );
-        using var context = new PhaseContext(cluster, host, join.Host, program, steps, time)
+        var settings = await new MachineRuntime(host.Paths, steps).DecideAsync(join.Host, startsKubelet: !dryRun, cancel);
+        using var context = new PhaseContext(cluster, host, settings, program, steps, time)
         {
             IsControlPlane = join.ControlPlane,
             HasEtcd = join.ControlPlane && cluster.ExternalEtcd is null,

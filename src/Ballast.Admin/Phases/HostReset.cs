@@ -3,6 +3,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
 using Ballast.Client;
+using Ballast.ComponentBase.Linux;
 using Ballast.Etcd;
 using k8s;
 using k8s.Autorest;
@@ -68,7 +69,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
             async token =>
             {
                 if (SystemdUnit.IsUsedOn(paths))
-                    SystemdUnit.Remove("kubelet");
+                    SystemdUnit.RemoveAll();
                 await processes.StopAsync(Grace, time, token);
                 return "";
             },
@@ -192,6 +193,8 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
 
     private string DeleteFiles()
     {
+        MountTable.UnmountBelow(paths.KubeletData);
+        new HostContainerd(paths).Delete();
         foreach (
             var folder in new[]
             {

@@ -65,5 +65,12 @@ public sealed class KubeletStartPhase : IPhase
     }
 
     private static Daemon Daemon(PhaseContext context) =>
-        KubeletDaemon.Of(context.Host, context.Program, context.IsControlPlane, context.IsNode, context.Settings.KubeletArguments);
+        KubeletDaemon.Of(
+            context.Host,
+            context.Program,
+            context.IsControlPlane,
+            context.IsNode,
+            context.Settings.RunsContainers,
+            context.Settings.KubeletArguments
+        );
 }

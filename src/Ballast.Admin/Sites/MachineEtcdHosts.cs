@@ -111,7 +111,7 @@ public sealed class MachineEtcdHosts : IEtcdHosts
     public async Task<string> StopAsync(CancellationToken cancel)
     {
         if (SystemdUnit.IsUsedOn(Paths))
-            SystemdUnit.Stop("kubelet");
+            SystemdUnit.StopAll();
         var processes = new HostProcesses(Paths);
         await (processes.List().Any(p => p.Paused) ? processes.KillAsync(_time, cancel) : processes.StopAsync(Grace, _time, cancel));
         return _host.Name;

@@ -23,6 +23,7 @@ internal sealed class KubeletConfiguration
     public string? NodeStatusUpdateFrequency { get; set; }
     public string? NodeStatusReportFrequency { get; set; }
     public int? NodeLeaseDurationSeconds { get; set; }
+    public string? CgroupRoot { get; set; }
     public int? MaxPods { get; set; }
 
     [YamlMember(Alias = "podCIDR", ApplyNamingConventions = false)]

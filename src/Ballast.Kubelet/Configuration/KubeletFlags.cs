@@ -81,6 +81,12 @@ internal sealed class KubeletFlags(FlagSet flags)
         "",
         "What runs static pods, where it is another."
     );
+    private readonly Flag<string> _cgroupRoot = flags.String("cgroup-root", "/", "The cgroup below which pods run.");
+    private readonly Flag<string> _pullNetns = flags.String(
+        "image-pull-netns",
+        "",
+        "The path of a network namespace to pull images in, for a containerd that has no route to registries."
+    );
     private readonly Flag<TimeSpan> _statusUpdate = flags.Duration(
         "node-status-update-frequency",
         TimeSpan.FromSeconds(10),
@@ -134,6 +140,8 @@ internal sealed class KubeletFlags(FlagSet flags)
             Network(Choose(_podCidr, file.PodCidr))
         )
         {
+            CgroupRoot = Path.GetFullPath(Choose(_cgroupRoot, file.CgroupRoot), "/"),
+            ImagePullNetns = NullIfEmpty(_pullNetns.Value),
             RotateCertificates = Choose(_rotate, file.RotateCertificates),
             ClusterDns = _clusterDns.IsSet ? _clusterDns.Value : file.ClusterDns ?? [],
             ClusterDomain = Choose(_clusterDomain, file.ClusterDomain),

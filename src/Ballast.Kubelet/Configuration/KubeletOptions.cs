@@ -27,6 +27,12 @@ internal sealed record KubeletOptions(
     IPNetwork? PodCidr
 )
 {
+    /// <summary>The cgroup that <c>kubepods</c> is made in.</summary>
+    public string CgroupRoot { get; init; } = "/";
+
+    /// <summary>The path of the network namespace in which images are pulled; null for the runtime's own.</summary>
+    public string? ImagePullNetns { get; init; }
+
     /// <summary>Ask for the next client certificate before the present one ends.</summary>
     public bool RotateCertificates { get; init; }
 

@@ -7,7 +7,7 @@ namespace Ballast.Kubelet.Containerd;
 /// <summary><c>ballast containerd</c>: writes the configuration, and becomes containerd.</summary>
 public static partial class ContainerdCommand
 {
-    private const string Program = "/usr/bin/containerd";
+    private const string Program = "containerd";
 
     public static Command Create() =>
         ComponentCommand.Create("containerd", "Runs Debian's containerd for a kubelet, with a configuration that pulls nothing.", flags =>
@@ -43,6 +43,6 @@ public static partial class ContainerdCommand
         );
     }
 
-    [LibraryImport("libc", EntryPoint = "execv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "execvp", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Execute(string path, string?[] arguments);
 }

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Ballast.ComponentBase.Commands;
+using Ballast.Kubelet.Runtimes;
 
 namespace Ballast.Kubelet.Containerd;
 
@@ -9,8 +9,7 @@ namespace Ballast.Kubelet.Containerd;
 /// <param name="socket">The path of containerd's socket.</param>
 public sealed class ContainerdImages(string socket)
 {
-    // Where containerd keeps what comes in through CRI.
-    private const string Namespace = "k8s.io";
+    private const string LoadedLabel = "ballast.dev/loaded";
 
     /// <summary>What ctr says of a file that is something else.</summary>
     private static readonly string[] NoArchive = ["unrecognized image format", "archive/tar", "unexpected EOF"];
@@ -22,62 +21,50 @@ public sealed class ContainerdImages(string socket)
     {
         if (!File.Exists(path))
             throw new UsageException($"{path} does not exist");
-        var output = await RunAsync($"cannot load {path}", ["images", "import", path], cancel);
-        return
+        var output = await RunAsync($"cannot load {path}", ["images", "import", Path.GetFullPath(path)], cancel);
+        string[] names =
         [
-            .. output.Split('\n').Where(line => line.StartsWith("unpacking ", StringComparison.Ordinal)).Select(line => line.Split(' ')[1]),
+            .. output.Where(line => line.StartsWith("unpacking ", StringComparison.Ordinal)).Select(line => line.Split(' ')[1]),
         ];
+        // The garbage collector leaves them alone: no registry could give them back.
+        foreach (var name in names)
+            await RunAsync($"cannot load {path}", ["images", "label", name, LoadedLabel + "=true"], cancel);
+        return names;
     }
 
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancel) =>
         [
-            .. (await RunAsync("cannot list images", ["images", "list", "--quiet"], cancel))
-                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                .Where(name => !name.StartsWith("sha256:", StringComparison.Ordinal)),
+            .. (await RunAsync("cannot list images", ["images", "list", "--quiet"], cancel)).Where(name =>
+                !name.StartsWith("sha256:", StringComparison.Ordinal)
+            ),
         ];
 
-    /// <exception cref="UsageException">There is no such image.</exception>
-    public async Task RemoveAsync(string image, CancellationToken cancel)
+    /// <summary>The names of the images that came from an archive.</summary>
+    internal Task<string[]> ListLoadedAsync(CancellationToken cancel) =>
+        new Ctr(socket).RunAsync(["images", "list", "--quiet", $"labels.\"{LoadedLabel}\"==true"], cancel);
+
+    /// <returns>The image's whole name; nothing where it was not there.</returns>
+    /// <exception cref="UsageException">Pods cannot do without it, or containerd does not answer.</exception>
+    public async Task<IReadOnlyList<string>> RemoveAsync(string image, CancellationToken cancel)
     {
+        image = ImageName.Qualify(image);
+        if (image == PauseImage.Reference)
+            throw new UsageException($"{image} cannot be removed: every pod needs it");
         if (!(await ListAsync(cancel)).Contains(image))
-            throw new UsageException($"there is no image {image}: `ballast image list` shows those that are there");
+            return [];
         await RunAsync($"cannot remove {image}", ["images", "remove", "--sync", image], cancel);
+        return [image];
     }
 
-    private async Task<string> RunAsync(string failure, string[] arguments, CancellationToken cancel)
-    {
-        var start = new ProcessStartInfo("ctr", ["--address", socket, "--namespace", Namespace, .. arguments])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Start(start);
-        try
-        {
-            var output = process.StandardOutput.ReadToEndAsync(cancel);
-            var errors = process.StandardError.ReadToEndAsync(cancel);
-            await process.WaitForExitAsync(cancel);
-            if (process.ExitCode == 0)
-                return await output;
-            var reason = (await errors).Split('\n', StringSplitOptions.RemoveEmptyEntries).LastOrDefault() ?? "no message";
-            throw new UsageException($"{failure}: {Explain(reason)}");
-        }
-        finally
-        {
-            if (!process.HasExited)
-                process.Kill();
-        }
-    }
-
-    private static Process Start(ProcessStartInfo start)
+    private async Task<string[]> RunAsync(string failure, string[] arguments, CancellationToken cancel)
     {
         try
         {
-            return Process.Start(start)!;
+            return await new Ctr(socket).RunAsync(arguments, cancel);
         }
-        catch (System.ComponentModel.Win32Exception)
+        catch (RuntimeException e)
         {
-            throw new UsageException("the program ctr is missing: it comes with Debian's package containerd");
+            throw new UsageException($"{failure}: {Explain(e.Message)}");
         }
     }
 

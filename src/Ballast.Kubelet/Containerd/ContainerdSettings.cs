@@ -58,6 +58,12 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
               sandbox_image = "{PauseImage.Reference}"
               # Where this machine does not let anyone be spared by the OOM killer, containers do without.
               restrict_oom_score_adj = {(CanLowerOomScores ? "false" : "true")}
+              netns_mounts_under_state_dir = true
+
+              [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
+                runtime_type = "io.containerd.runc.v2"
+                [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
+                  Root = "{State}/runc"
 
               [plugins."io.containerd.grpc.v1.cri".cni]
                 bin_dir = "{NetworkPlugins}"

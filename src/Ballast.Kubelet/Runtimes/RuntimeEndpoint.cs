@@ -57,7 +57,11 @@ internal static class RuntimeEndpoint
                 options.PodLogsFolder,
                 Path.Combine(options.RootFolder, "seccomp"),
                 new PodDns(options.ClusterDns, options.ClusterDomain)
-            ),
+            )
+            {
+                Cgroups = new(new(options.CgroupRoot)),
+                Pull = options.ImagePullNetns is { } netns ? new NamespacedPulls(socket, netns).PullAsync : null,
+            },
             cancel => PauseImage.EnsureAsync(connection, socket, cancel),
             time,
             logs.CreateLogger<CriRuntime>()

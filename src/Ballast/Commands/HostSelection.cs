@@ -33,9 +33,17 @@ internal sealed class HostSelection
         DefaultValueFactory = _ => [],
     };
 
+    private readonly RuntimeOption _runtime = new();
+
+    private readonly Option<string?> _criSocket = new("--cri-socket")
+    {
+        Description = "Use the container runtime at this socket. Default: the host gets a containerd of its own.",
+        HelpName = "unix:///PATH",
+    };
+
     public HostSelection(Command command)
     {
-        foreach (var option in new Option[] { _root, _name, _address, _ignored })
+        foreach (var option in new Option[] { _root, _name, _address, _ignored, _runtime, _criSocket })
             command.Options.Add(option);
     }
 
@@ -53,6 +61,8 @@ internal sealed class HostSelection
         file with
         {
             Name = result.GetValue(_name) ?? file.Name,
+            Runtime = _runtime.Of(result),
+            CriSocket = result.GetValue(_criSocket) ?? file.CriSocket,
             AdvertiseAddress =
                 result.GetValue(_address) is not { } text ? file.AdvertiseAddress
                 : IPAddress.TryParse(text, out var address) ? address

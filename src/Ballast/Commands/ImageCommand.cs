@@ -1,37 +1,39 @@
 using System.CommandLine;
+using Ballast.Admin;
+using Ballast.Admin.Hosts;
+using Ballast.ComponentBase.Commands;
 using Ballast.Kubelet.Containerd;
 
 namespace Ballast.Commands;
 
-/// <summary><c>ballast image load|list|remove</c>: the images that pods of this machine can run without a registry.</summary>
+/// <summary><c>ballast image load|list|remove</c>: the images that pods can run without a registry.</summary>
 internal static class ImageCommand
 {
-    public static Command Create()
-    {
-        var command = new Command("image", "Load, list and remove the images of a containerd on this machine.").WithExamples(
-            "ballast image load app.tar"
-        );
-        command.Subcommands.Add(Load());
-        command.Subcommands.Add(List());
-        command.Subcommands.Add(Remove());
-        return command;
-    }
+    public static Command Create() =>
+        new Command("image", "Load, list and remove images, on all nodes of a cluster or on this machine.")
+        {
+            Load(),
+            List(),
+            Remove(),
+        }.WithExamples("ballast image load app.tar");
 
     private static Command Load()
     {
-        var command = new Command("load", "Load the images of an archive, as `docker save` writes it.").WithExamples(
+        var file = new Argument<string>("FILE") { Description = "The archive." };
+        var command = new Command("load", "Load the images of an archive, as `docker save` writes it.") { file }.WithExamples(
             "ballast image load app.tar"
         );
-        var file = new Argument<string>("FILE") { Description = "The archive." };
-        var address = Address();
-        command.Add(file);
-        command.Add(address);
+        var nodes = new Nodes(command);
         command.OnRun(
             async (result, cancel) =>
             {
-                foreach (var image in await new ContainerdImages(result.GetValue(address)!).LoadAsync(result.GetValue(file)!, cancel))
-                    Console.WriteLine($"{image} is loaded.");
-                return 0;
+                foreach (var (image, where) in await nodes.AskAsync(result, images => images.LoadAsync(result.GetValue(file)!, cancel)))
+                {
+                    Console.WriteLine($"{image} is loaded on {string.Join(", ", where)}.");
+                    if (image.EndsWith(":latest", StringComparison.Ordinal))
+                        Console.WriteLine("Pods pull the tag latest anyway, unless they say imagePullPolicy: IfNotPresent.");
+                }
+                return nodes.ExitCode;
             }
         );
         return command;
@@ -39,15 +41,14 @@ internal static class ImageCommand
 
     private static Command List()
     {
-        var command = new Command("list", "Print the names of all images.").WithExamples("ballast image list");
-        var address = Address();
-        command.Add(address);
+        var command = new Command("list", "List the images, and the nodes that have them.").WithExamples("ballast image list");
+        var (nodes, output) = (new Nodes(command), new Output(command));
         command.OnRun(
             async (result, cancel) =>
             {
-                foreach (var image in await new ContainerdImages(result.GetValue(address)!).ListAsync(cancel))
-                    Console.WriteLine(image);
-                return 0;
+                var found = await nodes.AskAsync(result, images => images.ListAsync(cancel));
+                output.Write(result, found, ("IMAGE", i => i.Image), ("NODES", i => string.Join(',', i.Nodes)));
+                return nodes.ExitCode;
             }
         );
         return command;
@@ -55,24 +56,71 @@ internal static class ImageCommand
 
     private static Command Remove()
     {
-        var command = new Command("remove", "Remove an image. Containers that run go on.").WithExamples(
-            "ballast image remove docker.io/library/app:1"
+        var name = new Argument<string>("IMAGE") { Description = "Its name, as a pod would spell it." };
+        var command = new Command("remove", "Remove an image. Running containers are not affected.") { name }.WithExamples(
+            "ballast image remove app:1"
         );
-        var image = new Argument<string>("IMAGE") { Description = "Its whole name, as `ballast image list` prints it." };
-        var address = Address();
-        command.Add(image);
-        command.Add(address);
+        var nodes = new Nodes(command);
         command.OnRun(
             async (result, cancel) =>
             {
-                await new ContainerdImages(result.GetValue(address)!).RemoveAsync(result.GetValue(image)!, cancel);
-                Console.WriteLine($"{result.GetValue(image)} is removed.");
-                return 0;
+                if (await nodes.AskAsync(result, images => images.RemoveAsync(result.GetValue(name)!, cancel)) is not [var (image, where)])
+                    throw new ClusterException($"there is no image {result.GetValue(name)}") { Hint = "ballast image list" };
+                Console.WriteLine($"{image} is removed from {string.Join(", ", where)}.");
+                return nodes.ExitCode;
             }
         );
         return command;
     }
 
-    private static Option<string> Address() =>
-        new("--address") { Description = "The path of containerd's socket.", DefaultValueFactory = _ => "/run/containerd/containerd.sock" };
+    private sealed record ImageOnNodes(string Image, IReadOnlyList<string> Nodes);
+
+    /// <summary>The nodes that run containers. One that is down does not keep the others from being served.</summary>
+    private sealed class Nodes(Command command)
+    {
+        private readonly SiteSelection _site = new(command);
+
+        /// <summary>1 if a node was left out.</summary>
+        public int ExitCode { get; private set; }
+
+        public async Task<IReadOnlyList<ImageOnNodes>> AskAsync(ParseResult result, Func<ContainerdImages, Task<IReadOnlyList<string>>> ask)
+        {
+            var hosts = _site.Of(result).Hosts.Select(h => h.Host).Where(h => KubeletDaemon.RunsContainers(h.Paths)).ToList();
+            if (hosts.Count == 0)
+                throw new ClusterException("pods are hollow here, and use no images")
+                {
+                    Hint = "create a cluster with --runtime containerd",
+                };
+            var answers = await Task.WhenAll(hosts.Select(host => AnswerAsync(host, ask)));
+            if (answers.All(a => a.Failure is not null))
+                throw new ClusterException(answers[0].Failure!);
+            foreach (var (node, _, failure) in answers.Where(a => a.Failure is not null))
+            {
+                await Console.Error.WriteLineAsync($"{node} was left out: {failure}");
+                ExitCode = 1;
+            }
+            return
+            [
+                .. answers
+                    .SelectMany(a => a.Images, (a, image) => (a.Node, Image: image))
+                    .GroupBy(a => a.Image, a => a.Node, (image, nodes) => new ImageOnNodes(image, [.. nodes]))
+                    .OrderBy(i => i.Image, StringComparer.Ordinal),
+            ];
+        }
+
+        private static async Task<(string Node, IReadOnlyList<string> Images, string? Failure)> AnswerAsync(
+            Host host,
+            Func<ContainerdImages, Task<IReadOnlyList<string>>> ask
+        )
+        {
+            try
+            {
+                return (host.Name, await ask(new ContainerdImages(KubeletDaemon.CriSocket(host.Paths)!)), null);
+            }
+            catch (UsageException failed)
+            {
+                return (host.Name, [], failed.Message);
+            }
+        }
+    }
 }

@@ -49,6 +49,7 @@ internal static class UpCommand
                 "Whether each host is a network namespace of this machine, or a loopback address; namespaces where root may make them.",
         };
         network.AcceptOnlyFromAmong("namespaces", "loopback");
+        var runtime = new RuntimeOption();
         var allowEven = new Option<bool>("--allow-even-etcd")
         {
             Description = "Allow an even number of etcd members. It survives no more failures than one member less.",
@@ -75,6 +76,7 @@ internal static class UpCommand
                 loadBalancer,
                 endpoint,
                 network,
+                runtime,
                 allowEven,
                 wait,
                 file,
@@ -115,6 +117,7 @@ internal static class UpCommand
                         options.Network,
                         network.Name
                     ),
+                    Runtime = Given(runtime.Of(result), options.Runtime, runtime.Name),
                     AllowEvenEtcd = result.GetValue(allowEven) || options.AllowEvenEtcd,
                 };
                 var directory = cluster.Directory(result).Named(options.Name);
@@ -146,6 +149,7 @@ internal static class UpCommand
                 spec.Front is null ? $"; your load balancer has to forward it to {string.Join(", ", spec.ApiServers)}" : ""
             )}
               kubeconfig   {directory.AdminKubeconfig(spec)}
+              pods         {(spec.RunsContainers ? "containers, run by containerd" : "hollow: nothing runs in them")}
 
             Try next:
               export KUBECONFIG=$(./ballast kubeconfig{again})

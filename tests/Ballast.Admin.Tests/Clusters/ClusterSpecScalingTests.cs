@@ -55,5 +55,5 @@ public sealed class ClusterSpecScalingTests
     }
 
     private static string PodRangeOf(ClusterHost host) =>
-        ClusterSpec.SettingsOf(host).KubeletArguments.Single(a => a.Key == "pod-cidr").Value;
+        ClusterSpec.Create(new(), 10).SettingsOf(host).KubeletArguments.Single(a => a.Key == "pod-cidr").Value;
 }

@@ -29,6 +29,8 @@ public sealed class TestCluster : IAsyncDisposable
         var cluster = new TestCluster(Directory.CreateTempSubdirectory("ballast-it-").FullName, $"t{Random.Shared.Next(10000):0000}");
         try
         {
+            if (!options.Contains("--runtime"))
+                options = [.. options, "--runtime", "hollow"];
             // Most tests are about something else, and some have servers on loopback that hosts with a network could not reach.
             await cluster.UpAgainAsync(options.Contains("--network") ? options : [.. options, "--network", "loopback"]);
             cluster.Kubeconfig = (await cluster.BallastAsync("kubeconfig")).MustSucceed().Output.Trim();

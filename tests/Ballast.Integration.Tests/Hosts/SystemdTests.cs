@@ -15,6 +15,8 @@ public sealed class SystemdTests
         var init = await machine.RunAsync(
             TestCluster.Program,
             "init",
+            "--runtime",
+            "hollow",
             "--control-plane-endpoint",
             SystemdMachine.Name,
             "--apiserver-advertise-address",

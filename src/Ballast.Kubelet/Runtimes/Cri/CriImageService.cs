@@ -2,8 +2,13 @@ using Wire = global::Cri.V1;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
 
-internal sealed class CriImageService(CriConnection connection) : IImageService
+internal delegate Task ImagePull(string reference, RegistryCredentials? credentials, CancellationToken cancel);
+
+/// <param name="pull">Pulls in the runtime's place; null where that can reach registries itself.</param>
+internal sealed class CriImageService(CriConnection connection, ImagePull? pull = null) : IImageService
 {
+    private static readonly TimeSpan UntilNoticed = TimeSpan.FromMilliseconds(50);
+
     public async Task<Image?> FindAsync(string reference, CancellationToken cancel)
     {
         var answer = await connection
@@ -18,19 +23,17 @@ internal sealed class CriImageService(CriConnection connection) : IImageService
 
     public async Task PullAsync(string reference, IReadOnlyList<RegistryCredentials> credentials, CancellationToken cancel)
     {
-        var request = new Wire.PullImageRequest { Image = new() { Image = reference } };
         if (credentials.Count == 0)
         {
-            await PullAsync(request, cancel);
+            await PullOnceAsync(reference, null, cancel);
             return;
         }
         List<string> refusals = [];
-        foreach (var (user, password) in credentials)
+        foreach (var login in credentials)
         {
-            request.Auth = new() { Username = user, Password = password };
             try
             {
-                await PullAsync(request, cancel);
+                await PullOnceAsync(reference, login, cancel);
                 return;
             }
             catch (RuntimeException e)
@@ -41,6 +44,21 @@ internal sealed class CriImageService(CriConnection connection) : IImageService
         throw new RuntimeException(string.Join(", ", refusals.Distinct()));
     }
 
-    private async Task PullAsync(Wire.PullImageRequest request, CancellationToken cancel) =>
+    private async Task PullOnceAsync(string reference, RegistryCredentials? login, CancellationToken cancel)
+    {
+        if (pull is not null)
+        {
+            await pull(reference, login, cancel);
+            // The runtime hears of the image a moment later.
+            for (var tries = 0; tries < 100 && await FindAsync(reference, cancel) is null; tries++)
+                await Task.Delay(UntilNoticed, TimeProvider.System, cancel);
+            return;
+        }
+        var request = new Wire.PullImageRequest
+        {
+            Image = new() { Image = reference },
+            Auth = login is null ? null : new() { Username = login.UserName, Password = login.Password },
+        };
         await connection.Images.PullImageAsync(request, cancellationToken: cancel).Answer(cancel);
+    }
 }

@@ -39,7 +39,7 @@ internal sealed class CriRuntime : IRuntime
         _describeSandbox = new CriSandboxes(settings);
         _describeContainer = new CriContainers(settings);
         _rotation = new CriLogRotation(time, logger);
-        Images = new CriImageService(connection);
+        Images = new CriImageService(connection, settings.Pull);
         _following = Task.Run(FollowAsync);
     }
 
@@ -97,7 +97,7 @@ internal sealed class CriRuntime : IRuntime
             _containers.TryRemove(container.Id, out _);
         if (!_sandboxes.TryRemove(sandboxId, out var sandbox) || FindPodSandbox(sandbox.Config.Uid) is not null)
             return;
-        PodCgroup.Remove(sandbox.Config.Uid);
+        _settings.Cgroups.Remove(sandbox.Config.Uid);
         if (Directory.Exists(sandbox.Config.LogDirectory))
             Directory.Delete(sandbox.Config.LogDirectory, recursive: true);
     }

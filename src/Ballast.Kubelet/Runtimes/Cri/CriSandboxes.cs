@@ -27,7 +27,7 @@ internal sealed class CriSandboxes(CriSettings settings)
             Hostname = spec.HostNetwork == true ? "" : pod.Hostname,
             LogDirectory = settings.LogDirectory(pod.Metadata.NamespaceProperty, pod.Metadata.Name, pod.Metadata.Uid),
             DnsConfig = settings.Dns.For(pod),
-            Linux = new() { CgroupParent = PodCgroup.PathOf(pod), SecurityContext = Security(pod) },
+            Linux = new() { CgroupParent = settings.Cgroups.Of(pod).Name, SecurityContext = Security(pod) },
         };
         foreach (var (key, value) in pod.Metadata.Labels ?? new Dictionary<string, string>())
             config.Labels[key] = value;

@@ -9,6 +9,12 @@ internal sealed record CriSettings(string NodeIP, string LogsFolder, string Secc
     /// <summary>The memory that this machine has; what a pod asks for is seen against it.</summary>
     public long Memory { get; init; } = Nodes.Machine.TotalMemory;
 
+    /// <summary>Where the cgroups of pods are.</summary>
+    public PodCgroups Cgroups { get; init; } = new(new("/"));
+
+    /// <summary>Pulls images in the runtime's place; null where that can reach registries itself.</summary>
+    public ImagePull? Pull { get; init; }
+
     /// <summary>Upstream's folder of one pod's logs.</summary>
     public string LogDirectory(string ns, string name, string uid) => Path.Combine(LogsFolder, $"{ns}_{name}_{uid}");
 }

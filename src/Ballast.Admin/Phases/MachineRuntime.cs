@@ -1,0 +1,59 @@
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
+
+namespace Ballast.Admin.Phases;
+
+/// <summary>Decides what runs the pods of a host of <c>init</c> or <c>join</c>, before the first phase.</summary>
+internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
+{
+    private const string Scheme = "unix://";
+
+    /// <param name="settings">What was asked for.</param>
+    /// <param name="startsKubelet">False for a dry run or a phase that only writes files: nothing is installed or tried then.</param>
+    /// <param name="cancel">Gives up.</param>
+    /// <exception cref="ClusterException">What was asked for cannot run here.</exception>
+    public async Task<HostConfiguration> DecideAsync(HostConfiguration settings, bool startsKubelet, CancellationToken cancel)
+    {
+        if (File.Exists(paths.KubeletFlags))
+            return AsBefore(settings);
+        if (settings is { CriSocket: { } given, Runtime: not PodRuntime.Hollow })
+        {
+            var socket = given.StartsWith(Scheme, StringComparison.Ordinal) ? given[Scheme.Length..] : given;
+            if (startsKubelet && !(Path.IsPathRooted(socket) && File.Exists(socket)))
+                throw new ClusterException($"there is no CRI socket at {given}")
+                {
+                    Hint = "start that runtime, or name no socket: the host then gets a containerd of its own",
+                };
+            return At(socket, settings);
+        }
+        var obstacle =
+            settings.Runtime is null && paths.Root != "/" ? "a host below --root-dir runs containers only with --runtime containerd" : null;
+        return settings with
+        {
+            Runtime = startsKubelet
+                ? await new ContainerSupport(steps).ChooseAsync(settings.Runtime, obstacle, Path.Combine(paths.Root, "var/lib"), cancel)
+                : settings.Runtime ?? (obstacle is null ? PodRuntime.Containerd : PodRuntime.Hollow),
+        };
+    }
+
+    private HostConfiguration AsBefore(HostConfiguration settings)
+    {
+        var kept = KubeletDaemon.CriSocket(paths) is { } socket ? At(socket, settings) : settings with { Runtime = PodRuntime.Hollow };
+        if (settings.Runtime is { } asked && asked != kept.Runtime)
+            throw new ClusterException($"this host was set up with --runtime {$"{kept.Runtime}".ToLowerInvariant()}", 2)
+            {
+                Hint = $"leave out --runtime, or take the host out first: ballast reset{paths.Again}",
+            };
+        return kept;
+    }
+
+    private HostConfiguration At(string socket, HostConfiguration settings) =>
+        settings with
+        {
+            Runtime = PodRuntime.Containerd,
+            KubeletArguments =
+                Scheme + socket == new HostContainerd(paths).Endpoint
+                    ? settings.KubeletArguments
+                    : [new("container-runtime-endpoint", Scheme + socket), .. settings.KubeletArguments],
+        };
+}

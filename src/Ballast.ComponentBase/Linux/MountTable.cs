@@ -1,0 +1,41 @@
+using System.Runtime.InteropServices;
+
+namespace Ballast.ComponentBase.Linux;
+
+/// <summary>The mounts that this process sees.</summary>
+public static partial class MountTable
+{
+    private const int MNT_DETACH = 2;
+    private const int ENOENT = 2;
+    private const int EINVAL = 22;
+
+    /// <summary>Every mount point, outer ones first.</summary>
+    public static IReadOnlyList<string> All => [.. File.ReadLines("/proc/self/mountinfo").Select(line => Unescape(line.Split(' ')[4]))];
+
+    /// <summary>Unmounts everything below a folder, so that deleting it cannot reach into another file system.</summary>
+    /// <exception cref="IOException">The kernel refuses.</exception>
+    public static void UnmountBelow(string folder)
+    {
+        // The table has no symbolic links in it.
+        if (RealPath(folder, 0) is not { } real)
+            return;
+        foreach (var mount in All.Reverse().Where(m => m.StartsWith(real + "/", StringComparison.Ordinal)))
+        {
+            if (Unmount(mount, MNT_DETACH) != 0 && Marshal.GetLastPInvokeError() is not (ENOENT or EINVAL))
+                throw new IOException($"cannot unmount {mount}: {Marshal.GetLastPInvokeErrorMessage()}");
+        }
+    }
+
+    /// <summary>Spaces and the like are octal there.</summary>
+    private static string Unescape(string path) =>
+        path.Replace(@"\040", " ", StringComparison.Ordinal)
+            .Replace(@"\011", "\t", StringComparison.Ordinal)
+            .Replace(@"\012", "\n", StringComparison.Ordinal)
+            .Replace(@"\134", @"\", StringComparison.Ordinal);
+
+    [LibraryImport("libc", EntryPoint = "realpath", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial string? RealPath(string path, nint buffer);
+
+    [LibraryImport("libc", EntryPoint = "umount2", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Unmount(string target, int flags);
+}

@@ -1,0 +1,67 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Ballast.Kubelet.Runtimes;
+using Microsoft.Win32.SafeHandles;
+
+namespace Ballast.Kubelet.Containerd;
+
+/// <summary>
+/// Pulls images for a containerd that has no route to any registry. <c>ctr</c> downloads them itself and hands them over on the socket, so
+/// it can run in another network namespace.
+/// </summary>
+/// <param name="socket">The path of containerd's socket.</param>
+/// <param name="netns">The path of the namespace.</param>
+internal sealed partial class NamespacedPulls(string socket, string netns)
+{
+    private const int LongestLine = 4000; // What a terminal takes.
+    private const int O_RDWR = 2;
+    private const int O_NOCTTY = 0x100;
+    private const int O_CLOEXEC = 0x80000;
+
+    /// <exception cref="RuntimeException">It cannot be pulled.</exception>
+    public async Task PullAsync(string reference, RegistryCredentials? credentials, CancellationToken cancel)
+    {
+        // Everybody on the machine can read a command line, so ctr is left to ask for the password.
+        var input = "/dev/null";
+        using var terminal = credentials is null ? null : Type(credentials.Password, out input);
+        string[] user = credentials is null ? [] : [$"--user={credentials.UserName}"];
+        var ctr = new Ctr(socket, "sh", "-c", """exec "$@" <"$0" >/dev/null""", input, "nsenter", $"--net={netns}");
+        await ctr.RunAsync(["images", "pull", .. user, "--", ImageName.Qualify(reference)], cancel);
+    }
+
+    /// <summary>Opens a terminal into which a password has been typed.</summary>
+    private static SafeFileHandle Type(string password, out string path)
+    {
+        // The only passwords of several lines are keys in JSON, where a space does as well.
+        var line = Encoding.UTF8.GetBytes(string.Concat(password.Select(c => char.IsControl(c) ? ' ' : c)) + "\n");
+        if (line.Length > LongestLine)
+            throw new RuntimeException($"the password of the pull secret is longer than {LongestLine} bytes");
+        var descriptor = OpenTerminal(O_RDWR | O_NOCTTY | O_CLOEXEC);
+        var terminal = new SafeFileHandle(descriptor, ownsHandle: true);
+        var name = new byte[64];
+        if (
+            descriptor < 0
+            || Unlock(descriptor) != 0
+            || NameOf(descriptor, name, name.Length) != 0
+            || Write(descriptor, line, line.Length) < 0
+        )
+        {
+            using (terminal)
+                throw new RuntimeException($"cannot open a terminal for ctr: {Marshal.GetLastPInvokeErrorMessage()}");
+        }
+        path = Encoding.ASCII.GetString(name).TrimEnd('\0');
+        return terminal;
+    }
+
+    [LibraryImport("libc", EntryPoint = "posix_openpt", SetLastError = true)]
+    private static partial int OpenTerminal(int flags);
+
+    [LibraryImport("libc", EntryPoint = "unlockpt", SetLastError = true)]
+    private static partial int Unlock(int terminal);
+
+    [LibraryImport("libc", EntryPoint = "ptsname_r", SetLastError = true)]
+    private static partial int NameOf(int terminal, Span<byte> name, nint length);
+
+    [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
+    private static partial nint Write(int terminal, ReadOnlySpan<byte> bytes, nint length);
+}

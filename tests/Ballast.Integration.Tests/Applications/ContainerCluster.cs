@@ -1,0 +1,73 @@
+using System.Formats.Tar;
+using Ballast.Integration.Tests.Clusters;
+using Ballast.Kubelet.Containerd;
+
+namespace Ballast.Integration.Tests.Applications;
+
+/// <summary>
+/// One control plane and two workers that run real containers, with an image of Debian's busybox on all three. Its nodes can reach
+/// registries, so tests name only images below <c>localhost</c>.
+/// </summary>
+public sealed class ContainerCluster : IAsyncLifetime
+{
+    /// <summary>Has every applet of busybox in <c>/bin</c>, and a <c>/tmp</c>.</summary>
+    public const string Image = "localhost/busybox:1";
+
+    private const string Busybox = "/bin/busybox";
+
+    private static readonly string[] Refusals = ["containers cannot run here", "allows no network namespaces"];
+
+    private TestCluster? _cluster;
+    private string _obstacle = $"{Busybox} is missing: ballast install-packages busybox-static";
+
+    /// <summary>Skips the test on a machine that cannot run containers.</summary>
+    public TestCluster Cluster
+    {
+        get
+        {
+            Assert.SkipWhen(_cluster is null, _obstacle);
+            return _cluster;
+        }
+    }
+
+    public async ValueTask InitializeAsync()
+    {
+        if (!File.Exists(Busybox))
+            return;
+        try
+        {
+            _cluster = await TestCluster.UpAsync("--control-planes", "1", "--network", "namespaces", "--runtime", "containerd");
+        }
+        catch (InvalidOperationException e) when (Refusals.Any(words => e.Message.Contains(words, StringComparison.Ordinal)))
+        {
+            _obstacle = e.Message;
+            return;
+        }
+        var archive = Path.Combine(_cluster.DataDirectory, "busybox.tar");
+        await WriteBusyboxAsync(archive, Image);
+        (await _cluster.BallastAsync("image", "load", archive)).MustSucceed();
+    }
+
+    public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    /// <summary>Writes an archive for <c>ballast image load</c>. Each name makes another image.</summary>
+    public static async Task WriteBusyboxAsync(string path, string image, string? architecture = null)
+    {
+        var applets = (await Shell.RunAsync(Busybox, ["--list"])).Lines.Where(name => name != "busybox");
+        IEnumerable<TarEntry> files =
+        [
+            ImageArchive.File("bin/busybox", await File.ReadAllBytesAsync(Busybox), executable: true),
+            .. applets.Select(name => new UstarTarEntry(TarEntryType.SymbolicLink, "bin/" + name) { LinkName = "busybox" }),
+            new UstarTarEntry(TarEntryType.Directory, "tmp") { Mode = (UnixFileMode)0b1_111_111_111 },
+        ];
+        var settings = new ImageSettings(architecture ?? Kubelet.Nodes.Machine.Architecture, [], ["PATH=/bin", $"IMAGE={image}"]);
+        await using var archive = File.Create(path);
+        await ImageArchive.WriteAsync(archive, image, settings, files, CancellationToken.None);
+    }
+}
+
+[CollectionDefinition(Name)]
+public sealed class OneContainerCluster : ICollectionFixture<ContainerCluster>
+{
+    public const string Name = "one cluster with containers";
+}
