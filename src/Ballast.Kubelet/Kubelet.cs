@@ -11,6 +11,7 @@ using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Processes;
 using Ballast.Kubelet.Serving;
 using Ballast.Kubelet.StaticPods;
+using Ballast.Kubelet.Stats;
 using Ballast.Kubelet.Volumes;
 
 namespace Ballast.Kubelet;
@@ -50,7 +51,8 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         var workers = new PodWorkers(runtimes, prober, environment, statuses, stop.Token);
         KubeletMetrics.Expose(options.NodeName, runtimes);
 
-        var server = new KubeletServer(options, workers, statuses, new ContainerLogs(statuses, runtimes, _time), context);
+        var stats = new StatsProvider(runtimes, statuses, environment);
+        var server = new KubeletServer(options, workers, statuses, runtimes, stats, api, context);
         List<Task> parts = [server.RunAsync(stop.Token)];
         if (options.ManifestPath is { } path)
         {

@@ -1,3 +1,5 @@
+using System.Buffers.Text;
+using System.Text;
 using Ballast.ApiMachinery.Objects;
 using Microsoft.AspNetCore.Http;
 
@@ -28,6 +30,8 @@ public sealed class BearerTokenAuthenticator(ITokenAuthenticator tokens, IReadOn
     public async ValueTask<UserInfo?> AuthenticateAsync(HttpContext context, CancellationToken cancel)
     {
         var header = context.Request.Headers.Authorization.ToString();
+        if (context.Request.Headers.SecWebSocketProtocol.Count > 0 && TakeWebSocketToken(context.Request.Headers) is { } token)
+            header = Scheme + token;
         if (!header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) || header.AsSpan(Scheme.Length).Trim().Length == 0)
             return null;
         try
@@ -40,6 +44,17 @@ public sealed class BearerTokenAuthenticator(ITokenAuthenticator tokens, IReadOn
             // Why a token is not valid is nobody's business but its owner's.
             throw StatusException.Unauthorized();
         }
+    }
+
+    /// <summary>Browsers cannot set headers on a WebSocket, so they offer the token as a protocol. It must not reach a backend.</summary>
+    private static string? TakeWebSocketToken(IHeaderDictionary headers)
+    {
+        const string Prefix = "base64url.bearer.authorization.k8s.io.";
+        var isToken = headers.GetCommaSeparatedValues("Sec-WebSocket-Protocol").ToLookup(p => p.StartsWith(Prefix, StringComparison.Ordinal));
+        if (isToken[true].FirstOrDefault()?[Prefix.Length..] is not { } encoded)
+            return null;
+        headers.SecWebSocketProtocol = string.Join(", ", isToken[false]);
+        return Base64Url.IsValid(encoded) ? Encoding.UTF8.GetString(Base64Url.DecodeFromChars(encoded)) : throw StatusException.Unauthorized();
     }
 }
 

@@ -22,14 +22,25 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
             (IProjectedSubresource projected, "get") => GetAsync(request, scope, projected),
             (IProjectedSubresource projected, "update" or "patch") => WriteAsync(request, scope, subresource, projected),
             (ICreateSubresource created, "create") => CreateAsync(request, scope, subresource, created),
-            (IConnectSubresource connected, _) => connected.ConnectAsync(
-                request.Http,
-                RequestOf(request, scope),
-                info.Rest,
-                request.Cancel
-            ),
+            (IConnectSubresource connected, _) => ConnectAsync(request, scope, subresource, connected),
             _ => throw StatusException.NotImplemented($"{scope.Definition.Resource}/{info.Subresource} is not served by this server"),
         };
+    }
+
+    private async Task ConnectAsync(ApiRequest request, ResourceScope scope, Subresource subresource, IConnectSubresource connected)
+    {
+        if (request.Info.Verb != "create" && connected.NeedsCreate(request.Http))
+            await request.AuthorizeCreation();
+        var target = RequestOf(request, scope);
+        if (connected.OptionsOf(request.Http.Request, request.Info.Rest) is { } options)
+        {
+            (options["kind"], options["apiVersion"]) = (subresource.Kind.Kind, target.ApiVersion);
+            // The connection is made from the request, so validation must see the options as they are there.
+            var connect = new AdmissionAttributes(AdmissionOperation.Connect, scope.Definition, target, options, null);
+            await admission.MutateAsync(connect with { Document = options.DeepClone().AsObject() }, request.Cancel);
+            await admission.ValidateAsync(connect, request.Cancel);
+        }
+        await connected.ConnectAsync(request.Http, target, request.Info.Rest, request.Cancel);
     }
 
     private static async Task GetAsync(ApiRequest request, ResourceScope scope, IProjectedSubresource projected)

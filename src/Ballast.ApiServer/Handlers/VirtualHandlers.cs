@@ -31,7 +31,7 @@ internal sealed class VirtualHandlers(ObjectResponder responder)
     private async Task GetAsync(ApiRequest request, ResourceScope scope, IComputedResource computed)
     {
         var media = MediaTypes.Negotiate(request.Http.Request);
-        var document = await computed.GetAsync(request.Info.Name, request.Cancel)
+        var document = await computed.GetAsync(request.Info.Namespace, request.Info.Name, request.Cancel)
             ?? throw StatusException.NotFound(scope.Definition.GroupResource, request.Info.Name);
         await responder.ObjectAsync(request, scope, media, 200, Stored(document));
     }
@@ -41,7 +41,7 @@ internal sealed class VirtualHandlers(ObjectResponder responder)
         var media = MediaTypes.Negotiate(request.Http.Request);
         var options = ListOptions.Parse(request.Http.Request.Query, watch: false);
         var matches = ObjectSelection.Compile(scope.Definition, options) ?? (_ => true);
-        var objects = (await computed.ListAsync(request.Cancel)).Select(Stored).Where(matches).ToList();
+        var objects = (await computed.ListAsync(request.Info.Namespace, matches, request.Cancel)).Select(Stored).Where(matches).ToList();
         await responder.ListAsync(request, scope, media, objects, new ListMeta(0, "", null));
     }
 

@@ -8,6 +8,7 @@ public enum AdmissionOperation
     Create,
     Update,
     Delete,
+    Connect,
 }
 
 /// <summary>A write on its way to storage: upstream's <c>admission.Attributes</c>.</summary>

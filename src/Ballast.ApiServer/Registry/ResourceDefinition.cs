@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
+using Ballast.ApiServer.Storage;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Registry;
@@ -146,6 +147,12 @@ public interface ICreateSubresource : ISubresourceHandler
 /// <c>proxy</c>.</summary>
 public interface IConnectSubresource : ISubresourceHandler
 {
+    /// <summary>The fields of the options that admission sees; by default a proxy's. Null for a plain read, which skips it.</summary>
+    JsonObject? OptionsOf(HttpRequest request, string path) => path.Length > 0 ? new JsonObject { ["path"] = "/" + path } : [];
+
+    /// <summary>True if even a GET needs the verb <c>create</c>, because it opens a WebSocket that does more than read.</summary>
+    bool NeedsCreate(HttpContext context) => false;
+
     /// <summary>Answers the whole request. <paramref name="path"/> is what follows the subresource's name in the URL, without the leading
     /// slash.</summary>
     /// <exception cref="StatusException">The failure, as the client gets it, where nothing was answered yet.</exception>
@@ -155,10 +162,11 @@ public interface IConnectSubresource : ISubresourceHandler
 /// <summary>A resource whose objects are made when they are asked for: <c>componentstatuses</c>.</summary>
 public interface IComputedResource : ISubresourceHandler
 {
-    Task<IReadOnlyList<JsonObject>> ListAsync(CancellationToken cancel);
+    /// <summary>The objects in <paramref name="ns"/>, or all if it is empty. Those that are not selected may be left out.</summary>
+    Task<IReadOnlyList<JsonObject>> ListAsync(string ns, Func<StoredObject, bool> selects, CancellationToken cancel);
 
     /// <summary>Null where there is none of that name.</summary>
-    Task<JsonObject?> GetAsync(string name, CancellationToken cancel);
+    Task<JsonObject?> GetAsync(string ns, string name, CancellationToken cancel);
 }
 
 /// <summary>A subresource that discovery lists but nothing in this server serves yet: every request to it is answered with 501.</summary>

@@ -14,6 +14,7 @@ using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Handlers.Connect;
+using Ballast.ApiServer.Handlers.ResourceMetrics;
 using Ballast.ApiServer.OpenApi;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
@@ -112,6 +113,7 @@ public sealed class ApiServer : IAsyncDisposable
                 )
         );
         var builtIn = BuiltInResources.All(_catalog, handlers, builtInOptions, _storage.Raw, context.Time);
+        builtIn = [.. builtIn, .. MetricsApi.Definitions(_catalog, _connections.Kubelets, context)];
         _catalog.Serve(builtIn);
         _customResources = new CustomResourceController(
             builtIn,

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.ApiServer.Registry;
+using Ballast.ApiServer.Storage;
 using Ballast.ComponentBase.Serving;
 
 namespace Ballast.ApiServer.Server;
@@ -39,10 +40,10 @@ internal sealed class ComponentHealth : IComputedResource, IDisposable
         };
     }
 
-    public async Task<IReadOnlyList<JsonObject>> ListAsync(CancellationToken cancel) =>
+    public async Task<IReadOnlyList<JsonObject>> ListAsync(string ns, Func<StoredObject, bool> selects, CancellationToken cancel) =>
         await Task.WhenAll(_components.Select(c => CheckAsync(c.Key, c.Value, cancel)));
 
-    public async Task<JsonObject?> GetAsync(string name, CancellationToken cancel) =>
+    public async Task<JsonObject?> GetAsync(string ns, string name, CancellationToken cancel) =>
         _components.TryGetValue(name, out var check) ? await CheckAsync(name, check, cancel) : null;
 
     public void Dispose() => _http.Dispose();

@@ -84,6 +84,8 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.AddServerHeader = false;
+                // The command of an exec is in its URL, and may be a whole script.
+                kestrel.Limits.MaxRequestLineSize = 64 * 1024;
                 configure?.Invoke(kestrel);
                 kestrel.Listen(Address, Port, listen =>
                 {

@@ -39,14 +39,21 @@ internal sealed class KubeletConfiguration
     public string? TlsPrivateKeyFile { get; set; }
     public string? ContainerRuntimeEndpoint { get; set; }
     public AuthenticationFields? Authentication { get; set; }
+    public AuthorizationFields? Authorization { get; set; }
+
+    internal sealed class AuthorizationFields
+    {
+        public string? Mode { get; set; }
+    }
 
     internal sealed class AuthenticationFields
     {
-        public AnonymousFields? Anonymous { get; set; }
+        public SwitchFields? Webhook { get; set; }
+        public SwitchFields? Anonymous { get; set; }
         public X509Fields? X509 { get; set; }
     }
 
-    internal sealed class AnonymousFields
+    internal sealed class SwitchFields
     {
         public bool? Enabled { get; set; }
     }
@@ -108,6 +115,10 @@ internal sealed class KubeletConfiguration
             throw new UsageException(
                 $"--config={path}: authentication.anonymous.enabled is not supported: the kubelet answers authenticated requests only"
             );
+        if (configuration.Authentication?.Webhook?.Enabled == false)
+            throw new UsageException($"--config={path}: authentication.webhook.enabled must be true: the kubelet always accepts tokens");
+        if (configuration.Authorization?.Mode is { } mode and not "Webhook")
+            throw new UsageException($"--config={path}: authorization.mode {mode} is not supported: use Webhook");
         return configuration;
     }
 

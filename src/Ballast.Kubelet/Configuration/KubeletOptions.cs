@@ -7,7 +7,7 @@ namespace Ballast.Kubelet.Configuration;
 /// defaults.</summary>
 /// <param name="KubeconfigPath">Null where it runs without an API server.</param>
 /// <param name="ManifestPath">The static pods' folder; null for none.</param>
-/// <param name="ClientCAFile">Null where nobody can be authenticated; then only <c>/healthz</c> answers.</param>
+/// <param name="ClientCAFile">Null if no client certificate is accepted.</param>
 internal sealed record KubeletOptions(
     string NodeName,
     IPAddress NodeIP,

@@ -88,7 +88,8 @@ internal static class Machine
 
     public static string HostName => Dns.GetHostName();
 
-    private static long Memory(string field)
+    /// <summary>A line of <c>/proc/meminfo</c>, in bytes.</summary>
+    public static long Memory(string field)
     {
         var line = File.ReadLines("/proc/meminfo").First(l => l.StartsWith(field + ":", StringComparison.Ordinal));
         return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * KiB;

@@ -30,6 +30,12 @@ internal interface IRuntime : IAsyncDisposable
     /// <summary>Null where no images are used.</summary>
     IImageService? Images => null;
 
+    /// <summary>Null if there is no container to connect to.</summary>
+    IStreamingRuntime? Streams => null;
+
+    /// <summary>Null if nothing runs that could be measured.</summary>
+    IRuntimeStats? Stats => null;
+
     /// <summary>Returns once the runtime can tell what runs: what it lists before that is not complete.</summary>
     Task ReadyAsync(CancellationToken cancel) => Task.CompletedTask;
 

@@ -1,38 +1,54 @@
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Serving;
+using k8s.Models;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.Kubelet.Serving;
 
 /// <summary>
-/// Who may ask the kubelet: the API servers, and administrators, by a client certificate of the cluster's CA. Nobody else.
+/// Decides who may use the kubelet's API. The certificates of API servers and administrators are enough, so logs can still be read while
+/// the control plane is down. Everyone else needs permission on a subresource of the Node.
 /// </summary>
-internal sealed class Callers(string? clientCAFile, ComponentContext context)
+/// <param name="reviews">Null if the kubelet has no API server.</param>
+internal sealed class Callers(string? clientCAFile, AccessReviews? reviews, ComponentContext context)
 {
     private const string ApiServer = "kube-apiserver-kubelet-client";
 
-    private static readonly string[] Groups = ["system:masters", "kubeadm:cluster-admins"];
+    private static readonly string[] Administrators = ["system:masters", "kubeadm:cluster-admins"];
 
     private readonly CertificateAuthorities? _authority = clientCAFile is null
         ? null
         : CertificateAuthorities.FromFlag("client-ca-file", clientCAFile, context);
 
-    /// <summary>True where the request was answered with a refusal.</summary>
-    public async Task<bool> RefuseAsync(HttpContext http)
+    /// <param name="subresources">Permission on any one of them is enough (KEP-2862).</param>
+    /// <exception cref="RequestRefusedException">The caller is unknown or lacks permission.</exception>
+    public async Task AuthorizeAsync(HttpContext http, string verb, params string[] subresources)
     {
-        if (_authority is null || !_authority.Trusts(http))
-        {
-            await KubeletServer.AnswerAsync(http, StatusCodes.Status401Unauthorized, "Unauthorized");
-            return true;
-        }
-        var caller = CertificateIdentity.Of(http.Connection.ClientCertificate!);
-        if (caller.CommonName == ApiServer || caller.Organizations.Any(Groups.Contains))
-            return false;
-        await KubeletServer.AnswerAsync(
-            http,
+        var user = ByCertificate(http);
+        if (user is not null && (user.Username == ApiServer || user.Groups.Any(Administrators.Contains)))
+            return;
+        user ??= await ByTokenAsync(http) ?? throw new RequestRefusedException(StatusCodes.Status401Unauthorized, "Unauthorized");
+        foreach (var subresource in subresources)
+            if (reviews is not null && await reviews.AllowsAsync(user, verb, subresource))
+                return;
+        throw new RequestRefusedException(
             StatusCodes.Status403Forbidden,
-            $"Forbidden (user={caller.CommonName}, verb={http.Request.Method.ToLowerInvariant()}, resource=nodes, subresource(s)=[proxy])"
+            $"Forbidden (user={user.Username}, verb={verb}, resource=nodes, subresource(s)=[{string.Join(' ', subresources)}])"
         );
-        return true;
     }
+
+    private V1UserInfo? ByCertificate(HttpContext http)
+    {
+        if (_authority?.Trusts(http) != true)
+            return null;
+        var subject = CertificateIdentity.Of(http.Connection.ClientCertificate!);
+        return new() { Username = subject.CommonName, Groups = [.. subject.Organizations, "system:authenticated"] };
+    }
+
+    private async Task<V1UserInfo?> ByTokenAsync(HttpContext http) =>
+        reviews is not null
+        && http.Request.Headers.Authorization.ToString().Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var scheme, var token]
+        && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
+            ? await reviews.AuthenticateAsync(token)
+            : null;
 }

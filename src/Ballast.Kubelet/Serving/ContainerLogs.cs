@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ComponentBase.Serving;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Microsoft.AspNetCore.Http;
@@ -11,12 +12,7 @@ internal sealed class ContainerLogs(PodStatuses statuses, RuntimeSet runtimes, T
 {
     public async Task HandleAsync(HttpContext http, string ns, string podName, string containerName)
     {
-        // Where a pod of the API has a static pod's name, that one is asked for: who may read it need not be let in to the other.
-        var entry = statuses
-            .All.Where(e => e.Pod.Metadata.NamespaceProperty == ns && e.Pod.Metadata.Name == podName)
-            .OrderBy(e => e.Pod.IsStatic)
-            .FirstOrDefault();
-        if (entry is null)
+        if (statuses.Find(ns, podName) is not { } entry)
         {
             await RefuseAsync(http, StatusCodes.Status404NotFound, $"pod \"{podName}\" not found");
             return;
@@ -48,6 +44,12 @@ internal sealed class ContainerLogs(PodStatuses statuses, RuntimeSet runtimes, T
         http.Response.ContentType = "text/plain";
         try
         {
+            if (options.Follow)
+            {
+                // The container may stay silent, and the client waits for the headers.
+                HttpUpgrade.AllowSlowReader(http);
+                await http.Response.Body.FlushAsync(http.RequestAborted);
+            }
             await runtime.WriteLogAsync(container.Id, options, http.Response.Body, http.RequestAborted);
         }
         catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)

@@ -1,9 +1,12 @@
+using Ballast.Client;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Stats;
 using k8s;
 using k8s.Models;
 using Microsoft.AspNetCore.Http;
@@ -11,16 +14,21 @@ using Microsoft.Extensions.Hosting;
 
 namespace Ballast.Kubelet.Serving;
 
-/// <summary>The kubelet's HTTPS server: health for everyone, the rest for the API server and administrators.</summary>
+/// <summary>The kubelet's HTTPS server: health for everyone, the rest for those whom <see cref="Callers"/> lets in.</summary>
 internal sealed class KubeletServer(
     KubeletOptions options,
     PodWorkers workers,
     PodStatuses statuses,
-    ContainerLogs containerLogs,
+    RuntimeSet runtimes,
+    StatsProvider stats,
+    ApiClient? api,
     ComponentContext context
 )
 {
-    private readonly Callers _callers = new(options.ClientCAFile, context);
+    private readonly Callers _callers = new(options.ClientCAFile, api is null ? null : new(api, options.NodeName, context.Time, context.Logs.CreateLogger<AccessReviews>()), context);
+    private readonly ContainerLogs _logs = new(statuses, runtimes, context.Time);
+    private readonly ContainerStreams _streams = new(statuses, runtimes);
+    private readonly StatsEndpoints _stats = new(stats);
     private readonly HealthEndpoints _health = new("/healthz", [HealthCheck.Ping], (check, reason) =>
         context.Logs.CreateLogger<KubeletServer>().LogInformation("{Check}: {Reason}", check, reason)
     );
@@ -37,7 +45,7 @@ internal sealed class KubeletServer(
             context
         );
         var serving = new SecureServing(options.Address, options.Port, certificate) { RequestClientCertificate = true };
-        await using var app = serving.Build(context.Logs, HandleAsync);
+        await using var app = serving.Build(context.Logs, http => HandleAsync(http, cancel));
         try
         {
             await app.StartAsync(cancel);
@@ -49,7 +57,7 @@ internal sealed class KubeletServer(
         await app.WaitForShutdownAsync(cancel);
     }
 
-    internal async Task HandleAsync(HttpContext http)
+    private async Task HandleAsync(HttpContext http, CancellationToken stopping)
     {
         var path = http.Request.Path.Value ?? "";
         if (path == _health.Path || path.StartsWith(_health.Path + "/", StringComparison.Ordinal))
@@ -57,28 +65,49 @@ internal sealed class KubeletServer(
             await _health.HandleAsync(http);
             return;
         }
-        if (await _callers.RefuseAsync(http))
-            return;
-        if (path == "/metrics")
-            await MetricsEndpoint.HandleAsync(http);
-        else if (path.TrimEnd('/') == "/pods")
-            await WritePodsAsync(http, [.. statuses.All.Select(e => e.Pod with { ApiVersion = null, Kind = null, Status = e.Status })]);
-        else if (path.TrimEnd('/') == "/runningpods")
-            await WritePodsAsync(
-                http,
-                [
-                    .. workers
-                        .Pods.Where(p => statuses.Find(p.Metadata.Uid) is { Terminated: false })
-                        .Select(p => p with { ApiVersion = null, Kind = null }),
-                ]
-            );
-        else if (path.Split('/') is ["", "containerLogs", var ns, var pod, var container])
-            await containerLogs.HandleAsync(http, ns, pod, container);
-        else
-            await AnswerAsync(http, StatusCodes.Status404NotFound, "404 page not found");
+        // An open shell or a followed log must not hold up the kubelet's restart.
+        await using var abort = stopping.Register(http.Abort);
+        try
+        {
+            var route = Find(http, path);
+            await _callers.AuthorizeAsync(http, route.Verb, route.Subresources);
+            await route.Serve();
+        }
+        catch (RequestRefusedException refused)
+        {
+            await AnswerAsync(http, refused.Status, refused.Message);
+        }
+        catch (RuntimeException failure) when (!http.Response.HasStarted)
+        {
+            await AnswerAsync(http, StatusCodes.Status500InternalServerError, failure.Message);
+        }
     }
 
-    private static Task WritePodsAsync(HttpContext http, IList<V1Pod> pods)
+    /// <summary>The permission on the Node that a path needs, and what serves it.</summary>
+    private sealed record Route(string Verb, string[] Subresources, Func<Task> Serve);
+
+    private Route Find(HttpContext http, string path) =>
+        path.Trim('/').Split('/') switch
+        {
+            ["metrics"] => new("get", ["metrics"], () => MetricsEndpoint.HandleAsync(http)),
+            ["metrics", "resource"] => new("get", ["metrics"], () => _stats.ResourceAsync(http)),
+            ["metrics", "cadvisor"] => new("get", ["metrics"], () => _stats.CadvisorAsync(http)),
+            ["stats", "summary"] => new("get", ["stats"], () => _stats.SummaryAsync(http)),
+            ["pods"] => new("get", ["pods", "proxy"], () => WritePodsAsync(http, AllPods)),
+            ["runningpods"] => new("get", ["pods", "proxy"], () => WritePodsAsync(http, RunningPods)),
+            ["containerLogs", var ns, var pod, var name] => new("get", ["proxy"], () => _logs.HandleAsync(http, ns, pod, name)),
+            // A WebSocket opens with GET, but permission to read must not be enough to run commands.
+            ["exec", var ns, var pod, var name] => new("create", ["proxy"], () => _streams.ExecAsync(http, ns, pod, name)),
+            ["attach", var ns, var pod, var name] => new("create", ["proxy"], () => _streams.AttachAsync(http, ns, pod, name)),
+            ["portForward", var ns, var pod] => new("create", ["proxy"], () => _streams.PortForwardAsync(http, ns, pod)),
+            _ => new("get", ["proxy"], () => AnswerAsync(http, StatusCodes.Status404NotFound, "404 page not found")),
+        };
+
+    private IEnumerable<V1Pod> AllPods => statuses.All.Select(e => e.Pod with { Status = e.Status });
+
+    private IEnumerable<V1Pod> RunningPods => workers.Pods.Where(p => statuses.Find(p.Metadata.Uid) is { Terminated: false });
+
+    private static Task WritePodsAsync(HttpContext http, IEnumerable<V1Pod> pods)
     {
         http.Response.ContentType = "application/json";
         return http.Response.WriteAsync(
@@ -88,7 +117,7 @@ internal sealed class KubeletServer(
                     ApiVersion = "v1",
                     Kind = "PodList",
                     Metadata = new V1ListMeta(),
-                    Items = pods,
+                    Items = [.. pods.Select(p => p with { ApiVersion = null, Kind = null })],
                 }
             ),
             http.RequestAborted

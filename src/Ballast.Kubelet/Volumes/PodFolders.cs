@@ -3,6 +3,11 @@ namespace Ballast.Kubelet.Volumes;
 /// <summary>Where the kubelet keeps what belongs to a pod, in upstream's layout: <c>ROOT/pods/UID</c>.</summary>
 internal sealed class PodFolders(string root)
 {
+    public string Root => root;
+
+    /// <summary>A volume's place in its pod's folder.</summary>
+    public static string Volume(string podFolder, string kind, string name) => Path.Combine(podFolder, "volumes", "kubernetes.io~" + kind, name);
+
     public string Of(string podUid) => Path.Combine(root, "pods", podUid);
 
     /// <summary>Takes the mounts away, then the files. What is mounted from elsewhere is never touched.</summary>

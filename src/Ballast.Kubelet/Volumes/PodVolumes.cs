@@ -93,7 +93,7 @@ internal sealed class PodVolumes(string podFolder, IClusterObjects objects, Time
             : volume.DownwardAPI is not null ? "downward-api"
             : volume.Projected is not null ? "projected"
             : throw new RuntimeException("volumes of this type are not supported");
-        return Path.Combine(podFolder, "volumes", "kubernetes.io~" + kind, volume.Name);
+        return PodFolders.Volume(podFolder, kind, volume.Name);
     }
 
     private async Task PrepareAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)

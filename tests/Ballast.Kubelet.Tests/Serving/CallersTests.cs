@@ -1,3 +1,8 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Ballast.Testing.Api;
+using Microsoft.Extensions.Time.Testing;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.ComponentBase.Commands;
@@ -40,9 +45,42 @@ public sealed class CallersTests : IDisposable
     {
         var http = new DefaultHttpContext();
         http.Connection.ClientCertificate = certificate;
-        return await new Callers(ca, new ComponentContext(NullLoggerFactory.Instance, TimeProvider.System)).RefuseAsync(http)
-            ? http.Response.StatusCode
-            : 200;
+        return await StatusAsync(new Callers(ca, null, Context).AuthorizeAsync(http, "get", "proxy"));
+    }
+
+    private static ComponentContext Context => new(NullLoggerFactory.Instance, TimeProvider.System);
+
+    private static async Task<int> StatusAsync(Task authorization) =>
+        await Record.ExceptionAsync(() => authorization) is { } refusal ? Assert.IsType<RequestRefusedException>(refusal).Status : 200;
+
+    [Fact]
+    public async Task Everyone_else_is_reviewed_by_the_API_server_whose_answers_expire()
+    {
+        var (time, granted, down) = (new FakeTimeProvider(), "prometheus get nodes/metrics node-1", false);
+        using var server = new InMemoryApiServer();
+        server.Intercept = async (request, cancel) =>
+        {
+            var spec = JsonNode.Parse(await request.Content!.ReadAsStringAsync(cancel))!["spec"]!;
+            object status = spec["resourceAttributes"] is { } on
+                ? new { allowed = $"{spec["user"]} {on["verb"]} {on["resource"]}/{on["subresource"]} {on["name"]}" == granted }
+                : new { authenticated = (string?)spec["token"] == "good", user = new { username = "prometheus" } };
+            return new(down ? HttpStatusCode.Forbidden : HttpStatusCode.Created) { Content = JsonContent.Create(new { status }) };
+        };
+        using var api = server.CreateClient();
+        var callers = new Callers(null, new(api, "node-1", time, NullLogger.Instance), Context);
+        Task<int> Ask(string token, string verb, params string[] subresources) =>
+            StatusAsync(callers.AuthorizeAsync(new DefaultHttpContext { Request = { Headers = { Authorization = "Bearer " + token } } }, verb, subresources));
+
+        Assert.Equal(200, await Ask("good", "get", "pods", "metrics"));
+        Assert.Equal(403, await Ask("good", "get", "proxy"));
+        Assert.Equal(403, await Ask("good", "create", "metrics"));
+        Assert.Equal(401, await Ask("bad", "get", "metrics"));
+        (granted, down) = ("", true);
+        Assert.Equal(200, await Ask("good", "get", "metrics"));
+        time.Advance(TimeSpan.FromMinutes(5));
+        Assert.Equal(503, await Ask("good", "get", "metrics"));
+        down = false;
+        Assert.Equal(403, await Ask("good", "get", "metrics"));
     }
 
     [Theory]

@@ -33,11 +33,16 @@ public sealed class Connections : IDisposable
         Handlers = new Dictionary<string, ISubresourceHandler>
         {
             ["pods/log"] = new PodLog(catalog, kubelets),
+            ["pods/exec"] = new PodCommand("exec", catalog, kubelets),
+            ["pods/attach"] = new PodCommand("attach", catalog, kubelets),
+            ["pods/portforward"] = new PodPortForward(catalog, kubelets),
             ["nodes/proxy"] = new NodeProxy(kubelets),
             ["pods/proxy"] = new PodProxy(catalog, _http),
             ["services/proxy"] = new ServiceProxy(catalog, _http),
         };
     }
+
+    public KubeletConnection Kubelets => _kubelets;
 
     /// <summary>By <c>resource/subresource</c>.</summary>
     public IReadOnlyDictionary<string, ISubresourceHandler> Handlers { get; }

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ComponentBase.Serving;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -24,6 +25,7 @@ internal static class HttpForwarding
         "Authorization",
         "Content-Length",
         "Accept-Encoding",
+        "HTTP2-Settings",
     };
 
     // Who a request is made for. A pod that trusts what comes from here would believe them.
@@ -59,10 +61,36 @@ internal static class HttpForwarding
                 request.Content?.Headers.TryAddWithoutValidation(name, values.AsEnumerable());
         }
 
-        HttpResponseMessage answer;
+        var upgrade = HttpUpgrade.IsRequested(context);
+        if (upgrade)
+            HttpUpgrade.Request(request, context.Request.Headers.Upgrade.ToString());
+
+        using var answer = await SendAsync(http, request, cancel);
+        if (refusal is not null && await refusal(answer, cancel) is { } refused)
+            throw refused;
+        // Only an upgrade that the backend accepted becomes a tunnel. Otherwise the client could go on as this server (CVE-2018-1002105).
+        if (answer.StatusCode != HttpStatusCode.SwitchingProtocols)
+            await CopyAsync(answer, context.Response, cancel);
+        else if (upgrade)
+            await HttpUpgrade.RelayAsync(context, answer, cancel);
+        else
+            throw StatusException.ServiceUnavailable("error trying to reach service: it switched protocols without being asked to");
+    }
+
+    /// <summary>The start of an error's body, as text.</summary>
+    public static async Task<string> ReadErrorAsync(HttpResponseMessage answer, CancellationToken cancel)
+    {
+        using var body = new StreamReader(await answer.Content.ReadAsStreamAsync(cancel));
+        var text = new char[4096];
+        return new string(text, 0, await body.ReadBlockAsync(text, cancel));
+    }
+
+    /// <exception cref="StatusException">ServiceUnavailable: the other side cannot be reached.</exception>
+    public static async Task<HttpResponseMessage> SendAsync(HttpMessageInvoker http, HttpRequestMessage request, CancellationToken cancel)
+    {
         try
         {
-            answer = await http.SendAsync(request, cancel);
+            return await http.SendAsync(request, cancel);
         }
         catch (HttpRequestException failure) when (failure.InnerException is not StatusException)
         {
@@ -74,11 +102,9 @@ internal static class HttpForwarding
         {
             throw refused;
         }
-        using (answer)
+        catch (OperationCanceledException timeout) when (timeout.InnerException is TimeoutException)
         {
-            if (refusal is not null && await refusal(answer, cancel) is { } refused)
-                throw refused;
-            await CopyAsync(answer, context.Response, cancel);
+            throw StatusException.ServiceUnavailable("error trying to reach service: the connection timed out");
         }
     }
 
@@ -89,7 +115,8 @@ internal static class HttpForwarding
             if (!NotPassedOn.Contains(name) || name.Equals("Content-Length", StringComparison.OrdinalIgnoreCase))
                 response.Headers[name] = values.ToArray();
         await using var body = await answer.Content.ReadAsStreamAsync(cancel);
-        await response.StartAsync(cancel);
+        HttpUpgrade.AllowSlowReader(response.HttpContext);
+        await response.Body.FlushAsync(cancel);
         var buffer = new byte[16 * 1024];
         while (true)
         {

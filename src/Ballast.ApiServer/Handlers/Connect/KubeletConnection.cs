@@ -76,12 +76,18 @@ public sealed class KubeletConnection : IDisposable
         QueryString query,
         Func<HttpResponseMessage, CancellationToken, Task<StatusException?>>? refusal,
         CancellationToken cancel
-    )
+    ) => await HttpForwarding.ForwardAsync(_http, context, await LocateAsync(node, path, query, cancel), refusal, cancel);
+
+    /// <summary>Sends a request of this server's own to a URL from <see cref="LocateAsync"/>.</summary>
+    internal Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel) => HttpForwarding.SendAsync(_http, request, cancel);
+
+    /// <summary>The URL of a path at the kubelet of <paramref name="node"/>.</summary>
+    internal async Task<Uri> LocateAsync(string node, string path, QueryString query, CancellationToken cancel)
     {
         var store = _catalog.Find(new GroupResource("", "nodes")) ?? throw StatusException.PathNotFound();
         var stored = await store.Objects.GetAsync(node, ReadConsistency.Any, cancel)
             ?? throw StatusException.NotFound(store.Definition.GroupResource, node);
-        await HttpForwarding.ForwardAsync(_http, context, TargetOf(stored.ToDocument()).Uri(path, query), refusal, cancel);
+        return TargetOf(stored.ToDocument()).Uri(path, query);
     }
 
     public void Dispose() => _http.Dispose();

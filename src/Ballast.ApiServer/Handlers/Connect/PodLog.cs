@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
-using Ballast.ApiServer.Storage;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Handlers.Connect;
@@ -22,14 +21,13 @@ internal sealed class PodLog(IResourceCatalog catalog, KubeletConnection kubelet
         "stream",
     ];
 
+    public JsonObject? OptionsOf(HttpRequest request, string path) => null;
+
     public async Task ConnectAsync(HttpContext context, ResourceRequest request, string path, CancellationToken cancel)
     {
-        var store = catalog.Find(new GroupResource("", "pods")) ?? throw StatusException.PathNotFound();
-        var stored = await store.Objects.GetAsync($"{request.Namespace}/{request.Name}", ReadConsistency.Linearizable, cancel)
-            ?? throw StatusException.NotFound(store.Definition.GroupResource, request.Name);
-        var pod = stored.ToDocument();
-        var container = ContainerOf(pod, context.Request.Query["container"].ToString());
-        if ((pod["spec"] as JsonObject)?.StringAt("nodeName") is not { Length: > 0 } node)
+        var pod = await TargetPod.ReadAsync(catalog, request, cancel);
+        var container = pod.Container(context.Request.Query["container"].ToString());
+        if (pod.Node.Length == 0)
         {
             // No kubelet has it yet: there is nothing to say, and nothing wrong.
             context.Response.ContentType = "text/plain";
@@ -42,8 +40,8 @@ internal sealed class PodLog(IResourceCatalog catalog, KubeletConnection kubelet
         );
         await kubelets.ForwardAsync(
             context,
-            node,
-            $"containerLogs/{request.Namespace}/{request.Name}/{container}",
+            pod.Node,
+            $"containerLogs/{pod.Key}/{container}",
             query,
             (answer, token) => RefusalAsync(answer, request.Name, token),
             cancel
@@ -55,7 +53,7 @@ internal sealed class PodLog(IResourceCatalog catalog, KubeletConnection kubelet
     {
         if ((int)answer.StatusCode is >= 200 and <= 206)
             return null;
-        var text = await answer.Content.ReadAsStringAsync(cancel);
+        var text = await HttpForwarding.ReadErrorAsync(answer, cancel);
         return answer.StatusCode switch
         {
             HttpStatusCode.BadRequest => StatusException.BadRequest(text),
@@ -63,22 +61,4 @@ internal sealed class PodLog(IResourceCatalog catalog, KubeletConnection kubelet
             _ => StatusException.FromAnotherServer((int)answer.StatusCode, new GroupResource("", "pods/log"), pod, text),
         };
     }
-
-    private static string ContainerOf(JsonObject pod, string asked)
-    {
-        var main = Names(pod, "containers");
-        var init = Names(pod, "initContainers");
-        var others = init.Concat(Names(pod, "ephemeralContainers")).ToList();
-        if (asked.Length > 0)
-            return main.Contains(asked) || others.Contains(asked)
-                ? asked
-                : throw StatusException.BadRequest($"container {asked} is not valid for pod {pod.Name}");
-        if (main.Count == 1)
-            return main[0];
-        var choices = $"a container name must be specified for pod {pod.Name}, choose one of: [{string.Join(' ', main)}]";
-        throw StatusException.BadRequest(init.Count > 0 ? $"{choices} or one of the init containers: [{string.Join(' ', init)}]" : choices);
-    }
-
-    private static List<string> Names(JsonObject pod, string list) =>
-        [.. ((pod["spec"] as JsonObject)?[list] as JsonArray ?? []).OfType<JsonObject>().Select(c => c.StringAt("name") ?? "")];
 }

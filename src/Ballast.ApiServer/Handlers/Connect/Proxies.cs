@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using Ballast.ComponentBase.Serving;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Handlers.Connect;
@@ -10,6 +11,9 @@ namespace Ballast.ApiServer.Handlers.Connect;
 /// <summary><c>nodes/proxy</c>: the kubelet's own paths.</summary>
 internal sealed class NodeProxy(KubeletConnection kubelets) : IConnectSubresource
 {
+    // The kubelet upgrades connections only for exec, attach and port-forward.
+    public bool NeedsCreate(HttpContext context) => HttpUpgrade.IsRequested(context);
+
     public Task ConnectAsync(HttpContext context, ResourceRequest request, string path, CancellationToken cancel) =>
         kubelets.ForwardAsync(context, ProxyTarget.Parse(request.Name).Name, path, context.Request.QueryString, null, cancel);
 }

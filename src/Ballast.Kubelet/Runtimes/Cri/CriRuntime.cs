@@ -52,6 +52,10 @@ internal sealed class CriRuntime : IRuntime
 
     public IImageService? Images { get; }
 
+    public IStreamingRuntime Streams => new CriStreams(_connection);
+
+    public IRuntimeStats Stats => new CriStats(_connection);
+
     public string? Trouble { get; private set; } = "container runtime is down";
 
     public event Action<string>? PodChanged;

@@ -54,6 +54,8 @@ internal sealed class ProcessRuntime : IRuntime
 
     public bool RunsWorkloads => true;
 
+    public IRuntimeStats Stats => new ProcessStats(_containers.Select(c => c.Value.Record), _time);
+
     public event Action<string>? PodChanged;
 
     /// <summary>

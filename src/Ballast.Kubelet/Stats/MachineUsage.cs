@@ -1,0 +1,74 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Ballast.Kubelet.Nodes;
+using Ballast.Kubelet.Runtimes;
+
+namespace Ballast.Kubelet.Stats;
+
+/// <summary>Reads the usage of the machine's processors, memory and disks.</summary>
+internal static partial class MachineUsage
+{
+    private const long NanosecondsPerJiffy = 10_000_000;
+
+    public static DateTime BootTime { get; } = DateTime.UnixEpoch.AddSeconds(KernelCounters("btime")[0]);
+
+    public static CpuStats Cpu(DateTime now) =>
+        KernelCounters("cpu") is [var user, var nice, var system, _, _, var irq, var softIrq, ..]
+            ? new(now, (user + nice + system + irq + softIrq) * NanosecondsPerJiffy)
+            : throw new RuntimeException("/proc/stat has no processor times");
+
+    public static MemoryStats Memory(DateTime now)
+    {
+        var (total, available) = (Machine.TotalMemory, Machine.Memory("MemAvailable"));
+        return new(now, total - available, total - Machine.Memory("MemFree"), Machine.Memory("AnonPages"), available);
+    }
+
+    /// <summary>The file system that <paramref name="path"/> is on.</summary>
+    public static FsStats FileSystem(string path, DateTime now)
+    {
+        Span<long> fields = stackalloc long[16];
+        // struct statvfs, as on every 64-bit architecture.
+        return StatVfs(path, fields) == 0 && fields is [_, var unit, var blocks, var free, var available, var inodes, var freeInodes, ..]
+            ? new(now, (blocks - free) * unit, available * unit, blocks * unit, freeInodes, inodes)
+            : throw new RuntimeException($"{path}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    /// <summary>The bytes that each folder takes on disk. Folders that do not exist are left out.</summary>
+    /// <remarks>Pods choose what is in them. <c>du</c> copes with links, sparse files, any depth and names that are not text.</remarks>
+    public static async Task<Dictionary<string, long>> FoldersAsync(IEnumerable<string> folders, CancellationToken cancel)
+    {
+        var start = new ProcessStartInfo("du", ["--summarize", "--one-file-system", "--block-size=1", "--null", "--files0-from=-"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        try
+        {
+            using var du = Process.Start(start)!;
+            await using var kill = cancel.Register(du.Kill);
+            du.BeginErrorReadLine(); // Files vanish while they are counted. The totals are still good.
+            var output = du.StandardOutput.ReadToEndAsync(cancel);
+            await using (var input = du.StandardInput)
+                await input.WriteAsync(string.Join('\0', folders.Distinct()));
+            return (await output)
+                .Split('\0', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line => line.Split('\t', 2))
+                .ToDictionary(line => line[1], line => Number(line[0]));
+        }
+        catch (Exception e) when (e is Win32Exception or IOException)
+        {
+            throw new RuntimeException($"cannot measure disk usage with du: {e.Message}", e);
+        }
+    }
+
+    private static long[] KernelCounters(string name) =>
+        [.. File.ReadLines("/proc/stat").Select(l => l.Split(' ', StringSplitOptions.RemoveEmptyEntries)).First(l => l[0] == name).Skip(1).Select(Number)];
+
+    private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+
+    [LibraryImport("libc", EntryPoint = "statvfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int StatVfs(string path, Span<long> fields);
+}
