@@ -32,15 +32,15 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
         if (request.Info.Verb != "create" && connected.NeedsCreate(request.Http))
             await request.AuthorizeCreation();
         var target = RequestOf(request, scope);
-        if (connected.OptionsOf(request.Http.Request, request.Info.Rest) is { } options)
+        var options = connected.OptionsOf(request.Http.Request, request.Info.Rest);
+        if (options is not null)
         {
             (options["kind"], options["apiVersion"]) = (subresource.Kind.Kind, target.ApiVersion);
-            // The connection is made from the request, so validation must see the options as they are there.
             var connect = new AdmissionAttributes(AdmissionOperation.Connect, scope.Definition, target, options, null);
-            await admission.MutateAsync(connect with { Document = options.DeepClone().AsObject() }, request.Cancel);
+            await admission.MutateAsync(connect, request.Cancel);
             await admission.ValidateAsync(connect, request.Cancel);
         }
-        await connected.ConnectAsync(request.Http, target, request.Info.Rest, request.Cancel);
+        await connected.ConnectAsync(request.Http, target, options ?? [], request.Cancel);
     }
 
     private static async Task GetAsync(ApiRequest request, ResourceScope scope, IProjectedSubresource projected)

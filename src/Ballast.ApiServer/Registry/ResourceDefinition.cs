@@ -148,15 +148,16 @@ public interface ICreateSubresource : ISubresourceHandler
 public interface IConnectSubresource : ISubresourceHandler
 {
     /// <summary>The fields of the options that admission sees; by default a proxy's. Null for a plain read, which skips it.</summary>
+    /// <param name="request">Its query has the options.</param>
+    /// <param name="path">What follows the subresource's name in the URL, without the leading slash.</param>
     JsonObject? OptionsOf(HttpRequest request, string path) => path.Length > 0 ? new JsonObject { ["path"] = "/" + path } : [];
 
     /// <summary>True if even a GET needs the verb <c>create</c>, because it opens a WebSocket that does more than read.</summary>
     bool NeedsCreate(HttpContext context) => false;
 
-    /// <summary>Answers the whole request. <paramref name="path"/> is what follows the subresource's name in the URL, without the leading
-    /// slash.</summary>
+    /// <summary>Answers the whole request, with the <paramref name="options"/> as admission has left them.</summary>
     /// <exception cref="StatusException">The failure, as the client gets it, where nothing was answered yet.</exception>
-    Task ConnectAsync(HttpContext context, ResourceRequest request, string path, CancellationToken cancel);
+    Task ConnectAsync(HttpContext context, ResourceRequest request, JsonObject options, CancellationToken cancel);
 }
 
 /// <summary>A resource whose objects are made when they are asked for: <c>componentstatuses</c>.</summary>

@@ -6,7 +6,8 @@ internal sealed class PodFolders(string root)
     public string Root => root;
 
     /// <summary>A volume's place in its pod's folder.</summary>
-    public static string Volume(string podFolder, string kind, string name) => Path.Combine(podFolder, "volumes", "kubernetes.io~" + kind, name);
+    public static string Volume(string podFolder, string kind, string name) =>
+        Path.Combine(podFolder, "volumes", "kubernetes.io~" + kind, name);
 
     public string Of(string podUid) => Path.Combine(root, "pods", podUid);
 

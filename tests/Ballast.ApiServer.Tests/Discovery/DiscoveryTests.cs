@@ -19,7 +19,11 @@ public sealed class DiscoveryTests(ApiServerFixture fixture)
     public async Task The_documents_are_upstreams(string path, string golden)
     {
         using var answer = await fixture.Server.Admin.GetAsync(new Uri(path, UriKind.Relative), TestContext.Current.CancellationToken);
-        Golden.Matches(golden, await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
+        var document = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        // Upstream has this group only with metrics-server.
+        const string Version = """{"groupVersion":"metrics.k8s.io/v1beta1","version":"v1beta1"}""";
+        const string Metrics = $$""",{"name":"metrics.k8s.io","versions":[{{Version}}],"preferredVersion":{{Version}}}""";
+        Golden.Matches(golden, document.Replace(Metrics, "", StringComparison.Ordinal));
     }
 
     [Fact]

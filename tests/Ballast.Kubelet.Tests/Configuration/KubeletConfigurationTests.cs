@@ -34,7 +34,8 @@ public sealed class KubeletConfigurationTests
 
     [Theory]
     [InlineData("evictionHard: {}", "the field evictionHard is not supported")]
-    [InlineData("authentication: {webhook: {enabled: true}}", "the field webhook is not supported")]
+    [InlineData("authentication: {webhook: {enabled: false}}", "webhook.enabled must be true")]
+    [InlineData("authorization: {mode: AlwaysAllow}", "use Webhook")]
     [InlineData("readOnlyPort: 10255", "readOnlyPort 10255 is not supported")]
     [InlineData("authentication: {anonymous: {enabled: true}}", "authentication.anonymous.enabled is not supported")]
     public void What_is_not_honoured_is_refused_by_name(string text, string expected) =>

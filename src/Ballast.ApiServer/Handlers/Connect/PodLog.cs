@@ -23,7 +23,7 @@ internal sealed class PodLog(IResourceCatalog catalog, KubeletConnection kubelet
 
     public JsonObject? OptionsOf(HttpRequest request, string path) => null;
 
-    public async Task ConnectAsync(HttpContext context, ResourceRequest request, string path, CancellationToken cancel)
+    public async Task ConnectAsync(HttpContext context, ResourceRequest request, JsonObject options, CancellationToken cancel)
     {
         var pod = await TargetPod.ReadAsync(catalog, request, cancel);
         var container = pod.Container(context.Request.Query["container"].ToString());

@@ -33,10 +33,9 @@ internal abstract class PodStream(IResourceCatalog catalog, KubeletConnection ku
 
     public bool NeedsCreate(HttpContext context) => true;
 
-    public async Task ConnectAsync(HttpContext context, ResourceRequest request, string path, CancellationToken cancel)
+    public async Task ConnectAsync(HttpContext context, ResourceRequest request, JsonObject options, CancellationToken cancel)
     {
         var pod = await TargetPod.ReadAsync(catalog, request, cancel);
-        var options = OptionsOf(context.Request, path);
         var (kubeletPath, query) = Locate(pod, options);
         if (pod.Node.Length == 0)
             throw StatusException.BadRequest($"pod {request.Name} does not have a host assigned");
@@ -57,7 +56,9 @@ internal abstract class PodStream(IResourceCatalog catalog, KubeletConnection ku
             throw refusal;
         await using var runtime = await answer.Content.ReadAsStreamAsync(cancel);
         HttpUpgrade.AllowSlowReader(context);
-        using var client = await context.WebSockets.AcceptWebSocketAsync(Translated.Client);
+        // Set by hand, because .NET refuses the slash in the name of the port-forward protocol.
+        context.Response.Headers.SecWebSocketProtocol = Translated.Client;
+        using var client = await context.WebSockets.AcceptWebSocketAsync();
         await TranslateAsync(client, runtime, options, cancel);
     }
 
@@ -111,14 +112,20 @@ internal sealed class PodCommand(string subresource, IResourceCatalog catalog, K
                 options
                     .Strings("command")
                     .Select(word => new KeyValuePair<string, string?>("command", word))
-                    .Concat(Switches.Where(s => options.Has(s.Option)).Select(s => new KeyValuePair<string, string?>(s.AtKubelet, "1")))
+                    .Concat(
+                        Switches.Where(s => options.Bool(s.Option) == true).Select(s => new KeyValuePair<string, string?>(s.AtKubelet, "1"))
+                    )
             )
         );
 
     protected override async Task TranslateAsync(WebSocket client, Stream runtime, JsonObject options, CancellationToken cancel)
     {
-        List<CommandChannel> channels = [CommandChannel.Error, .. Switches.Where(s => options.Has(s.Option)).Select(s => s.Channel)];
-        if (options.Has("tty"))
+        List<CommandChannel> channels =
+        [
+            CommandChannel.Error,
+            .. Switches.Where(s => options.Bool(s.Option) == true).Select(s => s.Channel),
+        ];
+        if (options.Bool("tty") == true)
             channels.Remove(CommandChannel.Stderr); // A terminal has only one output.
         using var spdy = new SpdyClient(runtime);
         await new CommandTranslator(client, spdy, channels).RunAsync(cancel);

@@ -14,14 +14,21 @@ internal sealed class NodeProxy(KubeletConnection kubelets) : IConnectSubresourc
     // The kubelet upgrades connections only for exec, attach and port-forward.
     public bool NeedsCreate(HttpContext context) => HttpUpgrade.IsRequested(context);
 
-    public Task ConnectAsync(HttpContext context, ResourceRequest request, string path, CancellationToken cancel) =>
-        kubelets.ForwardAsync(context, ProxyTarget.Parse(request.Name).Name, path, context.Request.QueryString, null, cancel);
+    public Task ConnectAsync(HttpContext context, ResourceRequest request, JsonObject options, CancellationToken cancel) =>
+        kubelets.ForwardAsync(
+            context,
+            ProxyTarget.Parse(request.Name).Name,
+            ProxyTarget.PathIn(options),
+            context.Request.QueryString,
+            null,
+            cancel
+        );
 }
 
 /// <summary><c>pods/proxy</c>: a port of the pod.</summary>
 internal sealed class PodProxy(IResourceCatalog catalog, HttpMessageInvoker http) : IConnectSubresource
 {
-    public async Task ConnectAsync(HttpContext context, ResourceRequest request, string path, CancellationToken cancel)
+    public async Task ConnectAsync(HttpContext context, ResourceRequest request, JsonObject options, CancellationToken cancel)
     {
         var target = ProxyTarget.Parse(request.Name);
         var store = catalog.Find(new GroupResource("", "pods")) ?? throw StatusException.PathNotFound();
@@ -32,7 +39,7 @@ internal sealed class PodProxy(IResourceCatalog catalog, HttpMessageInvoker http
             ? ip
             : throw StatusException.BadRequest("address not allowed");
         var to = new ForwardTarget(target.Scheme, address, PortOf(pod, target.Port));
-        await HttpForwarding.ForwardAsync(http, context, to.Uri(path, context.Request.QueryString), null, cancel);
+        await HttpForwarding.ForwardAsync(http, context, to.Uri(ProxyTarget.PathIn(options), context.Request.QueryString), null, cancel);
     }
 
     /// <summary>A number, or the name of one of the pod's ports; where none is asked for, the pod's first.</summary>
@@ -54,7 +61,7 @@ internal sealed class PodProxy(IResourceCatalog catalog, HttpMessageInvoker http
 /// <summary><c>services/proxy</c>: a port of one of the endpoints that are ready.</summary>
 internal sealed class ServiceProxy(IResourceCatalog catalog, HttpMessageInvoker http) : IConnectSubresource
 {
-    public async Task ConnectAsync(HttpContext context, ResourceRequest request, string path, CancellationToken cancel)
+    public async Task ConnectAsync(HttpContext context, ResourceRequest request, JsonObject options, CancellationToken cancel)
     {
         var target = ProxyTarget.Parse(request.Name);
         var services = catalog.Find(new GroupResource("", "services")) ?? throw StatusException.PathNotFound();
@@ -70,7 +77,7 @@ internal sealed class ServiceProxy(IResourceCatalog catalog, HttpMessageInvoker 
             throw StatusException.ServiceUnavailable($"no endpoints available for service \"{target.Name}\"");
         var (address, port) = choices[Random.Shared.Next(choices.Length)];
         var to = new ForwardTarget(target.Scheme, address, port);
-        await HttpForwarding.ForwardAsync(http, context, to.Uri(path, context.Request.QueryString), null, cancel);
+        await HttpForwarding.ForwardAsync(http, context, to.Uri(ProxyTarget.PathIn(options), context.Request.QueryString), null, cancel);
     }
 
     /// <summary>A number stands for the service's port of that number, whose name the endpoints know.</summary>
@@ -99,6 +106,9 @@ internal sealed class ServiceProxy(IResourceCatalog catalog, HttpMessageInvoker 
 /// <summary>What the name in a proxy path says: <c>name</c>, <c>name:port</c> or <c>scheme:name:port</c>.</summary>
 internal readonly record struct ProxyTarget(string Scheme, string Name, string Port)
 {
+    /// <summary>The path that a proxy's options ask for, without its leading slash.</summary>
+    public static string PathIn(JsonObject options) => options.Text("path") is ['/', .. var rest] ? rest : options.Text("path");
+
     /// <exception cref="StatusException">BadRequest: of none of these forms.</exception>
     public static ProxyTarget Parse(string text) =>
         text.Split(':') switch

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Net;
 using System.Net.WebSockets;
 using System.Text;
+using Ballast.ComponentBase.Serving;
 using Ballast.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -33,7 +34,10 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
             Assert.Equal((HttpStatusCode.SwitchingProtocols, "SPDY/3.1"), (answer.StatusCode, answer.Headers.Upgrade.ToString()));
             Assert.Equal("/exec/default/web/c?command=ls&command=a%26tty%3D1&output=1", asked);
             stopped = server.Server.StopAsync();
-            await Eventually.TrueAsync(async () => await Record.ExceptionAsync(() => server.Admin.GetAsync("/livez", Cancel)) is not null, "the listener closes");
+            await Eventually.TrueAsync(
+                async () => await Record.ExceptionAsync(() => server.Admin.GetAsync("/livez", Cancel)) is not null,
+                "the listener closes"
+            );
             await AssertEchoAsync(await answer.Content.ReadAsStreamAsync(Cancel));
             Assert.False(stopped.IsCompleted);
         }
@@ -44,7 +48,7 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     public async Task A_port_forward_is_unwrapped_from_its_WebSocket()
     {
         node.Kubelet = EchoAsync;
-        using var socket = await FakeNode.ConnectAsync(node.Server.Admin, Web + "/portforward", Tunnel);
+        using var socket = await ConnectAsync(Web + "/portforward", Tunnel);
         await AssertEchoAsync(WebSocketStream.Create(socket, WebSocketMessageType.Binary));
     }
 
@@ -54,7 +58,7 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     public async Task A_command_whose_node_goes_away_has_failed(string lastWords)
     {
         node.Kubelet = async http => await (await AcceptAsync(http)).WriteAsync(Encoding.UTF8.GetBytes(lastWords));
-        using var socket = await FakeNode.ConnectAsync(node.Server.Admin, Web + "/exec?command=ls&stdout=1", "v5.channel.k8s.io");
+        using var socket = await ConnectAsync(Web + "/exec?command=ls&stdout=1", "v5.channel.k8s.io");
         using var messages = new StreamReader(WebSocketStream.Create(socket, WebSocketMessageType.Binary));
         Assert.Matches("\u0003{.*\"Failure\".*ended before the command did", await messages.ReadToEndAsync(Cancel));
     }
@@ -83,7 +87,10 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
         node.Kubelet = _ => Task.CompletedTask;
         await AllowAsync("reader", "get");
         var reader = node.Server.ClientFor("reader");
-        await Eventually.TrueAsync(async () => (await reader.GetAsync("/api/v1/nodes/n1/proxy/pods", Cancel)).IsSuccessStatusCode, "the role");
+        await Eventually.TrueAsync(
+            async () => (await reader.GetAsync("/api/v1/nodes/n1/proxy/pods", Cancel)).IsSuccessStatusCode,
+            "the role"
+        );
         foreach (var path in new[] { Web + "/exec", Web + "/attach", Web + "/portforward", "/api/v1/nodes/n1/proxy/exec/default/web/c" })
         {
             using var answer = await UpgradeAsync(reader, path);
@@ -95,13 +102,24 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     public async Task A_browsers_token_authenticates_and_does_not_reach_the_node()
     {
         string? offered = null;
-        node.Kubelet = http => Task.FromResult(offered = http.Request.Headers.SecWebSocketProtocol);
+        node.Kubelet = http =>
+        {
+            offered = http.Request.Headers.SecWebSocketProtocol;
+            return Task.CompletedTask;
+        };
         await AllowAsync("system:serviceaccount:default:default", "*");
-        var (_, issued) = await node.Server.SendAsync(HttpMethod.Post, "/api/v1/namespaces/default/serviceaccounts/default/token", """{"spec":{}}""");
+        var (_, issued) = await node.Server.SendAsync(
+            HttpMethod.Post,
+            "/api/v1/namespaces/default/serviceaccounts/default/token",
+            """{"spec":{}}"""
+        );
         var token = Base64Url.EncodeToString(Encoding.UTF8.GetBytes((string)issued["status"]!["token"]!));
         var browser = node.Server.ClientFor(null);
         browser.DefaultRequestHeaders.Add("Sec-WebSocket-Protocol", $"v4.channel.k8s.io, base64url.bearer.authorization.k8s.io.{token}");
-        await Eventually.TrueAsync(async () => (await UpgradeAsync(browser, Web + "/attach")).StatusCode != HttpStatusCode.Forbidden, "the role");
+        await Eventually.TrueAsync(
+            async () => (await UpgradeAsync(browser, Web + "/attach")).StatusCode != HttpStatusCode.Forbidden,
+            "the role"
+        );
         Assert.Equal("v4.channel.k8s.io", offered);
     }
 
@@ -112,10 +130,11 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
         node.Kubelet = http =>
         {
             var n = Interlocked.Increment(ref samples);
-            string Counters(long milliCores) => $$"""
-                {"name":"c", "startTime":"2026-01-01T00:00:00Z", "memory":{"workingSetBytes":268435456},
-                 "cpu":{"time":"2026-01-02T00:00:{{n}}0Z","usageCoreNanoSeconds":{{n * milliCores * 10_000_000}} } }
-                """;
+            string Counters(long milliCores) =>
+                $$"""
+                    {"name":"c", "startTime":"2026-01-01T00:00:00Z", "memory":{"workingSetBytes":268435456},
+                     "cpu":{"time":"2026-01-02T00:00:{{n}}0Z","usageCoreNanoSeconds":{{n * milliCores * 10_000_000}} } }
+                    """;
             string Pod(string name) => $$"""{"podRef":{"namespace":"default","name":"{{name}}"},"containers":[{{Counters(250)}}]}""";
             return http.Response.WriteAsync($$"""{"node":{{Counters(1000)}},"pods":[{{Pod("web")}},{{Pod("elsewhere")}},null]}""");
         };
@@ -135,12 +154,34 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     private async Task AllowAsync(string user, string verb)
     {
         var metadata = $$"""{"name":"{{user}}"}""";
-        await node.CreateAsync(Rbac + "/clusterroles", $$"""{"metadata":{{metadata}},"rules":[{"apiGroups":[""],"resources":["*"],"verbs":["{{verb}}"]}]}""");
-        await node.CreateAsync(Rbac + "/clusterrolebindings", $$"""{"metadata":{{metadata}},"roleRef":{"kind":"ClusterRole","name":"{{user}}"},"subjects":[{"kind":"User","name":"{{user}}"}]}""");
+        await node.CreateAsync(
+            Rbac + "/clusterroles",
+            $$"""{"metadata":{{metadata}},"rules":[{"apiGroups":[""],"resources":["*"],"verbs":["{{verb}}"]}]}"""
+        );
+        await node.CreateAsync(
+            Rbac + "/clusterrolebindings",
+            $$"""{"metadata":{{metadata}},"roleRef":{"kind":"ClusterRole","name":"{{user}}"},"subjects":[{"kind":"User","name":"{{user}}"}]}"""
+        );
     }
 
     private static Task<HttpResponseMessage> UpgradeAsync(HttpClient client, string path) =>
-        client.SendAsync(new(HttpMethod.Get, path) { Headers = { { "Connection", "Upgrade" }, { "Upgrade", "SPDY/3.1" } } }, HttpCompletionOption.ResponseHeadersRead, Cancel);
+        client.SendAsync(
+            new(HttpMethod.Get, path) { Headers = { { "Connection", "Upgrade" }, { "Upgrade", "SPDY/3.1" } } },
+            HttpCompletionOption.ResponseHeadersRead,
+            Cancel
+        );
+
+    private async Task<WebSocket> ConnectAsync(string path, string protocol)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, path);
+        HttpUpgrade.Request(request, "websocket");
+        request.Headers.Add("Sec-WebSocket-Version", "13");
+        request.Headers.Add("Sec-WebSocket-Key", Convert.ToBase64String(new byte[16]));
+        request.Headers.Add("Sec-WebSocket-Protocol", protocol);
+        var answer = await node.Server.Admin.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancel);
+        Assert.Equal([protocol], answer.Headers.GetValues("Sec-WebSocket-Protocol"));
+        return WebSocket.CreateFromStream(await answer.Content.ReadAsStreamAsync(Cancel), new());
+    }
 
     private static Task<Stream> AcceptAsync(HttpContext http)
     {
@@ -158,7 +199,8 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     {
         var (sent, received) = (new byte[300_000], new byte[300_000]);
         Random.Shared.NextBytes(sent);
-        await Task.WhenAll(stream.WriteAsync(sent, Cancel).AsTask(), stream.ReadExactlyAsync(received, Cancel).AsTask()).WaitAsync(TimeSpan.FromSeconds(30), Cancel);
+        await Task.WhenAll(stream.WriteAsync(sent, Cancel).AsTask(), stream.ReadExactlyAsync(received, Cancel).AsTask())
+            .WaitAsync(TimeSpan.FromSeconds(30), Cancel);
         Assert.Equal(sent, received);
     }
 }
