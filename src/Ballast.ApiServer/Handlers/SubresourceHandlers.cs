@@ -22,14 +22,25 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
             (IProjectedSubresource projected, "get") => GetAsync(request, scope, projected),
             (IProjectedSubresource projected, "update" or "patch") => WriteAsync(request, scope, subresource, projected),
             (ICreateSubresource created, "create") => CreateAsync(request, scope, subresource, created),
-            (IConnectSubresource connected, _) => connected.ConnectAsync(
-                request.Http,
-                RequestOf(request, scope),
-                info.Rest,
-                request.Cancel
-            ),
+            (IConnectSubresource connected, _) => ConnectAsync(request, scope, subresource, connected),
             _ => throw StatusException.NotImplemented($"{scope.Definition.Resource}/{info.Subresource} is not served by this server"),
         };
+    }
+
+    private async Task ConnectAsync(ApiRequest request, ResourceScope scope, Subresource subresource, IConnectSubresource connected)
+    {
+        if (request.Info.Verb != "create" && connected.NeedsCreate(request.Http))
+            await request.AuthorizeCreation();
+        var target = RequestOf(request, scope);
+        var options = connected.OptionsOf(request.Http.Request, request.Info.Rest);
+        if (options is not null)
+        {
+            (options["kind"], options["apiVersion"]) = (subresource.Kind.Kind, target.ApiVersion);
+            var connect = new AdmissionAttributes(AdmissionOperation.Connect, scope.Definition, target, options, null);
+            await admission.MutateAsync(connect, request.Cancel);
+            await admission.ValidateAsync(connect, request.Cancel);
+        }
+        await connected.ConnectAsync(request.Http, target, options ?? [], request.Cancel);
     }
 
     private static async Task GetAsync(ApiRequest request, ResourceScope scope, IProjectedSubresource projected)
@@ -132,6 +143,7 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
         {
             Subresource = request.Info.Subresource,
             Warnings = request.Warnings,
+            AuditAnnotations = request.AuditAnnotations,
             ApiVersion = scope.GroupVersion.ToString(),
             Turn = request.Turn,
         };

@@ -14,6 +14,7 @@ using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Handlers.Connect;
+using Ballast.ApiServer.Handlers.ResourceMetrics;
 using Ballast.ApiServer.OpenApi;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
@@ -90,7 +91,14 @@ public sealed class ApiServer : IAsyncDisposable
         var authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
         _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs);
         admission = new AdmissionChain(
-            AdmissionPlugins.Create(options.EnableAdmissionPlugins, options.DisableAdmissionPlugins, _catalog, _authorization, context.Time)
+            AdmissionPlugins.Create(
+                options.EnableAdmissionPlugins,
+                options.DisableAdmissionPlugins,
+                _catalog,
+                _authorization,
+                context.Time,
+                configuration: new(options.AdmissionControlConfigFile, context)
+            )
         );
         // The others of the control plane are on this host, and listen where this server does where that is a loopback address.
         _componentStatuses = new ComponentHealth(
@@ -112,6 +120,7 @@ public sealed class ApiServer : IAsyncDisposable
                 )
         );
         var builtIn = BuiltInResources.All(_catalog, handlers, builtInOptions, _storage.Raw, context.Time);
+        builtIn = [.. builtIn, .. MetricsApi.Definitions(_catalog, _connections.Kubelets, context)];
         _catalog.Serve(builtIn);
         _customResources = new CustomResourceController(
             builtIn,
