@@ -49,7 +49,7 @@ public sealed class HostBalancer(Host host)
             // Its clients are better off with the next one at once than with one that takes no more connections.
             TerminationGracePeriodSeconds = 1,
             Liveness = StaticPod.HttpProbe("HTTP", host.Loopback.ToString(), StatusPort, "/livez", 10, 8),
-            Readiness = StaticPod.HttpProbe("HTTP", host.Loopback.ToString(), StatusPort, "/readyz", 1, 3),
+            Readiness = StaticPod.HttpProbe("HTTP", host.Loopback.ToString(), StatusPort, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTP", host.Loopback.ToString(), StatusPort, "/livez", 1, 240),
             HostPaths = new Dictionary<string, string>
             {

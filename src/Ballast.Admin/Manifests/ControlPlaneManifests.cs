@@ -55,7 +55,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
             Annotations = new Dictionary<string, string> { [EtcdUrlAnnotation] = $"https://{address}:2379" },
             // /health of etcd 3.4 asks the quorum: a member that lost it is not ready, but restarting it would only make things worse.
             Liveness = StaticPod.HttpProbe("HTTP", Host.LoopbackOf(address).ToString(), EtcdMetricsPort, "/metrics", 10, 8),
-            Readiness = StaticPod.HttpProbe("HTTP", Host.LoopbackOf(address).ToString(), EtcdMetricsPort, "/health", 1, 3),
+            Readiness = StaticPod.HttpProbe("HTTP", Host.LoopbackOf(address).ToString(), EtcdMetricsPort, "/health", 5, 2),
             HostPaths = new Dictionary<string, string> { ["etcd-certs"] = paths.Pki("etcd"), ["etcd-data"] = paths.EtcdData },
         };
 
@@ -107,7 +107,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 ["kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint"] = $"{address}:6443",
             },
             Liveness = StaticPod.HttpProbe("HTTPS", address.ToString(), 6443, "/livez", 10, 8),
-            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 6443, "/readyz", 1, 3),
+            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 6443, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTPS", address.ToString(), 6443, "/livez", 1, 240),
             HostPaths = new Dictionary<string, string>([new("k8s-certs", paths.Pki("")), .. FoldersOf(externalEtcd)]),
         };
@@ -175,7 +175,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
         )
         {
             Liveness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10259, "/livez", 10, 8),
-            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10259, "/readyz", 1, 3),
+            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10259, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTPS", address.ToString(), 10259, "/livez", 1, 240),
             HostPaths = new Dictionary<string, string>
             {
@@ -224,7 +224,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
         )
         {
             Liveness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/livez", 10, 8),
-            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/readyz", 1, 3),
+            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/livez", 1, 240),
             HostPaths = new[]
             {

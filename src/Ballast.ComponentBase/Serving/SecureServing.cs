@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.ComponentBase.Commands;
@@ -20,6 +21,9 @@ namespace Ballast.ComponentBase.Serving;
 /// <param name="Certificate">Asked on every new connection, so that a renewed certificate is used at once.</param>
 public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certificate2> Certificate)
 {
+    /// <summary>Building a certificate's chain is costly, so it is not done for each connection.</summary>
+    private static readonly ConditionalWeakTable<X509Certificate2, SslStreamCertificateContext> Chains = [];
+
     /// <summary>
     /// Asks clients for a certificate, and lets the connection through without one. A certificate that comes is not judged here: the
     /// authenticator does that, against the client CA as it is at that moment.
@@ -107,7 +111,7 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
         new()
         {
             EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-            ServerCertificateContext = SslStreamCertificateContext.Create(Certificate(), null, offline: true),
+            ServerCertificateContext = Chains.GetValue(Certificate(), own => SslStreamCertificateContext.Create(own, null, offline: true)),
             ClientCertificateRequired = RequestClientCertificate,
             CertificateChainPolicy = OfflineTrust.Policy(),
 #pragma warning disable CA5359 // See RequestClientCertificate: who a client is, its authenticator says.

@@ -9,6 +9,7 @@ public sealed partial class CachedStorage : IStorage
 {
     private static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan FillRetry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProbeValidity = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
     private readonly EtcdClient _etcd;
@@ -21,6 +22,7 @@ public sealed partial class CachedStorage : IStorage
     private readonly WatchFeed _feed;
     private readonly SharedRead<long> _currentRevision;
     private readonly CancellationTokenSource _stop = new();
+    private long _probedAt;
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _background;
 
@@ -123,11 +125,16 @@ public sealed partial class CachedStorage : IStorage
 
     public async ValueTask<string?> ProbeAsync(CancellationToken cancel)
     {
+        // Every host's load balancer asks, and so may anyone without credentials: etcd does not hear of each.
+        var asked = _time.GetTimestamp();
+        if (_time.GetElapsedTime(Volatile.Read(ref _probedAt), asked) < ProbeValidity)
+            return null;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(ProbeTimeout);
         try
         {
             _ = await _etcd.KeyValues.CurrentRevisionAsync(timeout.Token);
+            Volatile.Write(ref _probedAt, asked);
             return null;
         }
         catch (EtcdException e)
