@@ -86,6 +86,7 @@ public sealed class HostFailureTests(ClusterFixture fixture) : ClusterTest(fixtu
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_worker_dies_and_its_pods_are_Ready_on_the_other()
     {
         const string manifest = """

@@ -7,6 +7,7 @@ namespace Ballast.Integration.Tests;
 public sealed class LoadBalancerTests
 {
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Behind_HAProxy_hosts_do_not_need_the_front_and_it_can_be_changed_for_the_builtin_one()
     {
         await using var cluster = await TestCluster.UpAsync("--load-balancer", "haproxy", "--control-planes", "1", "--workers", "1");

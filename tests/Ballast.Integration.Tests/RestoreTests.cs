@@ -43,6 +43,7 @@ public sealed class RestoreTests(RestoreTests.Fixture fixture, ITestOutputHelper
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task After_the_quorum_is_lost_for_good_one_host_has_it_and_the_others_join_again()
     {
         await _cluster.KubectlAsync("create", "configmap", "kept");

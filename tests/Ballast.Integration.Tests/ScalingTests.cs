@@ -6,6 +6,7 @@ namespace Ballast.Integration.Tests;
 public sealed class ScalingTests
 {
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_cluster_grows_to_three_control_planes_and_back_under_load_although_the_command_is_killed()
     {
         await using var cluster = await TestCluster.UpAsync("--control-planes", "1", "--workers", "1");

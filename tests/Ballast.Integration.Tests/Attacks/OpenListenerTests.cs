@@ -6,7 +6,6 @@ namespace Ballast.Integration.Tests.Attacks;
 public sealed class OpenListenerTests
 {
     [Fact]
-    [Trait("Runs", "Beside")]
     public async Task Etcds_metrics_and_the_load_balancers_status_are_for_the_host_alone()
     {
         await using var network = await Machines.NetworkAsync();

@@ -11,7 +11,7 @@ public sealed partial class MachineRotationTests(ITestOutputHelper output)
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    [Trait("Runs", "Beside")]
+    [Trait("Category", "Long")]
     public async Task A_control_plane_and_its_worker_get_new_CAs()
     {
         await using var network = await Machines.NetworkAsync(("worker1", 101));

@@ -14,6 +14,7 @@ public sealed class VirtualAddressTests
 
     /// <summary>HAProxy is what is behind the address both times; first keepalived moves it, then Ballast.</summary>
     [Fact]
+    [Trait("Category", "Long")]
     public async Task The_address_moves_with_keepalived_and_with_ballast_while_writes_go_on()
     {
         await using var network = await HostNetwork.CreateAsync([("cp1", 11), ("client", 200), .. Balancers]);
