@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiMachinery.Schemas;
 
 namespace Ballast.ApiMachinery.Apply;
@@ -17,20 +18,6 @@ public static class ManagedFields
     ).Aggregate(FieldSet.Of("apiVersion").Union(FieldSet.Of("kind")).Union(FieldSet.Of("metadata")), (set, field) =>
         set.Union(FieldSet.Of("metadata", field))
     );
-
-    // Fields that a new object of a built-in kind has before anyone sets anything in them.
-    private static readonly HashSet<string> AlwaysThere =
-    [
-        "containers",
-        "jobTemplate",
-        "metadata",
-        "source",
-        "spec",
-        "status",
-        "strategy",
-        "template",
-        "updateStrategy",
-    ];
 
     /// <summary>
     /// What the object becomes when <paramref name="applied"/> is laid over it: applied fields win, fields the manager applied before and
@@ -93,10 +80,24 @@ public static class ManagedFields
             _ = document.MetadataOrNull?.Remove("managedFields");
             return;
         }
-        var comparison = Comparison.Of(Before(old, document, schema), document, schema).Except(Unowned).Without(manager.Ignored);
+        var comparison = Comparison.Of(old ?? Fresh(document), document, schema).Except(Unowned).Without(manager.Ignored);
         if (!comparison.IsSame)
             Take(entries, new(manager.Name, ManagerId.Update, manager.ApiVersion, manager.Subresource), comparison, manager);
         entries.Write(document);
+    }
+
+    /// <summary>
+    /// Whether two objects differ only in the times of their <c>managedFields</c>. That happens when an apply sets a value that is not
+    /// stored, such as <c>readOnly: false</c>.
+    /// </summary>
+    public static bool DifferOnlyInTimes(JsonObject old, JsonObject document)
+    {
+        return SameExcept("metadata", old, document)
+            && SameExcept("managedFields", old.Metadata, document.Metadata)
+            && ManagedEntries.Read(old).SameAs(ManagedEntries.Read(document));
+
+        static bool SameExcept(string field, JsonObject a, JsonObject b) =>
+            a.Count == b.Count && a.All(f => b.TryGetPropertyValue(f.Key, out var other) && (f.Key == field || JsonNode.DeepEquals(f.Value, other)));
     }
 
     private static void Take(ManagedEntries entries, ManagerId id, Comparison comparison, FieldManager manager)
@@ -123,7 +124,7 @@ public static class ManagedFields
         var entries = ManagedEntries.Read(live);
         if (live is null || entries.Count > 0)
             return entries;
-        var all = Comparison.Of(Fresh(live, schema), live, schema).Except(Unowned).Changed;
+        var all = Comparison.Of(Fresh(live), live, schema).Except(Unowned).Changed;
         entries.Set(
             new(BeforeFirstApply, ManagerId.Update, live.ApiVersion, ""),
             new(all, live.ApiVersion, KubernetesTime.Format(manager.Now))
@@ -145,34 +146,6 @@ public static class ManagedFields
         return document;
     }
 
-    // Built-in kinds have a status from the start, if an empty one: whoever first writes into it does not own the whole.
-    private static JsonObject Before(JsonObject? old, JsonObject document, Schema schema)
-    {
-        if (old is null)
-            return Fresh(document, schema);
-        if (old.ContainsKey("status") || document["status"] is not JsonObject || !IsBuiltIn(schema))
-            return old;
-        var before = old.DeepClone().AsObject();
-        before["status"] = new JsonObject();
-        return before;
-    }
-
-    private static bool IsBuiltIn(Schema schema) => schema.Name.StartsWith("io.k8s.", StringComparison.Ordinal);
-
-    private static JsonObject Fresh(JsonObject document, Schema schema)
-    {
-        var fresh = new JsonObject();
-        if (!IsBuiltIn(schema))
-            return fresh;
-        foreach (var (name, value) in document)
-        {
-            if (!AlwaysThere.Contains(name))
-                continue;
-            if (value is JsonObject inner)
-                fresh[name] = Fresh(inner, schema);
-            else if (value is JsonArray)
-                fresh[name] = new JsonArray();
-        }
-        return fresh;
-    }
+    // What an object of a built-in kind has before anyone sets a field belongs to nobody.
+    private static JsonObject Fresh(JsonObject document) => TypedForm.Apply(new() { ["kind"] = document.Kind, ["apiVersion"] = document.ApiVersion });
 }

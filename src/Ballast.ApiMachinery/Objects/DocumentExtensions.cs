@@ -112,6 +112,13 @@ public static class DocumentExtensions
             return all;
         }
 
+        /// <summary>Sets a number for which 0 means that it was left out.</summary>
+        public void SetWhereZero(string field, int value)
+        {
+            if (document.LongAt(field) is null or 0)
+                document[field] = value;
+        }
+
         /// <summary>Sets <paramref name="field"/> only where it is absent or null. True where it did.</summary>
         public bool SetDefault(string field, JsonNode value)
         {

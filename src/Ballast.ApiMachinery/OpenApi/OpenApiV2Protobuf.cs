@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
 
 namespace Ballast.ApiMachinery.OpenApi;
 
@@ -12,7 +13,7 @@ public static class OpenApiV2Protobuf
 {
     public static byte[] Encode(JsonObject document)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         message.Text(1, document.StringAt("swagger"));
         message.Message(2, Info(document["info"]!.AsObject()));
         message.Message(8, Named(2, document["paths"]!.AsObject(), PathItem));
@@ -20,17 +21,17 @@ public static class OpenApiV2Protobuf
         return message.ToArray();
     }
 
-    private static ProtobufWriter Info(JsonObject info)
+    private static WireWriter Info(JsonObject info)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         message.Text(1, info.StringAt("title"));
         message.Text(2, info.StringAt("version"));
         return message;
     }
 
-    private static ProtobufWriter PathItem(JsonObject item)
+    private static WireWriter PathItem(JsonObject item)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         foreach (var (number, verb) in ((int, string)[])[(2, "get"), (3, "put"), (4, "post"), (5, "delete"), (8, "patch")])
         {
             if (item[verb] is JsonObject operation)
@@ -40,9 +41,9 @@ public static class OpenApiV2Protobuf
         return message;
     }
 
-    private static ProtobufWriter Operation(JsonObject operation)
+    private static WireWriter Operation(JsonObject operation)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         message.Texts(1, operation.StringsAt("tags"));
         message.Text(3, operation.StringAt("description"));
         message.Text(5, operation.StringAt("operationId"));
@@ -54,7 +55,7 @@ public static class OpenApiV2Protobuf
         return message;
     }
 
-    private static void Parameters(ProtobufWriter message, int number, JsonObject holder)
+    private static void Parameters(WireWriter message, int number, JsonObject holder)
     {
         foreach (var parameter in (holder["parameters"] as JsonArray ?? []).OfType<JsonObject>())
             message.Message(
@@ -66,9 +67,9 @@ public static class OpenApiV2Protobuf
             );
     }
 
-    private static ProtobufWriter BodyParameter(JsonObject parameter)
+    private static WireWriter BodyParameter(JsonObject parameter)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         message.Text(2, parameter.StringAt("name"));
         message.Text(3, "body");
         message.Flag(4, parameter.BoolAt("required"));
@@ -77,10 +78,10 @@ public static class OpenApiV2Protobuf
     }
 
     // Query and path parameters differ by one field, allow_empty_value, which moves the numbers behind it.
-    private static ProtobufWriter OtherParameter(JsonObject parameter)
+    private static WireWriter OtherParameter(JsonObject parameter)
     {
         var isQuery = parameter.StringAt("in") == "query";
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         message.Flag(1, parameter.BoolAt("required"));
         message.Text(2, parameter.StringAt("in"));
         message.Text(3, parameter.StringAt("description"));
@@ -89,18 +90,18 @@ public static class OpenApiV2Protobuf
         return Wrapped(isQuery ? 3 : 4, message);
     }
 
-    private static ProtobufWriter Response(JsonObject response)
+    private static WireWriter Response(JsonObject response)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         message.Text(1, response.StringAt("description"));
         if (response["schema"] is JsonObject schema)
             message.Message(2, Wrapped(1, Schema(schema)));
         return Wrapped(1, message);
     }
 
-    private static ProtobufWriter Schema(JsonObject schema)
+    private static WireWriter Schema(JsonObject schema)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         message.Text(1, schema.StringAt("$ref"));
         message.Text(2, schema.StringAt("format"));
         message.Text(4, schema.StringAt("description"));
@@ -113,7 +114,7 @@ public static class OpenApiV2Protobuf
             message.Message(21, Wrapped(1, Schema(values)));
         if (schema.StringAt("type") is { } type)
         {
-            var types = new ProtobufWriter();
+            var types = new WireWriter();
             types.Text(1, type);
             message.Message(22, types);
         }
@@ -125,11 +126,11 @@ public static class OpenApiV2Protobuf
         return message;
     }
 
-    private static void Extensions(ProtobufWriter message, int number, JsonObject holder)
+    private static void Extensions(WireWriter message, int number, JsonObject holder)
     {
         foreach (var (name, value) in holder.Where(p => p.Key.StartsWith("x-", StringComparison.Ordinal)))
         {
-            var named = new ProtobufWriter();
+            var named = new WireWriter();
             named.Text(1, name);
             named.Message(2, Any(value));
             message.Message(number, named);
@@ -137,19 +138,19 @@ public static class OpenApiV2Protobuf
     }
 
     // Readers take the value from its YAML text; JSON is YAML.
-    private static ProtobufWriter Any(JsonNode? value)
+    private static WireWriter Any(JsonNode? value)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         message.Text(2, (value?.ToJsonString(JsonSerializerOptions.Default) ?? "null") + "\n");
         return message;
     }
 
-    private static ProtobufWriter Named(int number, JsonObject values, Func<JsonObject, ProtobufWriter> encode)
+    private static WireWriter Named(int number, JsonObject values, Func<JsonObject, WireWriter> encode)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         foreach (var (name, value) in values)
         {
-            var named = new ProtobufWriter();
+            var named = new WireWriter();
             named.Text(1, name);
             named.Message(2, encode(value!.AsObject()));
             message.Message(number, named);
@@ -157,9 +158,9 @@ public static class OpenApiV2Protobuf
         return message;
     }
 
-    private static ProtobufWriter Wrapped(int number, ProtobufWriter inner)
+    private static WireWriter Wrapped(int number, WireWriter inner)
     {
-        var message = new ProtobufWriter();
+        var message = new WireWriter();
         message.Message(number, inner);
         return message;
     }

@@ -1,4 +1,4 @@
-using System.Collections.Frozen;
+using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
@@ -6,181 +6,56 @@ using Ballast.ApiMachinery.Objects;
 namespace Ballast.ApiMachinery.Protobuf;
 
 /// <summary>
-/// Objects in Kubernetes' protobuf form, as client-go's typed clients send them: four bytes <c>k8s\0</c>, then an envelope with the kind
-/// and the object. Decoded
-/// into the document that the same client would have sent as JSON. Only what comes in: answers are JSON, which such clients take as well.
+/// Single objects in Kubernetes' protobuf form, as clients send them and etcd holds them: the four bytes <c>k8s\0</c>, then an envelope
+/// with the kind and the message.
 /// </summary>
 public static class ProtobufObject
 {
     public const string MediaType = "application/vnd.kubernetes.protobuf";
 
-    private static ReadOnlySpan<byte> Magic => "k8s\0"u8;
+    /// <summary>What every such object starts with.</summary>
+    public static ReadOnlySpan<byte> Magic => "k8s\0"u8;
 
-    /// <exception cref="FormatException">Not in this form, or of a kind that has none here.</exception>
+    /// <summary>The document without its empty fields; <see cref="TypedForm"/> adds those that upstream's JSON shows.</summary>
+    /// <exception cref="FormatException">Not in this form, or not of a built-in kind.</exception>
     public static JsonObject Decode(ReadOnlySpan<byte> bytes)
     {
         if (!bytes.StartsWith(Magic))
             throw new FormatException("provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]");
-        var (apiVersion, kind, raw) = ReadEnvelope(bytes[Magic.Length..]);
-        var message = MessageOf(GroupVersion.Parse(apiVersion), kind);
-        var fields = ProtobufFields.Of(message)
-            ?? throw new FormatException($"no kind \"{kind}\" is registered for version \"{apiVersion}\" in protobuf");
-        var document = new JsonObject { ["kind"] = kind, ["apiVersion"] = apiVersion };
-        ReadFields(raw, fields, document, 0);
-        return document;
+        var envelope = bytes[Magic.Length..];
+        var typeMeta = WireReader.BytesAt(envelope, 1);
+        var (apiVersion, kind) = (WireReader.TextAt(typeMeta, 1), WireReader.TextAt(typeMeta, 2));
+        // DeleteOptions come with the apiVersion of whatever is deleted.
+        var type = kind == "DeleteOptions" ? MessageType.Named("meta.v1.DeleteOptions") : MessageType.Of(GroupVersion.Parse(apiVersion).WithKind(kind));
+        return type is null
+            ? throw new FormatException($"no kind \"{kind}\" is registered for version \"{apiVersion}\" in protobuf")
+            : MessageDecoder.Decode(WireReader.BytesAt(envelope, 2), type, new() { ["kind"] = kind, ["apiVersion"] = apiVersion });
     }
 
-    internal static string MessageOf(GroupVersion version, string kind) =>
-        kind == "DeleteOptions" ? "meta.v1.DeleteOptions"
-        : version.Group.Length == 0 ? $"core.{version.Version}.{kind}"
-        : $"{version.Group.Split('.')[0]}.{version.Version}.{kind}";
+    /// <summary>Encodes a JSON object as the kind that it names. Null if that kind is not built in.</summary>
+    public static ReadOnlyMemory<byte>? Encode(ReadOnlySpan<byte> json)
+    {
+        if (ProtobufKind.Find(KindOf(json)) is not { } kind)
+            return null;
+        var output = new ArrayBufferWriter<byte>(json.Length);
+        kind.WriteObject(output, kind.Encode(json));
+        return output.WrittenMemory;
+    }
 
-    private static (string ApiVersion, string Kind, byte[] Raw) ReadEnvelope(ReadOnlySpan<byte> bytes)
+    private static GroupVersionKind KindOf(ReadOnlySpan<byte> json)
     {
         var (apiVersion, kind) = ("", "");
-        byte[] raw = [];
-        var reader = new WireReader(bytes);
-        while (reader.ReadTag())
+        var reader = new Utf8JsonReader(json, JsonText.StoredReader);
+        reader.Read();
+        while ((apiVersion.Length == 0 || kind.Length == 0) && reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            switch (reader.Number)
-            {
-                case 1:
-                    var type = new WireReader(reader.ReadBytes());
-                    while (type.ReadTag())
-                    {
-                        if (type.Number == 1)
-                            apiVersion = type.ReadText();
-                        else if (type.Number == 2)
-                            kind = type.ReadText();
-                        else
-                            type.Skip();
-                    }
-                    break;
-                case 2:
-                    raw = reader.ReadBytes().ToArray();
-                    break;
-                default:
-                    reader.Skip();
-                    break;
-            }
-        }
-        return (apiVersion, kind, raw);
-    }
-
-    private static void ReadFields(ReadOnlySpan<byte> bytes, FrozenDictionary<int, ProtobufField> fields, JsonObject into, int depth)
-    {
-        if (depth > JsonText.MaxDepth)
-            throw new FormatException("protobuf: nested too deeply");
-        var reader = new WireReader(bytes);
-        while (reader.ReadTag())
-        {
-            LongWork.Step();
-            // A field of a later version is dropped, as a JSON decoder drops one it does not know.
-            if (!fields.TryGetValue(reader.Number, out var field))
-                reader.Skip();
-            else if (field.IsMap)
-                ReadEntry(reader.ReadBytes(), field, into.ObjectAt(field.Name), depth);
-            else if (field.IsList)
-                ReadItem(ref reader, field, ListAt(into, field.Name), depth);
-            else if (field is { Name.Length: 0 })
-                ReadFields(reader.ReadBytes(), ProtobufFields.Of(field.Message)!, into, depth + 1);
-            else if (ReadValue(ref reader, field, depth) is { } value && (field.KeepsZero || !IsZero(value)))
-                into[field.Name] = value;
-        }
-    }
-
-    private static void ReadEntry(ReadOnlySpan<byte> bytes, ProtobufField field, JsonObject map, int depth)
-    {
-        var key = "";
-        JsonNode? value = null;
-        var reader = new WireReader(bytes);
-        while (reader.ReadTag())
-        {
-            if (reader.Number == 1)
-                key = reader.ReadText();
-            else if (reader.Number == 2)
-                value = ReadValue(ref reader, field, depth);
+            if (reader.ValueTextEquals("apiVersion"u8) && reader.Read())
+                apiVersion = reader.GetString() ?? "";
+            else if (reader.ValueTextEquals("kind"u8) && reader.Read())
+                kind = reader.GetString() ?? "";
             else
                 reader.Skip();
         }
-        map[key] = value ?? Missing(field);
+        return GroupVersion.Parse(apiVersion).WithKind(kind);
     }
-
-    private static void ReadItem(ref WireReader reader, ProtobufField field, JsonArray list, int depth)
-    {
-        if (field.Type == ProtobufType.Integer && reader.WireType == 2)
-        {
-            var packed = new WireReader(reader.ReadBytes());
-            while (!packed.IsAtEnd)
-                list.Add((JsonNode)(long)packed.ReadVarint());
-            return;
-        }
-        list.Add(ReadValue(ref reader, field, depth));
-    }
-
-    private static JsonNode? ReadValue(ref WireReader reader, ProtobufField field, int depth)
-    {
-        switch (field.Type)
-        {
-            case ProtobufType.Text:
-                return reader.ReadText();
-            case ProtobufType.Bytes:
-                return Convert.ToBase64String(reader.ReadBytes());
-            case ProtobufType.Flag:
-                return ReadInteger(ref reader) != 0;
-            case ProtobufType.Integer:
-                return ReadInteger(ref reader);
-            case ProtobufType.Double:
-                return reader.WireType == 1
-                    ? reader.ReadDouble()
-                    : throw new FormatException($"protobuf: wrong wireType = {reader.WireType} for field {reader.Number}");
-            default:
-                var bytes = reader.ReadBytes();
-                if (WellKnownMessages.TryRead(field.Message, bytes, out var known))
-                    return known;
-                var document = new JsonObject();
-                ReadFields(
-                    bytes,
-                    ProtobufFields.Of(field.Message) ?? throw new FormatException($"protobuf: no fields are known of {field.Message}"),
-                    document,
-                    depth + 1
-                );
-                // Lists that stand in a message of their own, for protobuf cannot say a map of lists.
-                return field.Message.EndsWith(".ExtraValue", StringComparison.Ordinal)
-                    ? document["items"]?.DeepClone() ?? new JsonArray()
-                    : document;
-        }
-    }
-
-    private static long ReadInteger(ref WireReader reader) =>
-        reader.WireType == 0
-            ? (long)reader.ReadVarint()
-            : throw new FormatException($"protobuf: wrong wireType = {reader.WireType} for field {reader.Number}");
-
-    private static JsonArray ListAt(JsonObject document, string field)
-    {
-        if (document[field] is JsonArray list)
-            return list;
-        var made = new JsonArray();
-        document[field] = made;
-        return made;
-    }
-
-    private static JsonNode? Missing(ProtobufField field) =>
-        field.Type switch
-        {
-            ProtobufType.Text or ProtobufType.Bytes => "",
-            ProtobufType.Integer => 0L,
-            ProtobufType.Flag => false,
-            _ => new JsonObject(),
-        };
-
-    private static bool IsZero(JsonNode value) =>
-        value.GetValueKind() switch
-        {
-            JsonValueKind.String => value.GetValue<string>().Length == 0,
-            JsonValueKind.False => true,
-            JsonValueKind.Number => value.ToString() == "0",
-            _ => false,
-        };
 }

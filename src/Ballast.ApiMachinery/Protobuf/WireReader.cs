@@ -7,7 +7,6 @@ namespace Ballast.ApiMachinery.Protobuf;
 /// <exception cref="FormatException">From every member: the bytes are not that.</exception>
 internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 {
-    private static readonly UTF8Encoding Utf8 = new(false, throwOnInvalidBytes: true);
     private ReadOnlySpan<byte> _rest = bytes;
 
     public int Number { get; private set; }
@@ -16,6 +15,21 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
     public int WireType { get; private set; }
 
     public readonly bool IsAtEnd => _rest.IsEmpty;
+
+    /// <summary>One field of a small message; empty if it is absent.</summary>
+    public static ReadOnlySpan<byte> BytesAt(ReadOnlySpan<byte> message, int number)
+    {
+        var reader = new WireReader(message);
+        return reader.Seek(number) ? reader.ReadBytes() : [];
+    }
+
+    public static string TextAt(ReadOnlySpan<byte> message, int number) => Encoding.UTF8.GetString(BytesAt(message, number));
+
+    public static long IntegerAt(ReadOnlySpan<byte> message, int number)
+    {
+        var reader = new WireReader(message);
+        return reader.Seek(number) ? reader.ReadInteger() : 0;
+    }
 
     /// <summary>False at the end.</summary>
     public bool ReadTag()
@@ -27,7 +41,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         return Number > 0 ? true : throw new FormatException("protobuf: illegal tag 0");
     }
 
-    public ulong ReadVarint()
+    private ulong ReadVarint()
     {
         ulong value = 0;
         for (var shift = 0; shift < 64; shift += 7)
@@ -43,27 +57,28 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         throw new FormatException("protobuf: integer overflow");
     }
 
-    public double ReadDouble() => BinaryPrimitives.ReadDoubleLittleEndian(Take(8));
+    public long ReadInteger()
+    {
+        Expect(0);
+        return (long)ReadVarint();
+    }
+
+    public double ReadDouble()
+    {
+        Expect(1);
+        var value = BinaryPrimitives.ReadDoubleLittleEndian(Take(8));
+        return double.IsFinite(value) ? value : throw new FormatException($"protobuf: field {Number} is not a finite number");
+    }
 
     public ReadOnlySpan<byte> ReadBytes()
     {
-        if (WireType != 2)
-            throw new FormatException($"protobuf: wrong wireType = {WireType} for field {Number}");
+        Expect(2);
         var length = ReadVarint();
         return length <= (ulong)_rest.Length ? Take((int)length) : throw new FormatException("protobuf: unexpected EOF");
     }
 
-    public string ReadText()
-    {
-        try
-        {
-            return Utf8.GetString(ReadBytes());
-        }
-        catch (DecoderFallbackException invalid)
-        {
-            throw new FormatException("protobuf: invalid UTF-8", invalid);
-        }
-    }
+    /// <summary>Go strings can hold any bytes, as a container's termination message does. Invalid ones become U+FFFD.</summary>
+    public string ReadText() => Encoding.UTF8.GetString(ReadBytes());
 
     public void Skip()
     {
@@ -84,6 +99,23 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
             default:
                 throw new FormatException($"protobuf: illegal wireType {WireType}");
         }
+    }
+
+    private bool Seek(int number)
+    {
+        while (ReadTag())
+        {
+            if (Number == number)
+                return true;
+            Skip();
+        }
+        return false;
+    }
+
+    private readonly void Expect(int wireType)
+    {
+        if (WireType != wireType)
+            throw new FormatException($"protobuf: wrong wireType = {WireType} for field {Number}");
     }
 
     private ReadOnlySpan<byte> Take(int count)

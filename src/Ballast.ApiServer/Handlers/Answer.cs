@@ -1,17 +1,22 @@
 using System.Buffers;
 using System.IO.Compression;
+using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiServer.Registry;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>Writes answers: headers, Status objects, bodies as JSON or YAML, plain, pretty or compressed.</summary>
+/// <summary>Writes answers: headers, Status objects, bodies as JSON, YAML or protobuf, plain, pretty or compressed.</summary>
 internal static class Answer
 {
+    /// <summary>How many bytes of a list are put together before they are handed to the connection.</summary>
+    public const int FlushEvery = 64 * 1024;
+
     /// <summary>Below this, compressing costs more than it saves; upstream's figure.</summary>
     private const int CompressFrom = 128 * 1024;
 
@@ -22,29 +27,49 @@ internal static class Answer
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Sends one JSON value.</summary>
-    public static async Task JsonAsync(ApiRequest request, int code, ReadOnlyMemory<byte> json, WireFormat format = WireFormat.Json)
+    /// <summary>Sends one JSON value, converted to <paramref name="format"/>.</summary>
+    public static Task JsonAsync(ApiRequest request, int code, ReadOnlyMemory<byte> json, WireFormat format = WireFormat.Json) =>
+        format switch
+        {
+            WireFormat.Protobuf when ProtobufObject.Encode(json.Span) is { } bytes => BytesAsync(request, code, ProtobufObject.MediaType, bytes),
+            WireFormat.Yaml => BytesAsync(request, code, MediaTypes.Yaml, Yaml(json.Span)),
+            _ => BytesAsync(request, code, MediaTypes.Json, WantsPretty(request.Http.Request) ? Pretty(json.Span) : json),
+        };
+
+    /// <summary>Sends a whole body. JSON ends with a line break.</summary>
+    public static async Task BytesAsync(ApiRequest request, int code, string contentType, ReadOnlyMemory<byte> body)
     {
         var response = request.Http.Response;
-        Begin(request, code, format == WireFormat.Yaml ? MediaTypes.Yaml : MediaTypes.Json);
-        if (format == WireFormat.Yaml)
-            json = Encoding.UTF8.GetBytes(YamlDocuments.Write(JsonNode.Parse(json.Span, null, JsonText.Stored)!));
-        else if (WantsPretty(request.Http.Request))
-            json = Pretty(json.Span);
+        Begin(request, code, contentType);
 
         // The work is done; the client may take its time to read.
         request.Turn?.Dispose();
-        if (WantsGzip(request.Http.Request, json.Length))
+        if (WantsGzip(request.Http.Request, body.Length))
         {
             await using var compressed = Compress(response);
-            await compressed.WriteAsync(json, request.Cancel);
+            await compressed.WriteAsync(body, request.Cancel);
             return;
         }
-        response.ContentLength = json.Length + (format == WireFormat.Json ? 1 : 0);
-        response.BodyWriter.Write(json.Span);
-        if (format == WireFormat.Json)
-            response.BodyWriter.Write("\n"u8);
+        var end = contentType == MediaTypes.Json ? "\n"u8 : [];
+        response.ContentLength = body.Length + end.Length;
+        response.BodyWriter.Write(body.Span);
+        response.BodyWriter.Write(end);
         await response.BodyWriter.FlushAsync(request.Cancel);
+    }
+
+    /// <summary>Sends a body of about <paramref name="size"/> bytes in pieces, as <paramref name="write"/> flushes them.</summary>
+    public static async Task StreamAsync(ApiRequest request, string contentType, long size, Func<PipeWriter, Task> write)
+    {
+        Begin(request, StatusCodes.Status200OK, contentType);
+        if (!WantsGzip(request.Http.Request, size))
+        {
+            await write(request.Http.Response.BodyWriter);
+            return;
+        }
+        await using var compressed = Compress(request.Http.Response);
+        var pipe = PipeWriter.Create(compressed, new StreamPipeWriterOptions(leaveOpen: true, minimumBufferSize: FlushEvery));
+        await write(pipe);
+        await pipe.CompleteAsync();
     }
 
     public static Task DocumentAsync(ApiRequest request, int code, JsonNode document, WireFormat format = WireFormat.Json) =>
@@ -54,7 +79,8 @@ internal static class Answer
     {
         if (failure.RetryAfterSeconds is { } seconds)
             request.Http.Response.Headers.RetryAfter = seconds.ToString(System.Globalization.CultureInfo.InvariantCulture);
-        return DocumentAsync(request, failure.Code, failure.ToDocument());
+        var format = MediaTypes.PrefersProtobuf(request.Http.Request) ? WireFormat.Protobuf : WireFormat.Json;
+        return DocumentAsync(request, failure.Code, failure.ToDocument(), format);
     }
 
     /// <summary>Plain text, as the answers outside the API are.</summary>
@@ -107,6 +133,8 @@ internal static class Answer
             || agent.StartsWith("Wget/", StringComparison.Ordinal)
             || agent.StartsWith("Mozilla/", StringComparison.Ordinal);
     }
+
+    private static byte[] Yaml(ReadOnlySpan<byte> json) => Encoding.UTF8.GetBytes(YamlDocuments.Write(JsonNode.Parse(json, null, JsonText.Stored)!));
 
     private static byte[] Pretty(ReadOnlySpan<byte> json) =>
         JsonSerializer.SerializeToUtf8Bytes(JsonNode.Parse(json, null, JsonText.Stored), Indented);

@@ -11,7 +11,7 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
 {
     public async Task DeleteAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var (options, dryRun) = WriteOptions.ParseDelete(request.Http.Request, await ReadOptionsAsync(request, scope));
         var (stored, gone) = await scope.Store.DeleteAsync(
             RequestOf(request, scope, request.Info.Name, request.Info.Namespace, dryRun),
@@ -30,7 +30,7 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
     /// <summary>Deletes what the selectors match, one by one; what is gone in the meantime is no error.</summary>
     public async Task DeleteCollectionAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var selection = ListOptions.Parse(request.Http.Request.Query, watch: false);
         var (options, dryRun) = WriteOptions.ParseDelete(request.Http.Request, await ReadOptionsAsync(request, scope));
         var query = new ListQuery(ReadHandlers.PrefixOf(scope, request.Info))

@@ -10,6 +10,7 @@ public enum WireFormat
 {
     Json,
     Yaml,
+    Protobuf,
 }
 
 /// <summary>In which shape objects are shown.</summary>
@@ -39,13 +40,19 @@ public static class MediaTypes
 
     private static readonly string[] Served = [Json, Yaml];
 
+    /// <param name="request">Has the Accept header.</param>
+    /// <param name="scope">The resource that is asked for, if any. Only built-in ones are served as protobuf.</param>
+    /// <param name="shapes">Whether tables and metadata alone can be asked for.</param>
     /// <exception cref="StatusException">NotAcceptable: none of the Accept header's types is served.</exception>
-    public static AcceptedMedia Negotiate(HttpRequest request, bool shapes = true)
+    public static AcceptedMedia Negotiate(HttpRequest request, ResourceScope? scope = null, bool shapes = true)
     {
         var header = request.Headers.Accept;
         // The one Accept header that client libraries send most, without taking it apart.
         if (header.Count == 0 || (header.Count == 1 && header[0] is null or "" or Json or "*/*" or "application/json, */*"))
             return default;
+        var hasProtobuf = scope is { Version.CustomSchema: null } && ProtobufKind.Find(scope.Kind) is not null;
+        if (hasProtobuf && PrefersProtobuf(request))
+            return new(WireFormat.Protobuf, ObjectShape.Full, "");
 
         foreach (var (type, parameters) in Ordered(header.ToString()))
         {
@@ -57,6 +64,9 @@ public static class MediaTypes
                     break;
                 case Yaml or "text/yaml" or "application/x-yaml":
                     format = WireFormat.Yaml;
+                    break;
+                case ProtobufObject.MediaType when parameters.TryGetValue("as", out var asked) ? asked != "Table" : hasProtobuf:
+                    format = WireFormat.Protobuf;
                     break;
                 default:
                     continue;
@@ -81,8 +91,13 @@ public static class MediaTypes
                     continue;
             }
         }
-        throw StatusException.NotAcceptable(Served);
+        throw StatusException.NotAcceptable(hasProtobuf ? [.. Served, ProtobufObject.MediaType] : Served);
     }
+
+    /// <summary>Whether plain protobuf comes first in the Accept header, as it does with client-go.</summary>
+    public static bool PrefersProtobuf(HttpRequest request) =>
+        request.Headers.Accept is [{ } accept]
+        && (accept == ProtobufObject.MediaType || accept.StartsWith(ProtobufObject.MediaType + ",", StringComparison.Ordinal));
 
     /// <summary>What a body's Content-Type says; an absent one is read as JSON.</summary>
     /// <exception cref="StatusException">UnsupportedMediaType.</exception>

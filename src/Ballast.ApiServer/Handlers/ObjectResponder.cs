@@ -8,12 +8,14 @@ namespace Ballast.ApiServer.Handlers;
 /// them.</summary>
 internal sealed class ObjectResponder(TimeProvider time)
 {
-    // How much of a list is put together before it is handed to the connection.
-    private const int FlushEvery = 64 * 1024;
-
     /// <summary>Sends one object.</summary>
     public async Task ObjectAsync(ApiRequest request, ResourceScope scope, AcceptedMedia media, int code, StoredObject stored)
     {
+        if (media.Format == WireFormat.Protobuf)
+        {
+            await new ProtobufView(scope, media).ObjectAsync(request, code, stored);
+            return;
+        }
         if (media.Shape == ObjectShape.Full)
         {
             await Answer.JsonAsync(request, code, scope.Encode(stored), media.Format);
@@ -33,6 +35,11 @@ internal sealed class ObjectResponder(TimeProvider time)
         ListMeta meta
     )
     {
+        if (media.Format == WireFormat.Protobuf)
+        {
+            await new ProtobufView(scope, media).ListAsync(request, objects, meta);
+            return;
+        }
         var (http, view) = (request.Http, ViewOf(request, scope, media));
         // Only stored bytes can go out as they are; other shapes and forms are put together first, which tells their size.
         if (!view.IsStoredForm || media.Format == WireFormat.Yaml || Answer.WantsPretty(http.Request))
@@ -52,19 +59,13 @@ internal sealed class ObjectResponder(TimeProvider time)
         long size = 0;
         for (var i = 0; i < objects.Count; i++)
             size += objects[i].Json.Length;
-        Answer.Begin(request, 200, MediaTypes.Json);
-        if (Answer.WantsGzip(http.Request, size))
-        {
-            await using var compressed = Answer.Compress(http.Response);
-            var pipe = PipeWriter.Create(compressed, new StreamPipeWriterOptions(leaveOpen: true, minimumBufferSize: FlushEvery));
-            await WriteListAsync(pipe, view, objects, meta, request.Cancel);
-            await pipe.CompleteAsync();
-            return;
-        }
-        await WriteListAsync(http.Response.BodyWriter, view, objects, meta, request.Cancel);
+        await Answer.StreamAsync(request, MediaTypes.Json, size, output => WriteListAsync(output, view, objects, meta, request.Cancel));
     }
 
-    public IObjectView ViewOf(ApiRequest request, ResourceScope scope, AcceptedMedia media) =>
+    public IWatchEncoder WatchEncoderOf(ApiRequest request, ResourceScope scope, AcceptedMedia media) =>
+        media.Format == WireFormat.Protobuf ? new ProtobufView(scope, media) : new JsonWatchEncoder(ViewOf(request, scope, media));
+
+    private IObjectView ViewOf(ApiRequest request, ResourceScope scope, AcceptedMedia media) =>
         media.Shape switch
         {
             ObjectShape.Table => new TableView(
@@ -91,7 +92,7 @@ internal sealed class ObjectResponder(TimeProvider time)
         {
             view.WriteItem(output, objects[i], i == 0);
             pending += objects[i].Json.Length;
-            if (pending < FlushEvery)
+            if (pending < Answer.FlushEvery)
                 continue;
             pending = 0;
             await output.FlushAsync(cancel);

@@ -9,7 +9,7 @@ internal sealed class ReadHandlers(ObjectResponder responder)
 {
     public async Task GetAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var query = request.Http.Request.Query;
         var asked = query["resourceVersion"].ToString();
         var version = ListOptions.ParseVersion(asked);
@@ -19,7 +19,7 @@ internal sealed class ReadHandlers(ObjectResponder responder)
 
     public async Task ListAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var options = ListOptions.Parse(request.Http.Request.Query, watch: false);
         var prefix = PrefixOf(scope, request.Info);
         var query = QueryOf(scope, options, prefix);

@@ -34,14 +34,14 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
 
     private static async Task GetAsync(ApiRequest request, ResourceScope scope, IProjectedSubresource projected)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request, shapes: false);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope, shapes: false);
         var stored = await ReadHandlers.FindAsync(scope, request.Info, cached: false, 0, request.Cancel);
         await Answer.DocumentAsync(request, 200, projected.Read(scope.Decode(stored)), media.Format);
     }
 
     private async Task WriteAsync(ApiRequest request, ResourceScope scope, Subresource subresource, IProjectedSubresource projected)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request, shapes: false);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope, shapes: false);
         var isPatch = request.Info.Verb == "patch";
         var options = WriteOptions.Parse(request.Http.Request, isPatch ? "PatchOptions" : "UpdateOptions");
         var kind = BodyKind.BuiltIn(subresource.Kind);
@@ -111,7 +111,7 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
 
     private async Task CreateAsync(ApiRequest request, ResourceScope scope, Subresource subresource, ICreateSubresource created)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request, shapes: false);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope, shapes: false);
         var options = WriteOptions.Parse(request.Http.Request, "CreateOptions");
         var body = await ObjectBody.ReadAsync(request, BodyKind.BuiltIn(subresource.Kind), options.FieldValidation);
         var write = new AdmissionAttributes(

@@ -19,7 +19,7 @@ internal sealed class VirtualHandlers(ObjectResponder responder)
 
     private static async Task CreateAsync(ApiRequest request, ResourceScope scope, ICreateSubresource review)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request, shapes: false);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope, shapes: false);
         var options = WriteOptions.Parse(request.Http.Request, "CreateOptions");
         var body = await ObjectBody.ReadAsync(request, scope.Body, options.FieldValidation);
         if (scope.Definition.Namespaced && body.Namespace.Length > 0 && body.Namespace != request.Info.Namespace)
@@ -30,7 +30,7 @@ internal sealed class VirtualHandlers(ObjectResponder responder)
 
     private async Task GetAsync(ApiRequest request, ResourceScope scope, IComputedResource computed)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var document = await computed.GetAsync(request.Info.Name, request.Cancel)
             ?? throw StatusException.NotFound(scope.Definition.GroupResource, request.Info.Name);
         await responder.ObjectAsync(request, scope, media, 200, Stored(document));
@@ -38,7 +38,7 @@ internal sealed class VirtualHandlers(ObjectResponder responder)
 
     private async Task ListAsync(ApiRequest request, ResourceScope scope, IComputedResource computed)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var options = ListOptions.Parse(request.Http.Request.Query, watch: false);
         var matches = ObjectSelection.Compile(scope.Definition, options) ?? (_ => true);
         var objects = (await computed.ListAsync(request.Cancel)).Select(Stored).Where(matches).ToList();

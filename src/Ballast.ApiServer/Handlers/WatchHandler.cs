@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
 using Ballast.ApiMachinery.Objects;
@@ -8,7 +7,7 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Handlers;
 
 /// <summary>
-/// watch: one JSON value an event, until the client goes, the time is up, or the server drains. An event after a quiet moment goes out at
+/// watch: one frame an event, until the client goes, the time is up, or the server drains. An event after a quiet moment goes out at
 /// once;
 /// those that follow it closely go out together.
 /// </summary>
@@ -26,8 +25,8 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
 
     public async Task WatchAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
-        if (media.Format != WireFormat.Json)
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
+        if (media.Format == WireFormat.Yaml)
             throw StatusException.NotAcceptable([MediaTypes.Json + ";stream=watch"]);
         var options = ListOptions.Parse(request.Http.Request.Query, watch: true);
         if (request.Info.Name.Length > 0)
@@ -38,17 +37,17 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         {
             BookmarkAfter = options.AllowWatchBookmarks && lasts > BookmarkBeforeEnd ? lasts - BookmarkBeforeEnd : null,
         };
-        var view = responder.ViewOf(request, scope, media);
+        var encoder = responder.WatchEncoderOf(request, scope, media);
 
         using var timeout = new CancellationTokenSource(lasts, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, timeout.Token);
-        Answer.Begin(request, 200, MediaTypes.Json);
+        Answer.Begin(request, 200, encoder.MediaType);
         var output = request.Http.Response.BodyWriter;
         // The client knows at once that it watches, whenever the first event comes.
         await output.FlushAsync(end.Token);
         try
         {
-            await StreamAsync(scope, query, view, output, end.Token);
+            await StreamAsync(scope, query, encoder, output, end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested) { }
         catch (StorageException failure) when (failure.Error == StorageError.SlowWatcher)
@@ -57,11 +56,12 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         }
         catch (StorageException failure)
         {
-            await ErrorAsync(output, ToStatus(scope, options, failure), request.Cancel);
+            encoder.WriteError(output, ToStatus(scope, options, failure));
+            await output.FlushAsync(request.Cancel);
         }
     }
 
-    private async Task StreamAsync(ResourceScope scope, WatchQuery query, IObjectView view, PipeWriter output, CancellationToken cancel)
+    private async Task StreamAsync(ResourceScope scope, WatchQuery query, IWatchEncoder encoder, PipeWriter output, CancellationToken cancel)
     {
         var sent = EndpointMetrics.WatchEvents.WithLabels(scope.Definition.Group, scope.Version.Name, scope.Definition.Resource);
         await using var events = scope.Store.Objects.WatchAsync(query, cancel).GetAsyncEnumerator(cancel);
@@ -81,7 +81,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
             // not flushed.
             if (unsent == 0 && Together - time.GetElapsedTime(flushed) is { Ticks: > 0 } rest)
                 await Task.Delay(rest, time, cancel);
-            Write(output, view, events.Current);
+            encoder.Write(output, events.Current);
             unsent++;
             if (output.CanGetUnflushedBytes && output.UnflushedBytes > 64 * 1024)
                 await output.FlushAsync(cancel);
@@ -112,32 +112,6 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         {
             // its failure, where it has one of its own, comes after the one that is on its way to the client
         }
-    }
-
-    private static void Write(IBufferWriter<byte> output, IObjectView view, in WatchEvent change)
-    {
-        output.Write(
-            change.Type switch
-            {
-                WatchEventType.Added => "{\"type\":\"ADDED\",\"object\":"u8,
-                WatchEventType.Modified => "{\"type\":\"MODIFIED\",\"object\":"u8,
-                WatchEventType.Deleted => "{\"type\":\"DELETED\",\"object\":"u8,
-                _ => "{\"type\":\"BOOKMARK\",\"object\":"u8,
-            }
-        );
-        if (change.Object is { } stored)
-            view.WriteWatched(output, stored);
-        else
-            view.WriteBookmark(output, change.Version, change.InitialEventsEnd);
-        output.Write("}\n"u8);
-    }
-
-    private static async Task ErrorAsync(PipeWriter output, StatusException failure, CancellationToken cancel)
-    {
-        output.Write("{\"type\":\"ERROR\",\"object\":"u8);
-        output.Write(Documents.Encode(failure.ToDocument()));
-        output.Write("}\n"u8);
-        await output.FlushAsync(cancel);
     }
 
     private static StatusException ToStatus(ResourceScope scope, ListOptions options, StorageException failure) =>

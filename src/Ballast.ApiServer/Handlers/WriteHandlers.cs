@@ -10,7 +10,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, TimeProvider time
 {
     public async Task CreateAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var options = WriteOptions.Parse(request.Http.Request, "CreateOptions");
         var document = await ObjectBody.ReadAsync(request, scope.Body, options.FieldValidation);
         PlaceInNamespace(document, scope, request.Info.Namespace);
@@ -20,7 +20,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, TimeProvider time
 
     public async Task UpdateAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var options = WriteOptions.Parse(request.Http.Request, "UpdateOptions");
         var document = await ObjectBody.ReadAsync(request, scope.Body, options.FieldValidation);
         CheckName(document, request.Info);
@@ -35,7 +35,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, TimeProvider time
 
     public async Task PatchAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var options = WriteOptions.Parse(request.Http.Request, "PatchOptions");
         var patch = await PatchBody.ReadAsync(request, scope.Body);
         var change = patch.Configuration is { } configuration ? ApplyOf(request, scope, options, patch, configuration) : Patched;

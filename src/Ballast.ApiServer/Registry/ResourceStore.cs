@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Apply;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiServer.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -30,13 +32,13 @@ public sealed partial class ResourceStore(
     public async Task<StoredObject> CreateAsync(ResourceRequest request, JsonObject document, CancellationToken cancel)
     {
         var strategy = definition.Strategy;
-        if (document.ResourceVersion.Length > 0)
+        if (document.ResourceVersion is not ("" or "0"))
             throw StatusException.BadRequest("resourceVersion should not be set on objects to be created");
         if (definition.Namespaced)
             document.Namespace = request.Namespace;
         else
             document.Metadata.Remove("namespace");
-        strategy.Default(document);
+        strategy.Default(TypedForm.Apply(document));
         // Here and on updates before the server adds anything: that belongs to nobody.
         FieldOwnership.Track(request, null, document, definition, time);
         var place = await PlaceAsync(request, cancel);
@@ -51,6 +53,7 @@ public sealed partial class ResourceStore(
             if (prefix.Length > 0)
                 document.Name = NameGenerator.Generate(prefix);
             strategy.PrepareForName(document);
+            TypedForm.Apply(document);
             Refuse(request, document, MetadataValidation.Validate(document, definition).Concat(strategy.Validate(document)));
             Warn(request, strategy.Warnings(document, null));
             await admission.ValidateAsync(new(AdmissionOperation.Create, definition, request, document, null), cancel);
@@ -166,16 +169,17 @@ public sealed partial class ResourceStore(
         CancellationToken cancel
     )
     {
-        var old = current.ToDocument();
+        var old = TypedForm.Apply(current.ToDocument());
         var document = change(current.ToDocument());
         CheckPreconditions(request, strategy, document, old);
         // What only the kind's own change adds or takes is no change of the client's.
         strategy.BringUpToDate(old);
-        strategy.Default(document);
+        strategy.Default(TypedForm.Apply(document));
         FieldOwnership.Track(request, old, document, definition, time);
         await admission.MutateAsync(new(AdmissionOperation.Update, definition, request, document, old), cancel);
         ObjectMetadata.PrepareForUpdate(document, old);
         strategy.PrepareForUpdate(document, old);
+        TypedForm.Apply(document);
         if (strategy.HasGeneration && strategy.IsNewGeneration(document, old))
             document.Generation = old.Generation + 1;
         Refuse(
@@ -191,7 +195,8 @@ public sealed partial class ResourceStore(
         if (Deletion.IsComplete(document, definition.Strategy))
             return await RemoveAsync(request, current, document, cancel);
         var json = Documents.Encode(document);
-        if (json.AsSpan().SequenceEqual(Documents.Encode(old)))
+        var isUnchanged = request.IsApply ? ManagedFields.DifferOnlyInTimes(old, document) : json.AsSpan().SequenceEqual(Documents.Encode(old));
+        if (isUnchanged && !objects.IsStale(current))
             return isNewest ? current : null;
         if (request.DryRun)
             return current with { Json = Documents.Encode(WithVersion(document, current)) };
@@ -199,7 +204,7 @@ public sealed partial class ResourceStore(
             return await PutAsync(request, current, json, strategy, cancel);
         var written = await WriteAsync(
             () => effects.BeforeUpdateAsync(document, old, request.DryRun, cancel),
-            () => PutAsync(request, current, Documents.Encode(document), strategy, cancel)
+            () => PutAsync(request, current, StoredUpdates.Encode(document), strategy, cancel)
         );
         await GiveBackAsync(() => effects.AfterUpdateAsync(document, old, cancel));
         return written;
@@ -208,7 +213,7 @@ public sealed partial class ResourceStore(
     private Task<StoredObject> PutAsync(
         ResourceRequest request,
         StoredObject current,
-        byte[] json,
+        ReadOnlyMemory<byte> json,
         IResourceStrategy strategy,
         CancellationToken cancel
     ) =>
@@ -241,7 +246,7 @@ public sealed partial class ResourceStore(
                 return (current with { Json = Documents.Encode(document) }, false);
             case DeletionStep.Update:
                 ObjectMetadata.Tidy(document);
-                return (await PutAsync(request, current, Documents.Encode(document), definition.Strategy, cancel), false);
+                return (await PutAsync(request, current, StoredUpdates.Encode(document), definition.Strategy, cancel), false);
             default:
                 return isNewest ? (current, false) : null;
         }
@@ -290,7 +295,7 @@ public sealed partial class ResourceStore(
             definition.Effects is { } effects ? () => effects.BeforeCreateAsync(document, request.DryRun, cancel) : null,
             async () =>
             {
-                var json = Documents.Encode(document);
+                var json = definition.Effects is null ? Documents.Encode(document) : StoredUpdates.Encode(document);
                 if (!request.DryRun)
                     return await request.WriteAsync(
                         objects,

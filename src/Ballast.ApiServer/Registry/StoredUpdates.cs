@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Registry;
@@ -50,10 +51,10 @@ internal static class StoredUpdates
         }
     }
 
-    /// <summary>The bytes to store: without the resourceVersion, which the store puts in.</summary>
+    /// <summary>The bytes to store: in typed form, and without the resourceVersion, which the store puts in.</summary>
     public static ReadOnlyMemory<byte> Encode(JsonObject document)
     {
         document.MetadataOrNull?.Remove("resourceVersion");
-        return Documents.Encode(document);
+        return Documents.Encode(TypedForm.Apply(document));
     }
 }

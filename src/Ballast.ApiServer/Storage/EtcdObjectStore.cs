@@ -8,7 +8,7 @@ namespace Ballast.ApiServer.Storage;
 /// <param name="etcd">Shared by all resources.</param>
 /// <param name="writer">The resource's.</param>
 /// <param name="leases">Shared by all resources.</param>
-/// <param name="root">What every key of the resource starts with: <c>/registry/pods/</c>.</param>
+/// <param name="codec">The resource's keys and values.</param>
 /// <param name="resource">For the metrics.</param>
 /// <param name="metrics">Shared by all resources.</param>
 /// <param name="time">For bookmarks.</param>
@@ -16,7 +16,7 @@ internal sealed class EtcdObjectStore(
     EtcdClient etcd,
     EtcdWriter writer,
     SharedLeases leases,
-    string root,
+    ValueCodec codec,
     GroupResource resource,
     StorageMetrics metrics,
     TimeProvider time
@@ -30,6 +30,8 @@ internal sealed class EtcdObjectStore(
     private long _revision;
 
     public long Revision => Volatile.Read(ref _revision);
+
+    public bool IsStale(StoredObject stored) => codec.IsStale(stored);
 
     public IObjectWriter While(IReadOnlyList<WriteCondition> conditions) => new Writes(this, conditions);
 
@@ -57,9 +59,9 @@ internal sealed class EtcdObjectStore(
     )
     {
         var lease = ttl is null ? 0 : await LeaseAsync(ttl.Value, cancel);
-        var revision = await writer.PutAsync(key, expected, json, lease, conditions, cancel);
-        Saw(revision);
-        return StoredObject.FromStored(key, revision, json.Span);
+        var written = await writer.PutAsync(key, expected, json, lease, conditions, cancel);
+        Saw(written.Version);
+        return written;
     }
 
     private async Task<long> DeleteAsync(string key, long expected, IReadOnlyList<WriteCondition> conditions, CancellationToken cancel)
@@ -72,16 +74,16 @@ internal sealed class EtcdObjectStore(
     public async Task<StoredObject?> GetAsync(string key, ReadConsistency consistency, CancellationToken cancel)
     {
         var found = await metrics.MeasureAsync("get", resource, () =>
-            etcd.KeyValues.GetAsync(root + key, cancel, serializable: consistency == ReadConsistency.Any)
+            etcd.KeyValues.GetAsync(codec.Root + key, cancel, serializable: consistency == ReadConsistency.Any)
         );
-        return found is null ? null : From(found);
+        return found is null ? null : await ReadAsync(found, cancel);
     }
 
     public async Task<ObjectList> ListAsync(ListQuery query, CancellationToken cancel)
     {
         var objects = new List<StoredObject>();
-        var start = root + (query.StartKey ?? query.Prefix);
-        var end = KeyRange.PrefixEnd(root + query.Prefix);
+        var start = codec.Root + (query.StartKey ?? query.Prefix);
+        var end = KeyRange.PrefixEnd(codec.Root + query.Prefix);
         var version = query.ExactVersion ?? 0;
         // A member that lags may not know an exact or minimum revision yet that its caller has seen elsewhere.
         var serializable = query is { Consistency: ReadConsistency.Any, ExactVersion: null, MinimumVersion: 0 };
@@ -97,7 +99,7 @@ internal sealed class EtcdObjectStore(
                 version = page.Revision >= query.MinimumVersion ? page.Revision : throw TooLarge(query.MinimumVersion, page.Revision);
             for (var i = 0; i < page.KeyValues.Count; i++)
             {
-                var found = From(page.KeyValues[i]);
+                var found = await ReadAsync(page.KeyValues[i], cancel);
                 if (query.Predicate is not null && !query.Predicate(found))
                     continue;
                 objects.Add(found);
@@ -140,8 +142,8 @@ internal sealed class EtcdObjectStore(
 
         var range =
             query.Prefix.Length == 0 || query.Prefix.EndsWith('/')
-                ? KeyRange.Prefix(root + query.Prefix)
-                : KeyRange.Single(root + query.Prefix);
+                ? KeyRange.Prefix(codec.Root + query.Prefix)
+                : KeyRange.Single(codec.Root + query.Prefix);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var batches = etcd.Watches.WatchAsync(range, since.Value + 1, withPrevious: true, stop.Token).GetAsyncEnumerator(stop.Token);
         Task<EtcdEventBatch?> next = Task.FromResult<EtcdEventBatch?>(null);
@@ -156,7 +158,7 @@ internal sealed class EtcdObjectStore(
                     yield break;
                 foreach (var e in batch.Events)
                 {
-                    if (From(e).TryProject(query.Predicate, out var seen))
+                    if ((await ReadAsync(e, cancel)).TryProject(query.Predicate, out var seen))
                         yield return seen;
                 }
                 since = batch.Revision;
@@ -209,17 +211,17 @@ internal sealed class EtcdObjectStore(
         }
     }
 
-    private StoredObject From(EtcdKeyValue kv)
+    private ValueTask<StoredObject> ReadAsync(EtcdKeyValue kv, CancellationToken cancel)
     {
         Saw(kv.ModRevision);
-        return StoredObject.FromStored(kv.Key[root.Length..], kv.ModRevision, kv.Value.Span);
+        return codec.DecodeAsync(kv, cancel);
     }
 
-    private Change From(EtcdEvent e)
+    private async ValueTask<Change> ReadAsync(EtcdEvent e, CancellationToken cancel)
     {
-        var previous = e.Previous is null ? null : From(e.Previous);
+        var previous = e.Previous is null ? null : await ReadAsync(e.Previous, cancel);
         if (!e.IsDelete)
-            return new Change(From(e.KeyValue), previous, IsDelete: false);
+            return new Change(await ReadAsync(e.KeyValue, cancel), previous, IsDelete: false);
         // Compacted away between the removal and now: its content is gone, and with it the event's.
         if (previous is null)
             throw new StorageException(StorageError.Compacted, $"the last state of {e.KeyValue.Key} was compacted");

@@ -14,7 +14,7 @@ namespace Ballast.ApiServer.Storage;
 /// </summary>
 /// <param name="etcd">Where the keys are.</param>
 /// <param name="epoch">Shared by all resources.</param>
-/// <param name="root">What every key of the resource starts with: <c>/registry/pods/</c>.</param>
+/// <param name="codec">The resource's keys and values.</param>
 /// <param name="registry">What the keys of conditions start with: <c>/registry/</c>.</param>
 /// <param name="resource">For the metrics.</param>
 /// <param name="metrics">Shared by all resources.</param>
@@ -23,7 +23,7 @@ internal sealed class EtcdWriter(
     IKeyValues etcd,
     WriteEpoch epoch,
     string registry,
-    string root,
+    ValueCodec codec,
     GroupResource resource,
     StorageMetrics metrics,
     IKeyHistory? history
@@ -33,9 +33,9 @@ internal sealed class EtcdWriter(
     private const int MostChangesLookedAt = 16;
 
     /// <summary>Writes the key if it still is at <paramref name="expected"/> (0: there is none).</summary>
-    /// <returns>The revision of the write.</returns>
+    /// <returns>The object as its readers get it.</returns>
     /// <exception cref="StorageException">As <see cref="IObjectStore"/> says.</exception>
-    public async Task<long> PutAsync(
+    public async Task<StoredObject> PutAsync(
         string key,
         long expected,
         ReadOnlyMemory<byte> json,
@@ -44,17 +44,18 @@ internal sealed class EtcdWriter(
         CancellationToken cancel
     )
     {
-        var marked = WriteMark.Append(json.Span);
-        return await WriteAsync(
+        var (marked, asRead) = codec.Encode(key, json);
+        var revision = await WriteAsync(
                 expected == 0 ? "create" : "update",
                 key,
                 expected,
                 conditions,
-                others => etcd.PutIfModRevisionAsync(root + key, expected, marked, lease, cancel, others),
+                others => etcd.PutIfModRevisionAsync(codec.Root + key, expected, marked, lease, cancel, others),
                 (since, until) => FindPutAsync(key, expected, marked, since, until, cancel),
                 cancel
             )
             .ConfigureAwait(false);
+        return StoredObject.FromStored(key, revision, asRead.Span);
     }
 
     /// <summary>Removes the key if it still is at <paramref name="expected"/>.</summary>
@@ -66,7 +67,7 @@ internal sealed class EtcdWriter(
             key,
             expected,
             conditions,
-            others => etcd.DeleteIfModRevisionAsync(root + key, expected, cancel, others),
+            others => etcd.DeleteIfModRevisionAsync(codec.Root + key, expected, cancel, others),
             (since, until) => FindDeletionAsync(key, expected, since, until, cancel),
             cancel
         );
@@ -96,7 +97,7 @@ internal sealed class EtcdWriter(
                 if (result.Succeeded)
                     return result.Revision;
                 if (result.Others[0] == sentIn.ModRevision)
-                    throw Refused(key, expected, conditions, result);
+                    throw await RefusalAsync(key, expected, conditions, result, cancel).ConfigureAwait(false);
                 epoch.Saw(result.Others[0]);
             }
             catch (StorageException lost) when (lost.Error == StorageError.Unknown)
@@ -139,8 +140,8 @@ internal sealed class EtcdWriter(
         CancellationToken cancel
     )
     {
-        var current = await etcd.GetAsync(root + key, cancel).ConfigureAwait(false);
-        if (current is not null && WriteMark.IsSame(marked.Span, current.Value.Span))
+        var current = await etcd.GetAsync(codec.Root + key, cancel).ConfigureAwait(false);
+        if (current is not null && marked.Span.SequenceEqual(current.Value.Span))
             return Outcome.Made(current.ModRevision);
         if (expected > 0 && current?.ModRevision == expected)
             return Outcome.NotMade;
@@ -148,8 +149,8 @@ internal sealed class EtcdWriter(
             return Outcome.Unknown;
         foreach (var change in changes.Where(c => !c.IsDelete))
         {
-            var then = await etcd.RangeAsync(KeyRange.Single(root + key), new RangeOptions(change.Version), cancel).ConfigureAwait(false);
-            if (then.KeyValues.Count > 0 && WriteMark.IsSame(marked.Span, then.KeyValues[0].Value.Span))
+            var then = await etcd.RangeAsync(KeyRange.Single(codec.Root + key), new RangeOptions(change.Version), cancel).ConfigureAwait(false);
+            if (then.KeyValues.Count > 0 && marked.Span.SequenceEqual(then.KeyValues[0].Value.Span))
                 return Outcome.Made(change.Version);
         }
         return Outcome.NotMade;
@@ -158,7 +159,7 @@ internal sealed class EtcdWriter(
     /// <summary>A removal has no mark: where the object was removed, it may have been by somebody else.</summary>
     private async Task<Outcome> FindDeletionAsync(string key, long expected, long since, long until, CancellationToken cancel)
     {
-        var current = await etcd.GetAsync(root + key, cancel).ConfigureAwait(false);
+        var current = await etcd.GetAsync(codec.Root + key, cancel).ConfigureAwait(false);
         if (current?.ModRevision == expected)
             return Outcome.NotMade;
         var changes = await ChangesAsync(key, since, until, cancel).ConfigureAwait(false);
@@ -169,7 +170,7 @@ internal sealed class EtcdWriter(
     private Task<IReadOnlyList<KeyChange>?> ChangesAsync(string key, long since, long until, CancellationToken cancel) =>
         history is null || since == 0 ? Task.FromResult<IReadOnlyList<KeyChange>?>(null) : history.ChangesAsync(key, since, until, cancel);
 
-    private StorageException Refused(string key, long expected, IReadOnlyList<WriteCondition> conditions, TransactionResult result)
+    private async Task<StorageException> RefusalAsync(string key, long expected, IReadOnlyList<WriteCondition> conditions, TransactionResult result, CancellationToken cancel)
     {
         for (var i = 0; i < conditions.Count; i++)
         {
@@ -184,7 +185,7 @@ internal sealed class EtcdWriter(
         }
         if (result.Current is not { } found)
             return new(StorageError.NotFound, $"key {key} not found");
-        var current = StoredObject.FromStored(key, found.ModRevision, found.Value.Span);
+        var current = await codec.DecodeAsync(found, cancel).ConfigureAwait(false);
         return expected == 0
             ? new(StorageError.KeyExists, $"key {key} already exists") { Current = current }
             : new(StorageError.Conflict, $"key {key} is at {found.ModRevision}, not at {expected}") { Current = current };

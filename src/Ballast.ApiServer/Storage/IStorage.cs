@@ -14,7 +14,7 @@ public interface IStorage : IAsyncDisposable
     /// filled, reads go to etcd and watches wait. The same prefix gives the same store.
     /// </summary>
     /// <param name="prefix">Below <c>/registry/</c>; no slash at either end.</param>
-    /// <param name="resource">For the metrics.</param>
+    /// <param name="resource">For the metrics, and to select the encryption providers.</param>
     IObjectStore Open(string prefix, GroupResource resource);
 
     /// <summary>Forgets the cache of a resource that is no longer served; its watchers are ended with
@@ -31,7 +31,7 @@ public interface IStorage : IAsyncDisposable
     ValueTask<string?> ProbeAsync(CancellationToken cancel);
 }
 
-/// <param name="Value">As it was written, and white space.</param>
+/// <param name="Value">The object as JSON.</param>
 /// <param name="Version">The revision of its last change.</param>
 public sealed record RawValue(ReadOnlyMemory<byte> Value, long Version);
 

@@ -27,8 +27,11 @@ public enum StorageError
     /// <summary>The reader of a watch fell so far behind that it was given up; it must list again.</summary>
     SlowWatcher,
 
-    /// <summary>etcd holds something under the resource's prefix that is not a JSON object; the message names its key.</summary>
+    /// <summary>etcd holds a value that cannot be decrypted or decoded; the message names its key.</summary>
     Corrupt,
+
+    /// <summary>The object cannot be encoded or encrypted: nothing was written.</summary>
+    NotEncoded,
 }
 
 /// <summary>A storage operation's failure. <see cref="Current"/> is the object that a Conflict was lost to.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
 
 namespace Ballast.ApiServer.Storage;
 
@@ -13,16 +14,22 @@ namespace Ballast.ApiServer.Storage;
 /// <param name="Json">UTF-8, compact, in the storage version.</param>
 public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte> Json)
 {
+    // A copy is made to change the bytes, so it takes along nothing that was derived from them.
+    private StoredObject(StoredObject other) => (Key, Version, Json, KeyId) = (other.Key, other.Version, other.Json, other.KeyId);
+
+    /// <summary>Identifies the key that decrypted the object; null if it was not encrypted, or not read from etcd.</summary>
+    internal string? KeyId { get; private init; }
+
     /// <summary>What selectors ask for; read from the bytes once, on first use.</summary>
     public ObjectAttributes Attributes => field ??= ObjectAttributes.Read(Json.Span);
 
-    /// <summary>From a value as etcd has it.</summary>
+    /// <summary>From the JSON of a value in etcd.</summary>
     /// <exception cref="StorageException"><see cref="StorageError.Corrupt"/>.</exception>
-    internal static StoredObject FromStored(string key, long version, ReadOnlySpan<byte> value)
+    internal static StoredObject FromStored(string key, long version, ReadOnlySpan<byte> value, string? keyId = null)
     {
         try
         {
-            return new StoredObject(key, version, ResourceVersionText.Insert(value, version));
+            return new StoredObject(key, version, ResourceVersionText.Insert(value, version)) { KeyId = keyId };
         }
         catch (JsonException e)
         {
@@ -54,6 +61,14 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
         _form = new(version, json.Span.SequenceEqual(Json.Span) ? Json : json);
         return _form.Json;
     }
+
+    private sealed record Message(ProtobufKind Kind, byte[] Bytes);
+
+    private Message? _message;
+
+    /// <summary>The object as a protobuf message, made once from <paramref name="json"/>, which is its form in that kind's version.</summary>
+    internal byte[] MessageFor(ProtobufKind kind, ReadOnlySpan<byte> json) =>
+        (_message is { } known && known.Kind == kind ? known : _message = new(kind, kind.Encode(json))).Bytes;
 
     private (object Definition, IReadOnlyDictionary<string, string> Values)? _fields;
 

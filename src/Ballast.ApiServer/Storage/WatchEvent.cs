@@ -15,4 +15,14 @@ public readonly record struct WatchEvent(WatchEventType Type, StoredObject? Obje
 {
     /// <summary>True on the one bookmark that ends the initial objects.</summary>
     public bool InitialEventsEnd { get; init; }
+
+    /// <summary>The type as clients read it.</summary>
+    public ReadOnlySpan<byte> TypeName =>
+        Type switch
+        {
+            WatchEventType.Added => "ADDED"u8,
+            WatchEventType.Modified => "MODIFIED"u8,
+            WatchEventType.Deleted => "DELETED"u8,
+            _ => "BOOKMARK"u8,
+        };
 }

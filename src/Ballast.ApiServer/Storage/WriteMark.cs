@@ -1,36 +1,37 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Ballast.ApiMachinery.Protobuf;
 
 namespace Ballast.ApiServer.Storage;
 
 /// <summary>
-/// Tells whose write a value is, though others may write the very same bytes: 64 random bits as white space behind the JSON, two bits a
-/// character. No reader
-/// of the JSON sees it, upstream's kube-apiserver included.
+/// Makes the value of each write unique, although others may write the same object: 64 random bits that every reader ignores, upstream's
+/// kube-apiserver included. After JSON they are white space, two bits a character. In protobuf they are an unknown field of the envelope.
 /// </summary>
 internal static class WriteMark
 {
-    public const int Length = 32;
+    private const int Length = 32;
 
     private static ReadOnlySpan<byte> Characters => " \t\n\r"u8;
 
-    /// <summary>The JSON with a mark that no other write has.</summary>
-    public static byte[] Append(ReadOnlySpan<byte> json)
+    // Field 2047, eight bytes wide. The envelope's own fields are 1 to 4.
+    private static ReadOnlySpan<byte> ProtobufTag => [0xF9, 0x7F];
+
+    /// <summary>The object, in JSON or protobuf, with a mark that no other write has.</summary>
+    public static byte[] Append(ReadOnlySpan<byte> encoded)
     {
         Span<byte> random = stackalloc byte[sizeof(ulong)];
         RandomNumberGenerator.Fill(random);
+        if (encoded.StartsWith(ProtobufObject.Magic))
+            return [.. encoded, .. ProtobufTag, .. random];
         var bits = BinaryPrimitives.ReadUInt64LittleEndian(random);
-        var marked = GC.AllocateUninitializedArray<byte>(json.Length + Length);
-        json.CopyTo(marked);
+        var marked = GC.AllocateUninitializedArray<byte>(encoded.Length + Length);
+        encoded.CopyTo(marked);
         for (var i = 0; i < Length; i++, bits >>= 2)
-            marked[json.Length + i] = Characters[(int)(bits & 3)];
+            marked[encoded.Length + i] = Characters[(int)(bits & 3)];
         return marked;
     }
 
     /// <summary>The JSON without what stands behind it.</summary>
     public static ReadOnlySpan<byte> Trim(ReadOnlySpan<byte> stored) => stored.TrimEnd(Characters);
-
-    /// <summary>Whether <paramref name="stored"/> came from the same <see cref="Append"/> as <paramref name="marked"/>.</summary>
-    public static bool IsSame(ReadOnlySpan<byte> marked, ReadOnlySpan<byte> stored) =>
-        stored.Length >= Length && stored[^Length..].SequenceEqual(marked[^Length..]);
 }

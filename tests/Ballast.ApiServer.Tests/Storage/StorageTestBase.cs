@@ -40,19 +40,21 @@ internal static class StorageTesting
 
     public static StorageMetrics NewMetrics() => new(Metrics.NewCustomRegistry());
 
-    public static CachedStorage NewCachedStorage(EtcdClient etcd, TimeProvider? time = null) =>
-        new(etcd, Root, TimeSpan.FromMinutes(5), NewMetrics(), time ?? TimeProvider.System, NullLoggerFactory.Instance);
+    public static CachedStorage NewCachedStorage(EtcdClient etcd, TimeProvider? time = null, StorageFormat? format = null) =>
+        new(etcd, Root, TimeSpan.FromMinutes(5), NewMetrics(), time ?? TimeProvider.System, NullLoggerFactory.Instance, format);
 
     internal static EtcdObjectStore NewEtcdStore(EtcdClient etcd, string prefix, TimeProvider? time = null) =>
         new(
             etcd,
-            new EtcdWriter(etcd.KeyValues, new WriteEpoch(etcd.KeyValues), Root, $"{Root}{prefix}/", Resource, NewMetrics(), history: null),
+            new EtcdWriter(etcd.KeyValues, new WriteEpoch(etcd.KeyValues), Root, CodecOf(prefix), Resource, NewMetrics(), history: null),
             new SharedLeases(etcd.Leases, TimeProvider.System),
-            $"{Root}{prefix}/",
+            CodecOf(prefix),
             Resource,
             NewMetrics(),
             time ?? TimeProvider.System
         );
+
+    public static ValueCodec CodecOf(string prefix) => new($"{Root}{prefix}/", Resource, new());
 
     public static string NewPrefix() => "t" + Guid.NewGuid().ToString("N");
 

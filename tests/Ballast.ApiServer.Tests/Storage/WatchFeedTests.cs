@@ -26,7 +26,7 @@ public sealed class WatchFeedTests
         {
             NeedsFilling = (_, epoch) => _fillings.Add(epoch),
         };
-        _feed.Add(new ResourceCache("/registry/pods/", new ResourceCacheMetrics(NewMetrics(), Resource), _time));
+        _feed.Add(new ResourceCache(CodecOf("pods"), new ResourceCacheMetrics(NewMetrics(), Resource), _time));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class WatchFeedTests
     public async Task Once_etcds_data_is_known_to_be_replaced_nothing_is_answered_from_memory()
     {
         EtcdIsAt(10);
-        var cache = new ResourceCache("/registry/nodes/", new ResourceCacheMetrics(NewMetrics(), Resource), _time);
+        var cache = new ResourceCache(CodecOf("nodes"), new ResourceCacheMetrics(NewMetrics(), Resource), _time);
         _feed.Add(cache);
         await RunAsync(async () =>
         {

@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Tables;
 
@@ -37,7 +38,7 @@ internal static class HorizontalPodAutoscalers
         )
         {
             SchemaName = BuiltIn.SchemaName(new("autoscaling", "v1"), "HorizontalPodAutoscaler"),
-            FromStorage = HorizontalPodAutoscalerConversion.ToV1,
+            FromStorage = stored => TypedForm.Apply(HorizontalPodAutoscalerConversion.ToV1(stored)),
             ToStorage = HorizontalPodAutoscalerConversion.ToV2,
         };
         return definition with { Versions = [.. definition.Versions, version1] };

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Protobuf;
 
 namespace Ballast.ApiServer.Groups.Events;
 
@@ -27,6 +28,6 @@ internal static class EventConversion
         foreach (var (field, value) in document)
             renamed[names.GetValueOrDefault(field, field)] = value?.DeepClone();
         renamed["apiVersion"] = apiVersion;
-        return renamed;
+        return TypedForm.Apply(renamed);
     }
 }

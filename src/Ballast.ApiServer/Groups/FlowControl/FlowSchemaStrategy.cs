@@ -8,7 +8,7 @@ namespace Ballast.ApiServer.Groups.FlowControl;
 
 internal sealed class FlowSchemaStrategy : ResourceStrategy
 {
-    public override void Default(JsonObject document) => document.Object("spec")?.SetDefault("matchingPrecedence", 1000);
+    public override void Default(JsonObject document) => document.Object("spec")?.SetWhereZero("matchingPrecedence", 1000);
 
     protected override void Check(Field document)
     {

@@ -26,9 +26,9 @@ internal sealed class PriorityLevelConfigurationStrategy : ResourceStrategy
         limited.SetDefault("lendablePercent", 0);
         if (limited.Object("limitResponse", "queuing") is not { } queuing)
             return;
-        queuing.SetDefault("handSize", 8);
-        queuing.SetDefault("queues", 64);
-        queuing.SetDefault("queueLengthLimit", 50);
+        queuing.SetWhereZero("handSize", 8);
+        queuing.SetWhereZero("queues", 64);
+        queuing.SetWhereZero("queueLengthLimit", 50);
     }
 
     protected override void Check(Field document)

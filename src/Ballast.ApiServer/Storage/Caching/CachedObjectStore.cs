@@ -25,6 +25,8 @@ internal sealed class CachedObjectStore(
 
     public long Revision => Math.Max(feed.Revision, cache.Current.Version);
 
+    public bool IsStale(StoredObject stored) => etcd.IsStale(stored);
+
     public IObjectWriter While(IReadOnlyList<WriteCondition> conditions) => etcd.While(conditions);
 
     public Task<StoredObject> CreateAsync(string key, ReadOnlyMemory<byte> json, TimeSpan? ttl, CancellationToken cancel) =>

@@ -13,6 +13,7 @@ public sealed partial class CachedStorage : IStorage
 
     private readonly EtcdClient _etcd;
     private readonly string _root;
+    private readonly StorageFormat _format;
     private readonly StorageMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly ILogger<CachedStorage> _log;
@@ -34,17 +35,20 @@ public sealed partial class CachedStorage : IStorage
     /// <param name="metrics">Where the figures go.</param>
     /// <param name="time">For intervals and waits.</param>
     /// <param name="logs">For what operators should know.</param>
+    /// <param name="format">How values are written; null for plain JSON.</param>
     public CachedStorage(
         EtcdClient etcd,
         string root,
         TimeSpan compactionInterval,
         StorageMetrics metrics,
         TimeProvider time,
-        ILoggerFactory logs
+        ILoggerFactory logs,
+        StorageFormat? format = null
     )
     {
         _etcd = etcd;
         _root = root;
+        _format = format ?? new();
         _metrics = metrics;
         _time = time;
         _log = logs.CreateLogger<CachedStorage>();
@@ -55,10 +59,11 @@ public sealed partial class CachedStorage : IStorage
         };
         _currentRevision = new SharedRead<long>(ReadCurrentRevisionAsync);
         _epoch = new WriteEpoch(etcd.KeyValues);
+        var raw = new ValueCodec(root, EtcdRawStore.Metered, _format);
         Raw = new EtcdRawStore(
             etcd,
-            new EtcdWriter(etcd.KeyValues, _epoch, root, root, EtcdRawStore.Metered, metrics, history: null),
-            root,
+            new EtcdWriter(etcd.KeyValues, _epoch, root, raw, EtcdRawStore.Metered, metrics, history: null),
+            raw,
             metrics
         );
         var compactor = new Compactor(etcd.KeyValues, compactionInterval, time, logs.CreateLogger<Compactor>());
@@ -98,11 +103,11 @@ public sealed partial class CachedStorage : IStorage
         {
             if (_resources.TryGetValue(prefix, out var open))
                 return open.Store;
-            var root = $"{_root}{prefix}/";
+            var codec = new ValueCodec($"{_root}{prefix}/", resource, _format);
             var metrics = new ResourceCacheMetrics(_metrics, resource);
-            var cache = new ResourceCache(root, metrics, _time);
-            var writer = new EtcdWriter(_etcd.KeyValues, _epoch, _root, root, resource, _metrics, new CachedHistory(cache, _feed));
-            var etcd = new EtcdObjectStore(_etcd, writer, _leases, root, resource, _metrics, _time);
+            var cache = new ResourceCache(codec, metrics, _time);
+            var writer = new EtcdWriter(_etcd.KeyValues, _epoch, _root, codec, resource, _metrics, new CachedHistory(cache, _feed));
+            var etcd = new EtcdObjectStore(_etcd, writer, _leases, codec, resource, _metrics, _time);
             open = new Resource(etcd, cache, new CachedObjectStore(etcd, cache, _feed, _currentRevision, metrics, _time));
             _resources.Add(prefix, open);
             _feed.Add(cache);
@@ -166,6 +171,7 @@ public sealed partial class CachedStorage : IStorage
             {
                 try
                 {
+                    cache.BeginList(epoch);
                     cache.TryJoin(await store.ListAsync(new ListQuery(""), _stop.Token), epoch);
                     return; // joined, or restarted since: then another fill is under way
                 }

@@ -7,7 +7,7 @@ namespace Ballast.ApiServer.Storage.Caching;
 /// change; changes
 /// that come before the list is there are kept until it is. Writes come from the feed alone; reads never wait for them.
 /// </summary>
-internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, TimeProvider time)
+internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metrics, TimeProvider time)
 {
     /// <summary>Guards all below but <see cref="_state"/>, which is only written under it.</summary>
     private readonly Lock _gate = new();
@@ -20,7 +20,9 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
     private volatile State _state = new(Snapshot.Empty, 0, IsFilled: false);
 
     /// <summary>What every key of the resource starts with in etcd.</summary>
-    public string Root => root;
+    public string Root => codec.Root;
+
+    public ValueCodec Codec => codec;
 
     /// <summary>The objects as they were from <see cref="State.Version"/> until the feed's revision, if that was read before.</summary>
     public State Current => _state;
@@ -51,6 +53,16 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
         }
     }
 
+    /// <summary>Forgets the changes kept so far, which the list will contain. They would pile up while a resource is unreadable.</summary>
+    public void BeginList(object epoch)
+    {
+        lock (_gate)
+        {
+            if (_epoch == epoch)
+                _early.Clear();
+        }
+    }
+
     /// <summary>Takes up a list that was begun after <see cref="Restart"/>; false where there was another restart since.</summary>
     public bool TryJoin(ObjectList list, object epoch)
     {
@@ -59,9 +71,8 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
             if (_epoch != epoch)
                 return false;
             _window.Restart(list.Version);
-            _state = new State(Snapshot.From(list.Objects), list.Version, IsFilled: true);
             metrics.Initialized(list.Objects.Count);
-            Apply(_early);
+            Apply(_early, new State(Snapshot.From(list.Objects), list.Version, IsFilled: true));
             _early.Clear();
             _filled.TrySetResult();
             return true;
@@ -74,12 +85,16 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
     {
         lock (_gate)
         {
-            var state = _state;
-            if (!state.IsFilled)
-            {
+            if (_state.IsFilled)
+                Apply(events, _state);
+            else
                 _early.AddRange(events);
-                return;
-            }
+        }
+    }
+
+    // Readers see the new state only once all events are in it.
+    private void Apply(IReadOnlyList<EtcdEvent> events, State state)
+    {
             var objects = state.Objects;
             var version = state.Version;
             var changes = new List<Change>(events.Count);
@@ -98,16 +113,15 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
                 Dispatch(change);
             }
             metrics.Applied(changes.Count, objects.Count, version, _window.Capacity);
-        }
     }
 
     private Change? ToChange(EtcdEvent e, Snapshot objects)
     {
-        var key = e.KeyValue.Key[root.Length..];
+        var key = e.KeyValue.Key[Root.Length..];
         var previous = objects.Find(key);
         if (!e.IsDelete) // one string for all of an object's versions that are held
             return new Change(
-                StoredObject.FromStored(previous?.Key ?? key, e.KeyValue.ModRevision, e.KeyValue.Value.Span),
+                codec.Decode(previous?.Key ?? key, e.KeyValue),
                 previous,
                 IsDelete: false
             );

@@ -1,3 +1,4 @@
+using Ballast.ApiServer.Storage.Encryption;
 using Ballast.Etcd;
 using Microsoft.Extensions.Logging;
 
@@ -13,6 +14,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan StallInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan KeyPatience = TimeSpan.FromSeconds(1);
 
     private readonly RevisionClock _clock = new(time);
 
@@ -111,7 +113,10 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         try
         {
             await foreach (var batch in watches.WatchAsync(KeyRange.All, Revision + 1, withPrevious: false, stalled.Token))
+            {
+                await FetchKeysAsync(batch, stalled.Token);
                 Dispatch(batch);
+            }
         }
         catch (OperationCanceledException) when (stalled.IsCancellationRequested && !restart.IsCancellationRequested)
         {
@@ -175,6 +180,30 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
     {
         cache.Restart(epoch);
         NeedsFilling(cache, epoch);
+    }
+
+    /// <summary>
+    /// The first value that another server encrypts through KMS needs a call to the plugin. All resources wait for that, so the wait is
+    /// short. If the key does not come, only that value's cache starts over.
+    /// </summary>
+    private async ValueTask FetchKeysAsync(EtcdEventBatch batch, CancellationToken cancel)
+    {
+        for (var i = 0; i < batch.Events.Count; i++)
+        {
+            var e = batch.Events[i];
+            if (!ProviderChain.IsEncrypted(e.KeyValue.Value.Span) || CacheOf(e, _caches) is not { Current.IsFilled: true } cache)
+                continue;
+            try
+            {
+                await cache.Codec.FetchKeyAsync(e.KeyValue, cancel).AsTask().WaitAsync(KeyPatience, time, cancel);
+            }
+            catch (Exception failure) when (failure is StorageException or TimeoutException)
+            {
+                LogCorrupt($"the key of {e.KeyValue.Key} is not available: {failure.Message}");
+                lock (_gate)
+                    Restart(cache, _epoch!);
+            }
+        }
     }
 
     /// <summary>Each revision's changes go to each cache at once, so that no reader sees half a transaction (an expired lease removes many

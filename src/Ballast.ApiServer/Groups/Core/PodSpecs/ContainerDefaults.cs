@@ -41,10 +41,10 @@ internal static class ContainerDefaults
     {
         if (probe is null)
             return;
-        SetWhereZero(probe, "timeoutSeconds", 1);
-        SetWhereZero(probe, "periodSeconds", 10);
-        SetWhereZero(probe, "successThreshold", 1);
-        SetWhereZero(probe, "failureThreshold", 3);
+        probe.SetWhereZero("timeoutSeconds", 1);
+        probe.SetWhereZero("periodSeconds", 10);
+        probe.SetWhereZero("successThreshold", 1);
+        probe.SetWhereZero("failureThreshold", 3);
         ApplyToHttp(probe.Object("httpGet"));
         probe.Object("grpc")?.SetDefault("service", "");
     }
@@ -57,11 +57,5 @@ internal static class ContainerDefaults
             action["path"] = "/";
         if (action.Text("scheme").Length == 0)
             action["scheme"] = "HTTP";
-    }
-
-    private static void SetWhereZero(JsonObject probe, string field, int value)
-    {
-        if (probe.Long(field) is null or 0)
-            probe[field] = value;
     }
 }

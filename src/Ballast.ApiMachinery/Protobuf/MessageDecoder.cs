@@ -1,0 +1,101 @@
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
+
+namespace Ballast.ApiMachinery.Protobuf;
+
+/// <summary>Turns protobuf into a document. Go writes the zero of every field that is not a pointer; those are left out.</summary>
+internal static class MessageDecoder
+{
+    /// <exception cref="FormatException">The bytes are not a message of this type.</exception>
+    public static JsonObject Decode(ReadOnlySpan<byte> bytes, MessageType type, JsonObject into, int depth = 0)
+    {
+        if (depth > JsonText.MaxDepth)
+            throw new FormatException("protobuf: nested too deeply");
+        var reader = new WireReader(bytes);
+        while (reader.ReadTag())
+        {
+            LongWork.Step();
+            // A field of a later version is dropped, as a JSON decoder drops one it does not know.
+            if (type.Find(reader.Number) is not { } field)
+                reader.Skip();
+            else if (field.Shape == FieldShape.Map)
+                ReadEntry(reader.ReadBytes(), field, into.ObjectAt(field.Name), depth);
+            else if (field.Shape == FieldShape.List)
+                ReadItem(ref reader, field, (into[field.Name] ??= new JsonArray()).AsArray(), depth);
+            else if (field.Name.Length == 0)
+                Decode(reader.ReadBytes(), field.Message, into, depth);
+            else if (ReadValue(ref reader, field, depth) is var value && !TypedForm.IsEmpty(value, field))
+                into[field.Name] = value;
+        }
+        return into;
+    }
+
+    private static void ReadEntry(ReadOnlySpan<byte> bytes, MessageField field, JsonObject map, int depth)
+    {
+        var key = "";
+        JsonNode? value = null;
+        var reader = new WireReader(bytes);
+        while (reader.ReadTag())
+        {
+            if (reader.Number == 1)
+                key = reader.ReadText();
+            else if (reader.Number == 2)
+                value = ReadValue(ref reader, field, depth);
+            else
+                reader.Skip();
+        }
+        map[key] = value;
+    }
+
+    private static void ReadItem(ref WireReader reader, MessageField field, JsonArray list, int depth)
+    {
+        if (field.Type is not (FieldType.Int32 or FieldType.Int64 or FieldType.Bool) || reader.WireType != 2)
+        {
+            list.Add(ReadValue(ref reader, field, depth));
+            return;
+        }
+        for (var packed = new WireReader(reader.ReadBytes()); !packed.IsAtEnd; )
+            list.Add(ReadValue(ref packed, field, depth));
+    }
+
+    private static JsonNode? ReadValue(ref WireReader reader, MessageField field, int depth) =>
+        field.Type switch
+        {
+            FieldType.String => reader.ReadText(),
+            FieldType.Bytes => Convert.ToBase64String(reader.ReadBytes()),
+            FieldType.Bool => reader.ReadInteger() != 0,
+            FieldType.Int32 => (long)(int)reader.ReadInteger(),
+            FieldType.Int64 => reader.ReadInteger(),
+            FieldType.Double => reader.ReadDouble(),
+            FieldType.Time => ReadTime(reader.ReadBytes(), KubernetesTime.Format),
+            FieldType.MicroTime => ReadTime(reader.ReadBytes(), KubernetesTime.FormatMicro),
+            FieldType.Quantity => WireReader.TextAt(reader.ReadBytes(), 1) is { Length: > 0 } amount ? amount : "0",
+            FieldType.IntOrString => ReadIntOrString(reader.ReadBytes()),
+            FieldType.Json => WireReader.BytesAt(reader.ReadBytes(), 1) is { IsEmpty: false } json ? JsonText.Parse(json) : null,
+            _ when field.Message.IsOneOf => ReadOneOf(reader.ReadBytes(), field.Message, depth),
+            _ => Decode(reader.ReadBytes(), field.Message, [], depth + 1),
+        };
+
+    private static JsonNode? ReadOneOf(ReadOnlySpan<byte> bytes, MessageType type, int depth)
+    {
+        var values = Decode(bytes, type, [], depth).TakeAll().Select(f => f.Value).ToArray();
+        return values.OfType<JsonObject>().FirstOrDefault()
+            ?? values.FirstOrDefault()
+            ?? (type.Choice(isObject: false)!.Type == FieldType.Bool ? (JsonNode)false : new JsonArray());
+    }
+
+    /// <summary>An empty message is the zero time, which JSON shows as null.</summary>
+    private static string? ReadTime(ReadOnlySpan<byte> bytes, Func<DateTimeOffset, string> format)
+    {
+        if (bytes.IsEmpty)
+            return null;
+        // Upstream stores times beyond the year 9999, for example after a huge grace period. The object must still be readable.
+        var (first, last) = (DateTimeOffset.MinValue.ToUnixTimeSeconds(), DateTimeOffset.MaxValue.ToUnixTimeSeconds());
+        var seconds = Math.Clamp(WireReader.IntegerAt(bytes, 1), first, last);
+        var nanoseconds = Math.Clamp(WireReader.IntegerAt(bytes, 2), 0, 999_999_999);
+        return format(DateTimeOffset.FromUnixTimeSeconds(seconds).AddTicks(nanoseconds / TimeSpan.NanosecondsPerTick));
+    }
+
+    private static JsonNode ReadIntOrString(ReadOnlySpan<byte> bytes) =>
+        WireReader.IntegerAt(bytes, 1) == 1 ? WireReader.TextAt(bytes, 3) : (JsonNode)WireReader.IntegerAt(bytes, 2);
+}

@@ -1,0 +1,85 @@
+using System.Security.Cryptography;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
+using Ballast.ApiServer.Storage.Encryption;
+using Ballast.Etcd;
+
+namespace Ballast.ApiServer.Storage;
+
+/// <summary>
+/// Converts between the objects of one resource and their values in etcd. Everything above it sees plain JSON.
+/// <code>
+/// JSON → protobuf, if asked for → write mark → encryption, if configured → etcd
+/// </code>
+/// </summary>
+/// <param name="root">What every key of the resource starts with: <c>/registry/pods/</c>.</param>
+/// <param name="resource">Selects the encryption providers.</param>
+/// <param name="format">Shared by all resources.</param>
+internal sealed class ValueCodec(string root, GroupResource resource, StorageFormat format)
+{
+    public string Root => root;
+
+    private ProviderChain Providers => format.Encryption().For(resource);
+
+    /// <summary>Makes a value that no other write has.</summary>
+    /// <returns>The value, and the JSON that its readers will get.</returns>
+    /// <exception cref="StorageException"><see cref="StorageError.NotEncoded"/>.</exception>
+    public (byte[] Value, ReadOnlyMemory<byte> Json) Encode(string key, ReadOnlyMemory<byte> json)
+    {
+        try
+        {
+            var plain = (format.Protobuf ? ProtobufObject.Encode(json.Span) : null) ?? json;
+            return (Providers.Encrypt(WriteMark.Append(plain.Span), root, key), ToJson(plain));
+        }
+        catch (Exception failure) when (failure is FormatException or CryptographicException)
+        {
+            throw new StorageException(StorageError.NotEncoded, $"{root}{key} cannot be stored: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Reads a value, and asks a KMS plugin for its key if necessary.</summary>
+    /// <exception cref="StorageException"><see cref="StorageError.Corrupt"/>.</exception>
+    public async ValueTask<StoredObject> DecodeAsync(EtcdKeyValue stored, CancellationToken cancel)
+    {
+        await FetchKeyAsync(stored, cancel);
+        return Decode(stored.Key[root.Length..], stored);
+    }
+
+    /// <summary>Does the I/O that <see cref="Decode"/> needs for this value. Almost always there is none.</summary>
+    /// <exception cref="StorageException"><see cref="StorageError.Corrupt"/>.</exception>
+    public async ValueTask FetchKeyAsync(EtcdKeyValue stored, CancellationToken cancel)
+    {
+        try
+        {
+            await Providers.FetchKeyAsync(stored.Value, cancel);
+        }
+        catch (CryptographicException failure)
+        {
+            throw Unreadable(stored, failure);
+        }
+    }
+
+    /// <summary>Reads a value without I/O, as the object at <paramref name="key"/> below <see cref="Root"/>.</summary>
+    /// <exception cref="StorageException"><see cref="StorageError.Corrupt"/>.</exception>
+    public StoredObject Decode(string key, EtcdKeyValue stored)
+    {
+        try
+        {
+            var (plain, keyId) = Providers.Decrypt(stored.Value, stored.Key);
+            return StoredObject.FromStored(key, stored.ModRevision, ToJson(plain).Span, keyId);
+        }
+        catch (Exception failure) when (failure is FormatException or CryptographicException or StatusException)
+        {
+            throw Unreadable(stored, failure);
+        }
+    }
+
+    /// <summary>Whether a write would now use another encryption key than the one the object was read with.</summary>
+    public bool IsStale(StoredObject stored) => stored.KeyId != Providers.KeyId;
+
+    private static ReadOnlyMemory<byte> ToJson(ReadOnlyMemory<byte> plain) =>
+        plain.Span.StartsWith(ProtobufObject.Magic) ? Documents.Encode(TypedForm.Apply(ProtobufObject.Decode(plain.Span))) : plain;
+
+    private static StorageException Unreadable(EtcdKeyValue stored, Exception failure) =>
+        new(StorageError.Corrupt, $"the value stored at {stored.Key} cannot be read: {failure.Message}", failure);
+}
