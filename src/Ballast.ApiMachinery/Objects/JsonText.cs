@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
@@ -24,6 +25,10 @@ public static class JsonText
 
     /// <inheritdoc cref="Stored"/>
     public static JsonReaderOptions StoredReader { get; } = new() { MaxDepth = StoredDepth };
+
+    /// <summary>Compact, with no more escapes than JSON needs.</summary>
+    public static JsonWriterOptions StoredWriter { get; } =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true, MaxDepth = StoredDepth };
 
     /// <summary>For what clients send.</summary>
     public static JsonDocumentOptions Sent { get; } = new() { MaxDepth = MaxDepth, AllowDuplicateProperties = false };

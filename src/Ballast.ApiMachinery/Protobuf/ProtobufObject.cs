@@ -32,6 +32,16 @@ public static class ProtobufObject
             : MessageDecoder.Decode(WireReader.BytesAt(envelope, 2), type, new() { ["kind"] = kind, ["apiVersion"] = apiVersion });
     }
 
+    /// <summary>The JSON that upstream serves for this object.</summary>
+    /// <exception cref="FormatException">Not in this form, or not of a built-in kind.</exception>
+    public static ReadOnlyMemory<byte> ToJson(ReadOnlySpan<byte> bytes)
+    {
+        var output = new ArrayBufferWriter<byte>(2 * bytes.Length + 1);
+        using (var writer = new Utf8JsonWriter(output, JsonText.StoredWriter))
+            TypedForm.Apply(Decode(bytes)).WriteTo(writer);
+        return output.WrittenMemory;
+    }
+
     /// <summary>Encodes a JSON object as the kind that it names. Null if that kind is not built in.</summary>
     public static ReadOnlyMemory<byte>? Encode(ReadOnlySpan<byte> json)
     {

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
@@ -9,13 +8,7 @@ namespace Ballast.ApiServer.Registry;
 /// <summary>JSON as this server writes it: compact, with no more escapes than JSON needs.</summary>
 public static class Documents
 {
-    public static JsonWriterOptions WriterOptions { get; } =
-        new()
-        {
-            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-            SkipValidation = true,
-            MaxDepth = JsonText.StoredDepth,
-        };
+    public static JsonWriterOptions WriterOptions => JsonText.StoredWriter;
 
     [ThreadStatic]
     private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Writer)? _scratch;

@@ -18,6 +18,7 @@ using Ballast.ApiServer.OpenApi;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
+using Ballast.ApiServer.Storage.Encryption;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Metrics;
@@ -43,6 +44,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly ComponentContext _context;
     private readonly ILogger _log;
     private readonly EtcdClient _etcd;
+    private readonly EncryptionAtRest _encryption;
     private readonly CachedStorage _storage;
     private readonly ResourceCatalog _catalog;
     private readonly ServerAuthorization _authorization;
@@ -65,6 +67,7 @@ public sealed class ApiServer : IAsyncDisposable
         _options = options;
         _context = context;
         _log = context.Logs.CreateLogger<ApiServer>();
+        _encryption = new(options.Storage.EncryptionConfig, options.Storage.ReloadEncryptionConfig, context);
         _etcd = new EtcdClient(EtcdOptionsOf(options), context.Time);
         _storage = new CachedStorage(
             _etcd,
@@ -72,7 +75,8 @@ public sealed class ApiServer : IAsyncDisposable
             options.EtcdCompactionInterval,
             new StorageMetrics(Prometheus.Metrics.DefaultRegistry),
             context.Time,
-            context.Logs
+            context.Logs,
+            new() { Protobuf = options.Storage.Protobuf, Encryption = () => _encryption.Current }
         );
 
         IWriteAdmission? admission = null;
@@ -187,6 +191,7 @@ public sealed class ApiServer : IAsyncDisposable
         var stop = _stopBackground.Token;
         _background = Task.WhenAll(
             Observed("authorization", () => _authorization.RunAsync(stop)),
+            Observed("encryption", () => _encryption.RunAsync(stop)),
             Observed("bootstrap", () => _bootstrap.RunAsync(_catalog, stop)),
             Observed("custom resources", () => _customResources.RunAsync(stop)),
             Observed("service allocations", () => _serviceAllocations.RunAsync(stop))
@@ -236,6 +241,7 @@ public sealed class ApiServer : IAsyncDisposable
         _componentStatuses.Dispose();
         await _storage.DisposeAsync();
         _etcd.Dispose();
+        _encryption.Dispose();
         _stopBackground.Dispose();
         _lifecycle.Dispose();
     }
@@ -272,10 +278,10 @@ public sealed class ApiServer : IAsyncDisposable
         var caches = new HealthCheck("informer-sync", _ => new(_storage.NotReadyBecause ?? _customResources.NotReadyBecause));
         var log = new HealthCheck("log", _ => default);
         var shutdown = new HealthCheck("shutdown", _ => new(_lifecycle.IsShuttingDown ? "process is shutting down" : null));
-        yield return new("/healthz", [HealthCheck.Ping, log, etcd, .. _bootstrap.Checks], Failed);
+        yield return new("/healthz", [HealthCheck.Ping, log, etcd, .. _encryption.Checks, .. _bootstrap.Checks], Failed);
         // A server that lost etcd must not be restarted for it, and one that is shutting down is alive: neither counts here.
         yield return new("/livez", [HealthCheck.Ping, log, .. _bootstrap.Checks], Failed);
-        yield return new("/readyz", [HealthCheck.Ping, log, etcd, etcdReady, caches, .. _bootstrap.Checks, shutdown], Failed);
+        yield return new("/readyz", [HealthCheck.Ping, log, etcd, etcdReady, .. _encryption.Checks, caches, .. _bootstrap.Checks, shutdown], Failed);
 
         void Failed(string check, string reason) => _log.LogInformation("{Check}: {Reason}", check, reason);
     }

@@ -14,6 +14,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<string> _etcdCertFile;
     private readonly Flag<string> _etcdKeyFile;
     private readonly Flag<string> _etcdPrefix;
+    private readonly StorageFlags _storage;
     private readonly Flag<TimeSpan> _etcdCompactionInterval;
     private readonly Flag<string> _advertiseAddress;
     private readonly Flag<string> _bindAddress;
@@ -57,6 +58,7 @@ internal sealed class ApiServerFlags
         _etcdCertFile = flags.String("etcd-certfile", "", "SSL certification file used to secure etcd communication.");
         _etcdKeyFile = flags.String("etcd-keyfile", "", "SSL key file used to secure etcd communication.");
         _etcdPrefix = flags.String("etcd-prefix", "/registry", "The prefix to prepend to all resource paths in etcd.");
+        _storage = new(flags);
         _etcdCompactionInterval = flags.Duration(
             "etcd-compaction-interval",
             TimeSpan.FromMinutes(5),
@@ -204,7 +206,6 @@ internal sealed class ApiServerFlags
         flags.Accepted("feature-gates", "no feature is behind a gate.");
         flags.Accepted("runtime-config", "every version is served that is built in.");
         flags.Accepted("storage-backend", "etcd3 is the only one.");
-        flags.Accepted("storage-media-type", "objects are stored as JSON.");
         flags.Accepted("watch-cache", "every resource has one.");
         flags.Accepted("default-watch-cache-size", "caches size themselves.");
         flags.Accepted("enable-aggregator-routing", "there is no aggregation layer.");
@@ -228,6 +229,7 @@ internal sealed class ApiServerFlags
             EtcdCertFile = _etcdCertFile.Value,
             EtcdKeyFile = _etcdKeyFile.Value,
             EtcdPrefix = _etcdPrefix.Value,
+            Storage = _storage.ToOptions(),
             EtcdCompactionInterval = _etcdCompactionInterval.Value,
             AdvertiseAddress =
                 _advertiseAddress.Value.Length > 0 ? Address(_advertiseAddress)

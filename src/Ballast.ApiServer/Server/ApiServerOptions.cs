@@ -15,6 +15,8 @@ public sealed record ApiServerOptions
 
     public string EtcdPrefix { get; init; } = "/registry";
 
+    public StorageOptions Storage { get; init; } = new();
+
     public TimeSpan EtcdCompactionInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Where the others find this server: its address in the <c>kubernetes</c> Service.</summary>

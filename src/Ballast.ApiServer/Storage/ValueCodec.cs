@@ -29,7 +29,7 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
         try
         {
             var plain = (format.Protobuf ? ProtobufObject.Encode(json.Span) : null) ?? json;
-            return (Providers.Encrypt(WriteMark.Append(plain.Span), root, key), ToJson(plain));
+            return (Providers.Writer.Encrypt(WriteMark.Append(plain.Span), root + key), ToJson(plain));
         }
         catch (Exception failure) when (failure is FormatException or CryptographicException)
         {
@@ -51,7 +51,7 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
     {
         try
         {
-            await Providers.FetchKeyAsync(stored.Value, cancel);
+            await Providers.ReaderOf(stored.Value.Span).FetchKeyAsync(stored.Value, cancel);
         }
         catch (CryptographicException failure)
         {
@@ -65,7 +65,7 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
     {
         try
         {
-            var (plain, keyId) = Providers.Decrypt(stored.Value, stored.Key);
+            var (plain, keyId) = Providers.ReaderOf(stored.Value.Span).Decrypt(stored.Value, stored.Key);
             return StoredObject.FromStored(key, stored.ModRevision, ToJson(plain).Span, keyId);
         }
         catch (Exception failure) when (failure is FormatException or CryptographicException or StatusException)
@@ -75,10 +75,10 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
     }
 
     /// <summary>Whether a write would now use another encryption key than the one the object was read with.</summary>
-    public bool IsStale(StoredObject stored) => stored.KeyId != Providers.KeyId;
+    public bool IsStale(StoredObject stored) => stored.KeyId != Providers.Writer.KeyId;
 
     private static ReadOnlyMemory<byte> ToJson(ReadOnlyMemory<byte> plain) =>
-        plain.Span.StartsWith(ProtobufObject.Magic) ? Documents.Encode(TypedForm.Apply(ProtobufObject.Decode(plain.Span))) : plain;
+        plain.Span.StartsWith(ProtobufObject.Magic) ? ProtobufObject.ToJson(plain.Span) : plain;
 
     private static StorageException Unreadable(EtcdKeyValue stored, Exception failure) =>
         new(StorageError.Corrupt, $"the value stored at {stored.Key} cannot be read: {failure.Message}", failure);

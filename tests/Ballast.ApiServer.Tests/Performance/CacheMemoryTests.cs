@@ -39,7 +39,7 @@ public sealed class CacheMemoryTests
     private static ResourceCache Hold(int rounds, bool selected)
     {
         var cache = new ResourceCache(
-            Root,
+            new(Root, StorageTesting.Resource, new()),
             new ResourceCacheMetrics(StorageTesting.NewMetrics(), StorageTesting.Resource),
             new FakeTimeProvider()
         );
