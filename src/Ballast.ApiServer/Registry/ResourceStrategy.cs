@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Registry.Validation;
 
@@ -11,6 +12,9 @@ namespace Ballast.ApiServer.Registry;
 /// </summary>
 internal class ResourceStrategy : IResourceStrategy
 {
+    // Each one is a header.
+    private const int MostWarnings = 50;
+
     /// <summary>Has the kind a status that main writes leave alone?</summary>
     public bool HasStatus { get; init; }
 
@@ -51,13 +55,17 @@ internal class ResourceStrategy : IResourceStrategy
     public IEnumerable<FieldError> ValidateUpdate(JsonObject document, JsonObject old) =>
         Field.Collect(document, field => CheckUpdate(field, old));
 
-    public virtual IEnumerable<string> Warnings(JsonObject document, JsonObject? old) => [];
+    public virtual IEnumerable<string> Warnings(JsonObject document, JsonObject? old) =>
+        old is null || document.Generation != old.Generation ? Warn(new(document, FieldPath.Root, FieldErrors.Collect([]))).Take(MostWarnings) : [];
 
     public virtual long? GracePeriodSeconds(JsonObject document, long? asked) => null;
 
     public virtual void PrepareForDelete(JsonObject document) { }
 
     public virtual bool HoldsBackDeletion(JsonObject document) => false;
+
+    /// <summary>What is allowed but unwise in a new object, or in a new generation of one.</summary>
+    protected virtual IEnumerable<string> Warn(Field document) => [];
 
     /// <summary>What the object must be, whether new or changed.</summary>
     protected virtual void Check(Field document) { }

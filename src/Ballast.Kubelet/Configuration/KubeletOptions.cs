@@ -7,7 +7,7 @@ namespace Ballast.Kubelet.Configuration;
 /// defaults.</summary>
 /// <param name="KubeconfigPath">Null where it runs without an API server.</param>
 /// <param name="ManifestPath">The static pods' folder; null for none.</param>
-/// <param name="ClientCAFile">Null where nobody can be authenticated; then only <c>/healthz</c> answers.</param>
+/// <param name="ClientCAFile">Null if no client certificate is accepted.</param>
 internal sealed record KubeletOptions(
     string NodeName,
     IPAddress NodeIP,
@@ -27,6 +27,12 @@ internal sealed record KubeletOptions(
     IPNetwork? PodCidr
 )
 {
+    /// <summary>The cgroup that <c>kubepods</c> is made in.</summary>
+    public string CgroupRoot { get; init; } = "/";
+
+    /// <summary>The path of the network namespace in which images are pulled; null for the runtime's own.</summary>
+    public string? ImagePullNetns { get; init; }
+
     /// <summary>Ask for the next client certificate before the present one ends.</summary>
     public bool RotateCertificates { get; init; }
 

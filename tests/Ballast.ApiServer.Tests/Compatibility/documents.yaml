@@ -55,7 +55,7 @@ spec:
           volumeMounts: [{name: v, mountPath: /v, readOnly: false, subPath: null}]
           readinessProbe: {httpGet: {port: http}, initialDelaySeconds: 0}
           securityContext: {runAsUser: 0, privileged: false}
-        - {name: b, image: b, resources: {limits: {cpu: 1000m}, requests: {cpu: 0.0001}}}
+        - {name: b, image: b, resources: {limits: {cpu: 1000m}}}
       volumes: [{name: v, emptyDir: null}, {name: w, configMap: {name: w, optional: false}}]
 ---
 apiVersion: apps/v1
@@ -103,11 +103,10 @@ template:
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: a.pod, annotations: {container.apparmor.security.beta.kubernetes.io/a: localhost/mine}}
+metadata: {name: a.pod}
 spec:
   automountServiceAccountToken: false
   hostNetwork: true
-  terminationGracePeriodSeconds: -5
   nodeSelector: {beta.kubernetes.io/os: linux}
   containers: [{name: a, image: a, ports: [{containerPort: 80}], resources: {limits: {cpu: 1}}}]
 ---

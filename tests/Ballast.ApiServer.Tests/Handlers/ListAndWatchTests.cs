@@ -201,7 +201,7 @@ public sealed class ListAndWatchTests(ApiServerFixture fixture)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/api/v1/configmaps")
         {
-            Headers = { { "Accept", "application/vnd.kubernetes.protobuf" } },
+            Headers = { { "Accept", "application/xml" } },
         };
         using var answer = await Server.Admin.SendAsync(request, Cancel);
         Assert.Equal(HttpStatusCode.NotAcceptable, answer.StatusCode);

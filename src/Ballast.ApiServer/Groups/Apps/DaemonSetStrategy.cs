@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Groups.Core;
@@ -8,8 +9,12 @@ namespace Ballast.ApiServer.Groups.Apps;
 
 internal sealed class DaemonSetStrategy : ResourceStrategy
 {
+    // Counts the changes of the template. Upstream's controller labels pods with it, and takes those with the current number as up to date.
+    private const string TemplateGeneration = "deprecated.daemonset.template.generation";
+
     public override void Default(JsonObject document)
     {
+        SetTemplateGeneration(document, TemplateGenerationOf(document));
         if (document["spec"] is not JsonObject spec)
             return;
         spec.SetDefault("revisionHistoryLimit", 10);
@@ -23,6 +28,21 @@ internal sealed class DaemonSetStrategy : ResourceStrategy
         }
         PodSpecDefaults.ApplyToTemplate(spec.Object("template"));
     }
+
+    public override void PrepareForCreate(JsonObject document)
+    {
+        base.PrepareForCreate(document);
+        SetTemplateGeneration(document, Math.Max(1, TemplateGenerationOf(document)));
+    }
+
+    public override void PrepareForUpdate(JsonObject document, JsonObject old)
+    {
+        base.PrepareForUpdate(document, old);
+        var isSame = JsonNode.DeepEquals(document.Node("spec", "template"), old.Node("spec", "template"));
+        SetTemplateGeneration(document, TemplateGenerationOf(old) + (isSame ? 0 : 1));
+    }
+
+    protected override IEnumerable<string> Warn(Field document) => PodWarnings.Of(document["spec"]["template"]);
 
     protected override void Check(Field document)
     {
@@ -55,4 +75,10 @@ internal sealed class DaemonSetStrategy : ResourceStrategy
         if (!noneDown && !noneMore)
             rolling["maxSurge"].Invalid("may not be set when maxUnavailable is non-zero");
     }
+
+    private static long TemplateGenerationOf(JsonObject document) =>
+        long.TryParse(document.Annotations.Text(TemplateGeneration), CultureInfo.InvariantCulture, out var generation) ? generation : 0;
+
+    private static void SetTemplateGeneration(JsonObject document, long generation) =>
+        document.Metadata.ObjectAt("annotations")[TemplateGeneration] = generation.ToString(CultureInfo.InvariantCulture);
 }

@@ -27,15 +27,29 @@ internal sealed class JobStrategy : ResourceStrategy
         spec.SetDefault("backoffLimit", spec.Has("backoffLimitPerIndex") ? int.MaxValue : 6);
         spec.SetDefault("completionMode", "NonIndexed");
         spec.SetDefault("suspend", false);
+        spec.SetDefault("manualSelector", false);
+        foreach (var pattern in spec.Objects("podFailurePolicy", "rules").SelectMany(rule => rule.Objects("onPodConditions")))
+        {
+            if (pattern.Text("status").Length == 0)
+                pattern["status"] = "True";
+        }
+        if (spec.Object("template", "metadata", "labels") is { } labels)
+            document.Metadata.SetDefault("labels", labels.DeepClone());
         spec.SetDefault("podReplacementPolicy", spec.Has("podFailurePolicy") ? "Failed" : "TerminatingOrFailed");
         PodSpecDefaults.ApplyToTemplate(spec.Object("template"));
     }
 
     public override void PrepareForName(JsonObject document)
     {
-        if (document["spec"] is JsonObject spec && spec.BoolAt("manualSelector") != true)
-            SelectByUid(spec, document.Name, document.Uid);
+        if (document["spec"] is not JsonObject spec || spec.BoolAt("manualSelector") == true)
+            return;
+        SelectByUid(spec, document.Name, document.Uid);
+        // A job without labels gets those of its pods, and gets them again if its generated name was taken.
+        if (document.Labels is not { } own || own.StringAt(Prefix + "controller-uid") == document.Uid)
+            document.Metadata["labels"] = spec.Node("template", "metadata", "labels")!.DeepClone();
     }
+
+    protected override IEnumerable<string> Warn(Field document) => PodWarnings.OfWorkload(document, document["spec"]["template"]);
 
     protected override void Check(Field document)
     {

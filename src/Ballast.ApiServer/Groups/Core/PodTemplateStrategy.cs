@@ -6,9 +6,11 @@ namespace Ballast.ApiServer.Groups.Core;
 
 internal sealed class PodTemplateStrategy : ResourceStrategy
 {
-    public PodTemplateStrategy() => ReturnsDeletedObject = true;
+    public PodTemplateStrategy() => (ReturnsDeletedObject, HasGeneration) = (true, true);
 
     public override void Default(JsonObject document) => PodSpecDefaults.ApplyToTemplate(document.Object("template"));
+
+    protected override IEnumerable<string> Warn(Field document) => PodWarnings.Of(document["template"]);
 
     protected override void Check(Field document) => PodSpecValidation.CheckTemplate(document["template"]);
 }

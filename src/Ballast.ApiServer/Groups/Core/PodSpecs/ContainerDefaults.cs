@@ -31,10 +31,9 @@ internal static class ContainerDefaults
     /// <summary>No tag, no digest, or the tag <c>latest</c>: pulled each time.</summary>
     private static bool IsLatest(string image)
     {
-        if (image.Contains('@', StringComparison.Ordinal))
-            return false;
-        var tag = image.LastIndexOf(':');
-        return tag <= image.LastIndexOf('/') || image.AsSpan(tag + 1) is "latest";
+        var name = image.Split('@')[0];
+        var tag = name.LastIndexOf(':');
+        return tag > name.LastIndexOf('/') ? name.AsSpan(tag + 1) is "latest" : name == image;
     }
 
     private static void ApplyToProbe(JsonObject? probe)

@@ -60,6 +60,8 @@ internal sealed class ServiceStrategy : ResourceStrategy
                 if (spec.Count(field) == 0 && spec.Text(field).Length == 0)
                     spec.CarryOver(field, before);
             }
+            if (spec.Text("ipFamilyPolicy") == "SingleStack")
+                DropSecondFamily(spec, before);
         }
         if (document.NeedsNodePorts && old.NeedsNodePorts)
             KeepNodePorts(document, old);
@@ -128,6 +130,16 @@ internal sealed class ServiceStrategy : ResourceStrategy
         {
             if (before[Key(port)].FirstOrDefault(p => p > 0) is > 0 and var had && taken.Add((int)had))
                 port["nodePort"] = had;
+        }
+    }
+
+    /// <summary>Changing the policy is enough to go back to one family.</summary>
+    private static void DropSecondFamily(JsonObject spec, JsonObject before)
+    {
+        foreach (var field in (ReadOnlySpan<string>)["clusterIPs", "ipFamilies"])
+        {
+            if (spec[field] is JsonArray { Count: 2 } both && JsonNode.DeepEquals(both, before[field]))
+                both.RemoveAt(1);
         }
     }
 }
