@@ -78,6 +78,24 @@ public sealed class SnapshotContents
         return found;
     }
 
+    /// <summary>The names of the keys that the current values below <paramref name="prefix"/> are encrypted with.</summary>
+    public IReadOnlyCollection<string> EncryptionKeysBelow(string prefix)
+    {
+        var (names, below) = (new SortedSet<string>(StringComparer.Ordinal), prefix.TrimEnd('/') + "/");
+        OnDatabase(_path, file =>
+        {
+            foreach (var stored in file.Entries(Keys))
+            {
+                var entry = KeyValue.Parser.ParseFrom(stored.Value.Span);
+                if (StoredValue.KeyNameOf(entry.Value.Span) is { } name
+                    && NameOf(entry).StartsWith(below, StringComparison.Ordinal)
+                    && stored.Key.Span.SequenceEqual(_revisions.GetValueOrDefault(NameOf(entry))))
+                    names.Add(name);
+            }
+        });
+        return names;
+    }
+
     private static string NameOf(KeyValue entry) => Encoding.Latin1.GetString(entry.Key.Span);
 
     private static void OnDatabase(string path, Action<BoltFile> read)

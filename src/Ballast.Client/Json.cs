@@ -1,7 +1,9 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Protobuf;
 using k8s;
+using k8s.Models;
 
 namespace Ballast.Client;
 
@@ -43,5 +45,16 @@ public static class Json
             return false;
         var (a, b) = (KubernetesJson.Serialize(left), KubernetesJson.Serialize(right));
         return a == b || JsonNode.DeepEquals(JsonNode.Parse(a), JsonNode.Parse(b));
+    }
+
+    /// <summary>Whether an API server would store the same for both statuses of a <typeparamref name="T"/>: it drops most zeros.</summary>
+    public static bool SameStatus<T>(object? left, object? right)
+        where T : IKubernetesObject, new()
+    {
+        var kind = new T().Initialize();
+        return JsonNode.DeepEquals(Stored(left), Stored(right));
+
+        JsonObject Stored(object? status) =>
+            TypedForm.Apply(new() { ["kind"] = kind.Kind, ["apiVersion"] = kind.ApiVersion, ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)) });
     }
 }

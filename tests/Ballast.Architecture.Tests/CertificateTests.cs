@@ -12,7 +12,7 @@ public sealed partial class CertificateTests
     private static readonly string[] WithoutTls =
     [
         "Ballast.Admin/Status/BackendReader.cs",
-        "Ballast.Kubelet/Runtimes/Cri/CriConnection.cs",
+        "Ballast.ComponentBase/Serving/UnixSocket.cs",
         "Ballast.LoadBalancer/VirtualAddresses/VirtualAddressCommand.cs",
     ];
 

@@ -29,6 +29,9 @@ public sealed record ClusterOptions
 
     public KeyAlgorithm KeyAlgorithm { get; init; } = KeyAlgorithm.EcdsaP256;
 
+    /// <summary>Whether Secrets are encrypted in etcd.</summary>
+    public bool EncryptSecrets { get; init; }
+
     public bool AllowEvenEtcd { get; init; }
 
     public LoadBalancerKind LoadBalancer { get; init; }

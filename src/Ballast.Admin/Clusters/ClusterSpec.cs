@@ -51,6 +51,9 @@ public sealed record ClusterSpec
 
     public required KeyAlgorithm KeyAlgorithm { get; init; }
 
+    /// <summary>Whether Secrets are encrypted in etcd.</summary>
+    public bool EncryptSecrets { get; init; }
+
     /// <summary>The third number of all addresses: <see cref="Network"/>.<see cref="Subnet"/>.N.</summary>
     public required int Subnet { get; init; }
 
@@ -177,6 +180,7 @@ public sealed record ClusterSpec
             Workers = options.Workers,
             Topology = options.Topology,
             Zones = options.Zones,
+            EncryptSecrets = options.EncryptSecrets,
             KeyAlgorithm = options.KeyAlgorithm,
             Subnet = subnet,
             Network = network,

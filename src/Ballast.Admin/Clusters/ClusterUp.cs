@@ -157,6 +157,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             var (option, has, asked, differs) in new (string, object, object?, bool)[]
             {
                 ("--topology", spec.Topology, options.Topology, spec.Topology != options.Topology),
+                ("--encrypt-secrets", spec.EncryptSecrets, options.EncryptSecrets, spec.EncryptSecrets != options.EncryptSecrets),
                 ("--zones", spec.Zones, options.Zones, spec.Zones != options.Zones),
                 ("--key-algorithm", spec.KeyAlgorithm, options.KeyAlgorithm, spec.KeyAlgorithm != options.KeyAlgorithm),
                 ("--network", spec.NetworkKind, options.Network, spec.NetworkKind != options.Network),
@@ -208,12 +209,13 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             };
         }
         var first = spec.ControlPlaneHosts.First();
-        foreach (var file in ControlPlanePki.SharedFiles.Where(f => !File.Exists(directory.Paths(first).Pki(f))))
+        var shared = spec.EncryptSecrets ? ControlPlanePki.SharedFiles.Append(EncryptionKeys.FileName) : ControlPlanePki.SharedFiles;
+        foreach (var file in shared.Where(f => !File.Exists(directory.Paths(first).Pki(f))))
         {
             if (spec.ControlPlaneHosts.FirstOrDefault(h => File.Exists(directory.Paths(h).Pki(file))) is not { } other)
                 throw new ClusterException(
                     $"{directory.Paths(first).Pki(file)} is gone, and no other control plane has a copy: the cluster's "
-                        + "certificates cannot be verified without it; put the file back"
+                        + (file == EncryptionKeys.FileName ? "Secrets cannot be read" : "certificates cannot be verified") + " without it; put the file back"
                 );
             new ControlPlanePki(directory.Paths(first), spec.KeyAlgorithm, time).CopyShared(directory.Paths(other), f => f == file);
         }
@@ -241,6 +243,8 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
 
     private async Task<string> WriteFilesAsync(ClusterSpec spec, ClusterPhases hosts, CancellationToken cancel)
     {
+        if (spec.EncryptSecrets)
+            EncryptionKeys.Ensure(directory.Paths(spec.ControlPlaneHosts.First()));
         await hosts.WriteAsync(cancel);
         foreach (var host in spec.Hosts)
         {

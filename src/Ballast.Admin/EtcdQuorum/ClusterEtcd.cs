@@ -1,5 +1,6 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Pki;
 using Ballast.Client;
 using Ballast.Etcd;
 using k8s.Models;
@@ -41,11 +42,11 @@ public static class ClusterEtcd
     }
 
     /// <summary>Where the API server of a control plane keeps its objects: what <c>--etcd-prefix</c> says.</summary>
-    public static string PrefixOf(HostPaths controlPlane) =>
-        File.Exists(controlPlane.Manifest("kube-apiserver"))
-            ? ManifestDifference.FlagOf(ManifestDifference.Parse(File.ReadAllText(controlPlane.Manifest("kube-apiserver"))), "etcd-prefix")
-                ?? ControlPlaneManifests.DefaultEtcdPrefix
-            : ControlPlaneManifests.DefaultEtcdPrefix;
+    public static string PrefixOf(HostPaths controlPlane) => ApiServerFlag(controlPlane, "etcd-prefix") ?? ControlPlaneManifests.DefaultEtcdPrefix;
+
+    /// <summary>The EncryptionConfiguration of a control plane's API server; null if it has none.</summary>
+    public static string? EncryptionConfigOf(HostPaths controlPlane) => ApiServerFlag(controlPlane, "encryption-provider-config")
+        ?? (controlPlane.Pki(EncryptionKeys.FileName) is var usual && File.Exists(usual) ? usual : null);
 
     /// <summary>A member's client URL, as its static pod carries it; null where it does not.</summary>
     public static Uri? UrlOf(V1Pod pod) =>
@@ -67,4 +68,9 @@ public static class ClusterEtcd
                 Hint = "see which pods there are: kubectl get pods -n kube-system -l component=etcd",
             };
     }
+
+    private static string? ApiServerFlag(HostPaths controlPlane, string flag) =>
+        File.Exists(controlPlane.Manifest("kube-apiserver"))
+            ? ManifestDifference.FlagOf(ManifestDifference.Parse(File.ReadAllText(controlPlane.Manifest("kube-apiserver"))), flag)
+            : null;
 }

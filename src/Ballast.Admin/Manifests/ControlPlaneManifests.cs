@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Pki;
 using Ballast.Etcd;
 
 namespace Ballast.Admin.Manifests;
@@ -76,6 +77,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 $"--client-ca-file={paths.Pki("ca.crt")}",
                 "--enable-admission-plugins=NodeRestriction",
                 "--enable-bootstrap-token-auth=true",
+                .. EncryptionKeys.FlagsOn(paths),
                 $"--etcd-servers={string.Join(',', etcdUrls)}",
                 $"--etcd-cafile={externalEtcd?.CaFile ?? paths.Pki("etcd/ca.crt")}",
                 $"--etcd-certfile={externalEtcd?.CertFile ?? paths.Pki("apiserver-etcd-client.crt")}",

@@ -61,13 +61,14 @@ public sealed class ControlPlanePki(HostPaths paths, KeyAlgorithm algorithm, Tim
     /// <summary>Brings the shared files of <paramref name="source"/> to this host, but those that it has.</summary>
     public void CopyShared(HostPaths source, Func<string, bool>? which = null)
     {
-        foreach (var file in SharedFiles.Where(f => which?.Invoke(f) ?? true))
+        var files = File.Exists(source.Pki(EncryptionKeys.FileName)) ? SharedFiles.Append(EncryptionKeys.FileName) : SharedFiles;
+        foreach (var file in files.Where(f => which?.Invoke(f) ?? true))
         {
             if (!File.Exists(paths.Pki(file)))
                 AtomicFile.Write(
                     paths.Pki(file),
                     File.ReadAllText(source.Pki(file)),
-                    file.EndsWith(".key", StringComparison.Ordinal) ? AtomicFile.Secret : AtomicFile.Public
+                    Path.GetExtension(file) is ".crt" or ".pub" ? AtomicFile.Public : AtomicFile.Secret
                 );
         }
     }

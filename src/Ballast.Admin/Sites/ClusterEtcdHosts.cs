@@ -27,6 +27,8 @@ public sealed class ClusterEtcdHosts(ClusterDirectory directory, string program,
 
     public string Prefix => ClusterEtcd.PrefixOf(directory.Paths(_spec.ControlPlaneHosts.First()));
 
+    public string? EncryptionConfig => ClusterEtcd.EncryptionConfigOf(directory.Paths(_spec.ControlPlaneHosts.First()));
+
     public string Kubeconfig => directory.OperatorKubeconfig(_spec);
 
     public string Folder => directory.Path;

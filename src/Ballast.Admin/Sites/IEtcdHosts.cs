@@ -21,6 +21,9 @@ public interface IEtcdHosts
     /// <summary>Where the API servers keep their objects in etcd.</summary>
     string Prefix { get; }
 
+    /// <summary>The path of the API servers' EncryptionConfiguration; null if they have none.</summary>
+    string? EncryptionConfig { get; }
+
     /// <summary>An administrator's.</summary>
     string Kubeconfig { get; }
 

@@ -48,6 +48,8 @@ public sealed class MachineEtcdHosts : IEtcdHosts
 
     public string Prefix => ClusterEtcd.PrefixOf(Paths);
 
+    public string? EncryptionConfig => ClusterEtcd.EncryptionConfigOf(Paths);
+
     public string Kubeconfig => Paths.Kubeconfig("admin.conf");
 
     public string Folder => Paths.RestoreFolder;

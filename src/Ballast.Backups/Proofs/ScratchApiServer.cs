@@ -51,6 +51,7 @@ internal sealed class ScratchApiServer : IAsyncDisposable
     /// <param name="program">Full path of the ballast executable.</param>
     /// <param name="etcd">Its store.</param>
     /// <param name="prefix">Where in it the objects are.</param>
+    /// <param name="encryptionConfig">The file with the keys of encrypted objects; null for none.</param>
     /// <param name="parent">The folder to make its own folder in.</param>
     /// <param name="time">The clock.</param>
     /// <param name="cancel">Gives up, and leaves nothing.</param>
@@ -59,6 +60,7 @@ internal sealed class ScratchApiServer : IAsyncDisposable
         string program,
         ScratchEtcd etcd,
         string prefix,
+        string? encryptionConfig,
         string parent,
         TimeProvider time,
         CancellationToken cancel
@@ -69,6 +71,8 @@ internal sealed class ScratchApiServer : IAsyncDisposable
         var scratch = new ScratchApiServer(folder, time);
         try
         {
+            if (encryptionConfig is not null)
+                AtomicFile.Write(scratch.Paths.Pki(EncryptionKeys.FileName), await File.ReadAllTextAsync(encryptionConfig, cancel), AtomicFile.Secret);
             await scratch.StartAsync(program, etcd, prefix, cancel);
             return scratch;
         }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.Admin;
 using Ballast.Admin.Files;
@@ -38,6 +37,12 @@ public sealed class SnapshotProof(
     private static readonly string[] Internal = ["ranges/", "masterleases/", "peerserverleases/"];
 
     private readonly string _registry = prefix.TrimEnd('/') + "/";
+
+    /// <summary>
+    /// Gives the path of the cluster's EncryptionConfiguration, or null. The scratch server becomes ready only once it has decrypted
+    /// every object with it.
+    /// </summary>
+    public Func<string?> EncryptionConfig { get; init; } = () => null;
 
     /// <exception cref="ClusterException">It cannot be tried on this machine.</exception>
     public async Task<Verdict> RunAsync(string file, CancellationToken cancel)
@@ -80,8 +85,10 @@ public sealed class SnapshotProof(
         );
 
         var sample = Sample(contents);
-        if (sample.Count == 0)
-            return new(false, $"it holds no Kubernetes object as JSON below {_registry}", contents.Revision, contents.Count);
+        var keys = contents.EncryptionKeysBelow(prefix);
+        SnapshotKeys.Require(keys, EncryptionConfig());
+        if (sample.Count == 0 && keys.Count == 0)
+            return new(false, $"it holds no Kubernetes object below {_registry}", contents.Revision, contents.Count);
 
         ScratchEtcd etcd = null!;
         await steps.RunAsync(
@@ -102,7 +109,7 @@ public sealed class SnapshotProof(
             "Start a scratch kube-apiserver on it",
             async token =>
             {
-                server = await ScratchApiServer.StartAsync(program, restored, prefix, scratch, time, token);
+                server = await ScratchApiServer.StartAsync(program, restored, prefix, keys.Count > 0 ? EncryptionConfig() : null, scratch, time, token);
                 return "";
             },
             cancel
@@ -174,8 +181,8 @@ public sealed class SnapshotProof(
         [
             .. contents
                 .ValuesOf(names)
-                .Values.Select(v => (Parse(v.Value), v.ModRevision))
-                .Where(v => v.Item1 is not null)
+                .Values.Select(v => (StoredValue.Parse(v.Value.Span), v.ModRevision))
+                .Where(v => v.Item1?["kind"] is not null)
                 .Select(v => (v.Item1!, v.ModRevision)),
         ];
     }
@@ -188,18 +195,5 @@ public sealed class SnapshotProof(
         return parts.Length > 2 && (parts[0].Contains('.', StringComparison.Ordinal) || parts[0] == "services")
             ? $"{parts[0]}/{parts[1]}"
             : parts[0];
-    }
-
-    /// <summary>Null for what is no object in JSON, such as what is encrypted.</summary>
-    private static JsonObject? Parse(ReadOnlyMemory<byte> value)
-    {
-        try
-        {
-            return JsonNode.Parse(value.Span) as JsonObject is { } found && found.ContainsKey("kind") ? found : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
     }
 }

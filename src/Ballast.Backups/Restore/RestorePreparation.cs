@@ -33,6 +33,7 @@ internal sealed class RestorePreparation(IEtcdHosts site, string workFolder, ISt
             async token =>
             {
                 RequireSpace((await SnapshotFile.CheckAsync(file, token)).Bytes, members);
+                SnapshotKeys.Require(SnapshotContents.Read(file, token).EncryptionKeysBelow(site.Prefix), site.EncryptionConfig);
                 leaving = [.. (await site.ElsewhereAsync(token)).Select(m => m.Called)];
                 source = await RestoreSource.FromSnapshotAsync(
                     file,

@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.Etcd;
 
@@ -10,8 +9,7 @@ namespace Ballast.Backups.Restore;
 /// <param name="Objects">How many Kubernetes objects it holds.</param>
 /// <param name="Uid">That of the namespace kube-system, which no two clusters share; null where it cannot be read.</param>
 /// <param name="Authorities">The fingerprints of the cluster's CAs, as pods are told to trust them; none where that cannot be read.</param>
-/// <param name="Protobuf">Whether its objects are stored as protobuf.</param>
-internal sealed record StoreIdentity(string Registry, long Objects, string? Uid, IReadOnlySet<string> Authorities, bool Protobuf)
+internal sealed record StoreIdentity(string Registry, long Objects, string? Uid, IReadOnlySet<string> Authorities)
 {
     /// <summary>Asks any member, also one without a quorum.</summary>
     /// <param name="keys">The store.</param>
@@ -20,7 +18,6 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
     public static async Task<StoreIdentity> ReadAsync(IKeyValues keys, string prefix, CancellationToken cancel)
     {
         var registry = prefix.TrimEnd('/') + "/";
-        var protobuf = false;
         var objects = await keys.RangeAsync(KeyRange.Prefix(registry), new RangeOptions(CountOnly: true, Serializable: true), cancel);
         var system = await DocumentAsync(registry + "namespaces/kube-system");
         var root = await DocumentAsync(registry + "configmaps/kube-system/kube-root-ca.crt");
@@ -28,25 +25,11 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
             registry,
             objects.Count,
             (string?)system?["metadata"]?["uid"],
-            (string?)root?["data"]?["ca.crt"] is { } pem ? Fingerprints(pem) : new HashSet<string>(),
-            protobuf
+            (string?)root?["data"]?["ca.crt"] is { } pem ? Fingerprints(pem) : new HashSet<string>()
         );
 
-        async Task<JsonNode?> DocumentAsync(string key)
-        {
-            if (await keys.GetAsync(key, cancel, serializable: true) is not { } found)
-                return null;
-            protobuf |= found.Value.Span.StartsWith("k8s\0"u8);
-            try
-            {
-                return JsonNode.Parse(found.Value.Span);
-            }
-            catch (JsonException)
-            {
-                // No JSON, or encrypted: whose it is cannot be told by this.
-                return null;
-            }
-        }
+        async Task<JsonNode?> DocumentAsync(string key) =>
+            await keys.GetAsync(key, cancel, serializable: true) is { } found ? StoredValue.Parse(found.Value.Span) : null;
     }
 
     /// <summary>Why this snapshot must not be given to that cluster; null where it may.</summary>
@@ -56,9 +39,6 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
     {
         if (Objects == 0)
             return $"it holds no Kubernetes object (no key below {Registry.TrimEnd('/')}): it is a snapshot of something else";
-        if (Protobuf)
-            return "its objects are stored as protobuf, which this API server does not read (upstream's stores JSON with "
-                + "--storage-media-type=application/json)";
         if (
             Uid is null
             || Uid == present?.Uid

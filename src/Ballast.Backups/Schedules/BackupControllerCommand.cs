@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Ballast.Admin;
+using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Backups.Proofs;
@@ -54,7 +55,7 @@ public static class BackupControllerCommand
                 context.Time,
                 Random.Shared,
                 flags.EtcdPrefix.Value
-            );
+            ) { EncryptionConfig = () => ClusterEtcd.EncryptionConfigOf(host) };
             var work = new BackupWork(store, etcd, host, flags.Key.Value, proof, context.Time);
             return await process.RunAsync(
                 Server(flags, process.Health, context),

@@ -60,6 +60,6 @@ public sealed class ReplicationManager(ControllerContext context)
                 })
                 .ToList(),
         };
-        return Json.Same(item.Status, next) ? null : item with { Status = next };
+        return Json.SameStatus<V1ReplicationController>(item.Status, next) ? null : item with { Status = next };
     }
 }

@@ -124,7 +124,7 @@ public sealed class StatefulSetController : ObjectController<V1StatefulSet>
     }
 
     private Task ReportAsync(V1StatefulSet set, V1StatefulSetStatus status, CancellationToken cancel) =>
-        Json.Same(set.Status, status) ? Task.CompletedTask : Client.ReportAsync(set with { Status = status }, cancel);
+        Json.SameStatus<V1StatefulSet>(set.Status, status) ? Task.CompletedTask : Client.ReportAsync(set with { Status = status }, cancel);
 
     /// <summary>Revisions that no pod has and no rollout needs are history, and only so many of them are kept.</summary>
     private Task TruncateAsync(

@@ -54,6 +54,7 @@ internal static class UpCommand
         {
             Description = "Allow an even number of etcd members. It survives no more failures than one member less.",
         };
+        var encrypt = new Option<bool>("--encrypt-secrets") { Description = "Encrypt Secrets in etcd, with a key that is kept beside the CAs." };
         var wait = new Option<string>("--wait")
         {
             Description = "How long to wait until everything is Ready.",
@@ -78,6 +79,7 @@ internal static class UpCommand
                 network,
                 runtime,
                 allowEven,
+                encrypt,
                 wait,
                 file,
             }
@@ -95,6 +97,7 @@ internal static class UpCommand
                     Name = Given(cluster.Name(result), options.Name, "--name"),
                     ControlPlanes = Given(result.GetValue(controlPlanes), options.ControlPlanes, controlPlanes.Name),
                     Workers = Given(result.GetValue(workers), options.Workers, workers.Name),
+                    EncryptSecrets = Given(result.GetValue(encrypt), options.EncryptSecrets, encrypt.Name),
                     Zones = Given(result.GetValue(zones), options.Zones, zones.Name),
                     Topology = Given(Enum.Parse<Topology>(result.GetValue(topology)!, ignoreCase: true), options.Topology, topology.Name),
                     KeyAlgorithm = Given(

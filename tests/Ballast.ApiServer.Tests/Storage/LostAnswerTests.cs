@@ -1,27 +1,39 @@
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
+using Ballast.ApiServer.Storage.Encryption;
 using Ballast.Etcd;
 using Ballast.Testing.Etcd;
 using static Ballast.ApiServer.Tests.Storage.StorageTesting;
 
 namespace Ballast.ApiServer.Tests.Storage;
 
+public sealed class JsonLostAnswerTests(SingleEtcd etcd) : LostAnswerTests(etcd, new());
+
+public sealed class ProtobufLostAnswerTests(SingleEtcd etcd) : LostAnswerTests(etcd, new() { Protobuf = true });
+
+public sealed class EncryptedLostAnswerTests(SingleEtcd etcd) : LostAnswerTests(etcd, new() { Protobuf = true, Encryption = () => Rules })
+{
+    private static readonly EncryptionRules Rules = new([(Resource, new LocalKeyProvider("aesgcm", "one", new AesGcmCipher(new byte[32]))), (Resource, new IdentityProvider())]);
+}
+
 /// <summary>Writes whose answers are lost on their way, or that never arrive.</summary>
-public sealed class LostAnswerTests : IClassFixture<SingleEtcd>, IAsyncLifetime
+public abstract class LostAnswerTests : IClassFixture<SingleEtcd>, IAsyncLifetime
 {
     private readonly EtcdClient _direct;
+    private readonly StorageFormat _format;
     private readonly TcpGate _gate;
     private readonly EtcdClient _client;
     private readonly string _prefix = NewPrefix();
     private readonly CachedStorage _storage;
     private readonly IObjectStore _store;
 
-    public LostAnswerTests(SingleEtcd etcd)
+    protected LostAnswerTests(SingleEtcd etcd, StorageFormat format)
     {
+        _format = format;
         _direct = etcd.Client;
         _gate = new(etcd.Cluster.Members[0].ClientUrl);
         _client = new(new EtcdOptions([_gate.Address]), TimeProvider.System);
-        _storage = NewCachedStorage(_client);
+        _storage = NewCachedStorage(_client, format: format);
         _store = _storage.Open(_prefix, Resource);
     }
 
@@ -38,6 +50,7 @@ public sealed class LostAnswerTests : IClassFixture<SingleEtcd>, IAsyncLifetime
         await _storage.DisposeAsync();
         _client.Dispose();
         await _gate.DisposeAsync();
+        GC.SuppressFinalize(this);
     }
 
     [Fact]
@@ -99,7 +112,7 @@ public sealed class LostAnswerTests : IClassFixture<SingleEtcd>, IAsyncLifetime
     public async Task Only_one_of_two_wins_who_write_the_same_bytes()
     {
         var created = await CreateAsync();
-        await using var other = NewCachedStorage(_direct);
+        await using var other = NewCachedStorage(_direct, format: _format);
         var winner = other.Open(_prefix, Resource);
         await FailsAsync(StorageError.Conflict, () =>
             RequestLostAsync(

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Ballast.Admin.Pki;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.Backups.Restore;
 using Ballast.Testing.Etcd;
 
@@ -49,11 +50,11 @@ public sealed class StoreIdentityTests : IDisposable
         await etcd.KeyValues.PutIfModRevisionAsync(
             "/registry/namespaces/kube-system",
             current!.ModRevision,
-            "k8s\0\n"u8.ToArray(),
+            ProtobufObject.Encode("""{"apiVersion":"v1","kind":"Namespace","metadata":{"uid":"three"}}"""u8)!.Value,
             0,
             Cancel
         );
-        Assert.StartsWith("its objects are stored as protobuf", (await ReadAsync()).RefusalFor(null, here), StringComparison.Ordinal);
+        Assert.Equal("three", (await ReadAsync()).Uid);
 
         Task<StoreIdentity> ReadAsync() => StoreIdentity.ReadAsync(etcd.KeyValues, "/registry", Cancel);
 

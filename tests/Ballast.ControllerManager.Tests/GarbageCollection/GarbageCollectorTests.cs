@@ -214,6 +214,21 @@ public sealed class GarbageCollectorTests : IAsyncDisposable
         await MapsAreAsync();
     }
 
+    [Theory]
+    [InlineData("Background")]
+    [InlineData("Foreground")]
+    public async Task A_circle_of_owners_does_not_block_a_deletion(string policy)
+    {
+        await CreateMapAsync("a");
+        await CreateMapAsync("b", await _cluster.GetAsync<V1ConfigMap>("a"));
+        await CreateMapAsync("c", await _cluster.GetAsync<V1ConfigMap>("b"));
+        V1OwnerReference[] ownerReferences = [(await _cluster.GetAsync<V1ConfigMap>("c")).NewControllerReference()];
+        await Maps.MergePatchAsync("default", "a", new { metadata = new { ownerReferences } }, Cluster.Cancel);
+        await Maps.DeleteAsync("default", "a", new() { PropagationPolicy = policy }, Cluster.Cancel);
+        await _cluster.RunAsync(c => new GarbageCollector(c));
+        await MapsAreAsync();
+    }
+
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     private Task CreateMapAsync(string name, params IKubernetesObject<V1ObjectMeta>[] owners) =>

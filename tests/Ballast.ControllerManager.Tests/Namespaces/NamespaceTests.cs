@@ -91,6 +91,24 @@ public sealed class NamespaceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Nothing_else_is_deleted_while_a_pod_is_left()
+    {
+        await CreateAsync("team");
+        var pod = Make.Pod("a", "a", "team");
+        await _cluster.Client.Resources<V1ConfigMap>().CreateAsync(new() { Metadata = pod.Metadata }, Cluster.Cancel);
+        pod.Metadata.Finalizers = ["example.com/wait"];
+        await _cluster.Client.Resources<V1Pod>().CreateAsync(pod, Cluster.Cancel);
+        await _cluster.RunAsync(c => new NamespaceController(c));
+
+        await _cluster.Client.Resources<V1Namespace>().DeleteAsync(null, "team", null, Cluster.Cancel);
+        await _cluster.UntilAsync(async () => (await _cluster.GetAsync<V1Namespace>("team", null)).Status.Conditions?.Count > 0, "conditions");
+        Assert.Single(await _cluster.ListAsync<V1ConfigMap>("team"));
+
+        await _cluster.Client.Resources<V1Pod>().MergePatchAsync("team", "a", """{"metadata":{"finalizers":null}}""", Cluster.Cancel);
+        await _cluster.UntilAsync(async () => (await _cluster.ListAsync<V1Namespace>(null)).Count == 0, "the namespace to go");
+    }
+
+    [Fact]
     public async Task What_a_deletion_waits_for_is_named_in_the_conditions()
     {
         await CreateAsync("team");

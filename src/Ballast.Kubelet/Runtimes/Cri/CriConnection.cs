@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Ballast.ComponentBase.Serving;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Wire = global::Cri.V1;
@@ -20,25 +21,7 @@ internal sealed class CriConnection : IDisposable
             "http://localhost",
             new GrpcChannelOptions
             {
-                HttpHandler = new SocketsHttpHandler
-                {
-                    UseProxy = false,
-                    EnableMultipleHttp2Connections = true,
-                    ConnectCallback = async (_, cancel) =>
-                    {
-                        var connection = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                        try
-                        {
-                            await connection.ConnectAsync(new UnixDomainSocketEndPoint(socket), cancel);
-                            return new NetworkStream(connection, ownsSocket: true);
-                        }
-                        catch
-                        {
-                            connection.Dispose();
-                            throw;
-                        }
-                    },
-                },
+                HttpHandler = UnixSocket.HandlerFor(new UnixDomainSocketEndPoint(socket)),
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = LargestMessage,
             }

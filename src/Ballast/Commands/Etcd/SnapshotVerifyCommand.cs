@@ -24,6 +24,12 @@ internal static class SnapshotVerifyCommand
             Description = "A snapshot file, or the name of a backup as 'list' shows it. A backup's verdict is recorded.",
         };
         command.Arguments.Add(what);
+        var keys = new Option<string?>("--encryption-provider-config")
+        {
+            Description = "The file with the keys of encrypted objects. The default is the cluster's own.",
+            HelpName = "FILE",
+        };
+        command.Options.Add(keys);
         var cluster = new SiteSelection(command);
         var target = new BackupTargetSelection(command, cluster);
         command.OnRun(
@@ -32,14 +38,15 @@ internal static class SnapshotVerifyCommand
                 var scratch = ProofFolder.Make(Path.GetTempPath());
                 try
                 {
+                    var host = cluster.Find(result)?.First;
                     var proof = new SnapshotProof(
                         Environment.ProcessPath!,
                         scratch,
                         new ConsoleSteps(TimeProvider.System),
                         TimeProvider.System,
                         Random.Shared,
-                        cluster.Find(result) is { } site ? ClusterEtcd.PrefixOf(site.First) : ControlPlaneManifests.DefaultEtcdPrefix
-                    );
+                        host is not null ? ClusterEtcd.PrefixOf(host) : ControlPlaneManifests.DefaultEtcdPrefix
+                    ) { EncryptionConfig = () => result.GetValue(keys) ?? (host is null ? null : ClusterEtcd.EncryptionConfigOf(host)) };
                     return IsName(result.GetValue(what)!)
                         ? await target.WithStoreAsync(result, async store =>
                             Tell(await ProveAsync(store, result.GetValue(what)!, proof, scratch, cancel))

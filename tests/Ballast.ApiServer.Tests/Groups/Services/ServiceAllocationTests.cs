@@ -37,6 +37,21 @@ public sealed class ServiceAllocationTests
     }
 
     [Fact]
+    public async Task A_dual_stack_service_gets_an_address_of_each_family_and_can_give_one_back()
+    {
+        await RangeAsync("10.96.0.0/28, 'fd00::/120'");
+        var both = Service("s", "ipFamilyPolicy: PreferDualStack, ipFamilies: [IPv6], ports: [{port: 80}]");
+        await Server(1).BeforeCreateAsync(both, false, Cancel);
+        Assert.Equal(["IPv6", "IPv4"], both.Strings("spec", "ipFamilies"));
+        Assert.Equal(["fd00", "10.9"], both.ClusterIps.Select(ip => ip[..4]));
+
+        var (one, _) = BuiltIns.Updated("services", both, Service("s", "ipFamilyPolicy: SingleStack, ports: [{port: 80}]"));
+        await Server(1).BeforeUpdateAsync(one, both, false, Cancel);
+        await Server(1).AfterUpdateAsync(one, both, Cancel);
+        Assert.Equal(both.ClusterIps.Take(1), await AddressesAsync());
+    }
+
+    [Fact]
     public async Task All_of_a_range_is_given_out_and_then_no_more()
     {
         await RangeAsync("10.96.0.0/28");

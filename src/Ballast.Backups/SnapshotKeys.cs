@@ -1,0 +1,48 @@
+using System.Text.Json.Nodes;
+using Ballast.Admin;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Yaml;
+
+namespace Ballast.Backups;
+
+/// <summary>An API server that lacks a key of a snapshot never becomes ready with it. This finds that out beforehand.</summary>
+internal static class SnapshotKeys
+{
+    /// <param name="used">The names of the keys that the snapshot's objects are encrypted with.</param>
+    /// <param name="configuration">The path of the API server's EncryptionConfiguration; null if it has none.</param>
+    /// <exception cref="ClusterException">A key is missing.</exception>
+    public static void Require(IReadOnlyCollection<string> used, string? configuration)
+    {
+        if (used.Count == 0 || used.Except(NamesIn(Read(configuration))).FirstOrDefault() is not { } missing)
+            return;
+        throw new ClusterException(
+            $"the snapshot has objects that are encrypted with the key \"{missing}\", "
+                + (configuration is null ? "and there is no encryption configuration here" : $"which {configuration} does not have")
+        )
+        {
+            Hint = "the backup's PKI has that key: add it to the encryption configuration of every control plane; nothing was touched",
+        };
+    }
+
+    private static JsonNode? Read(string? configuration)
+    {
+        try
+        {
+            return configuration is null ? null : YamlBody.Parse(File.ReadAllText(configuration)).Value;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or StatusException)
+        {
+            throw new ClusterException($"{configuration} cannot be read: {failure.Message}");
+        }
+    }
+
+    // Only keys and plugins have a name in that file.
+    private static IEnumerable<string> NamesIn(JsonNode? node) =>
+        node switch
+        {
+            JsonObject named when named.StringAt("name") is { } name => [name.Split(':')[0]],
+            JsonObject map => map.SelectMany(entry => NamesIn(entry.Value)),
+            JsonArray list => list.SelectMany(NamesIn),
+            _ => [],
+        };
+}

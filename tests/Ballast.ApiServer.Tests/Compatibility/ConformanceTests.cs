@@ -1,0 +1,212 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Registry;
+using Ballast.ApiServer.Tests.Groups;
+using Ballast.ApiServer.Tests.Handlers;
+using Ballast.ApiServer.Tests.Server;
+using Ballast.Testing;
+
+namespace Ballast.ApiServer.Tests.Compatibility;
+
+/// <summary>Demands of the conformance tests, and of tools, that span several requests. The server is its own, as it gets new groups.</summary>
+public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<ApiServerFixture>
+{
+    private const string Definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    private const string Apply = "application/apply-patch+yaml";
+    private const string Open = "type: object, x-kubernetes-preserve-unknown-fields: true";
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Discovery_and_openapi_follow_the_served_versions_of_a_definition()
+    {
+        await DefineAsync("versions", Open, ", {name: v2, served: true, storage: false, schema: {openAPIV3Schema: {type: object}}}");
+        await PublishedAsync("v1", "v2");
+        await ChangeAsync("name", "\"v3\"");
+        await PublishedAsync("v1", "v3");
+        await ChangeAsync("served", "false");
+        await PublishedAsync("v1");
+
+        Task ChangeAsync(string field, string value) =>
+            fixture.Server.SendAsync(HttpMethod.Patch, Definitions + "/things.versions.example.com", $$"""[{"op":"replace","path":"/spec/versions/1/{{field}}","value":{{value}}}]""", "application/json-patch+json");
+
+        async Task PublishedAsync(params string[] versions)
+        {
+            await Eventually.TrueAsync(async () =>
+            {
+                var groups = await GetAsync("/apis", "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList");
+                var group = groups.Objects("items").Single(g => g.Name == "versions.example.com");
+                return group.Objects("versions").Select(v => v.Text("version")).Order().SequenceEqual(versions);
+            });
+            var schemas = (await GetAsync("/openapi/v2")).Object("definitions")!.Select(d => d.Key.Split('.'));
+            Assert.Equal(versions, schemas.Where(s => s is ["com", "example", "versions", _, "Thing"]).Select(s => s[3]).Order());
+        }
+    }
+
+    [Fact]
+    public async Task Every_group_prefers_a_version_that_it_serves()
+    {
+        foreach (var group in (await GetAsync("/apis")).Objects("groups"))
+        {
+            var preferred = (await GetAsync($"/apis/{group.Text("name")}/")).Text("preferredVersion", "groupVersion");
+            Assert.Contains(preferred, group.Objects("versions").Select(v => v.Text("groupVersion")));
+            Assert.NotEmpty((await GetAsync($"/apis/{preferred}/")).Objects("resources"));
+        }
+    }
+
+    [Theory]
+    [InlineData("metadata: {name: a}, spec: {unknown: 1}", "^$")]
+    [InlineData("metadata: {name: b}, unknown: 1", ".unknown: field not declared in schema")]
+    [InlineData("metadata: {name: c}, spec: {twice: 1, twice: 2}", "key \"twice\" already set in map")]
+    [InlineData("metadata: {name: d, unknown: 1}", ".metadata.unknown: field not declared in schema")]
+    [InlineData("metadata: {name: e}, inner: {apiVersion: a/v1, kind: A, metadata: {odd: 1}}", ".inner.metadata.odd: field not declared")]
+    public async Task Strict_field_validation_holds_for_applied_custom_resources(string fields, string message)
+    {
+        var path = await DefineAsync("strict", $"type: object, properties: {{spec: {{{Open}}}, inner: {{{Open}, x-kubernetes-embedded-resource: true}}}}");
+        var yaml = $"# YAML\n{{apiVersion: strict.example.com/v1, kind: Thing, {fields}}}";
+        var (_, answer) = await fixture.Server.SendAsync(HttpMethod.Patch, $"{path}/{BuiltIns.Yaml(yaml).Name}?fieldManager=a&fieldValidation=Strict", yaml, Apply);
+        Assert.Matches(message, answer.Text("message"));
+    }
+
+    [Fact]
+    public async Task A_deprecated_version_of_a_custom_resource_warns_and_is_never_protobuf()
+    {
+        var path = await DefineAsync("old", Open, ", {name: v1beta1, served: true, deprecated: true, schema: {openAPIV3Schema: {type: object}}}");
+        using var request = new HttpRequestMessage(HttpMethod.Get, path.Replace("/v1/", "/v1beta1/", StringComparison.Ordinal));
+        request.Headers.Add("Accept", "application/vnd.kubernetes.protobuf, */*");
+        using var answer = await fixture.Server.Admin.SendAsync(request, Cancel);
+        Assert.Equal("application/json", answer.Content.Headers.ContentType!.MediaType);
+        Assert.Equal("\"old.example.com/v1beta1 Thing is deprecated; use old.example.com/v1 Thing\"", answer.Headers.Warning.Single().Text);
+    }
+
+    [Fact]
+    public async Task A_review_cannot_be_a_table()
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews");
+        request.Content = JsonContent.Create(BuiltIns.Yaml("spec: {nonResourceAttributes: {path: /, verb: get}}"));
+        request.Headers.Add("Accept", "application/json;as=Table;v=v1;g=meta.k8s.io");
+        using var answer = await fixture.Server.Admin.SendAsync(request, Cancel);
+        Assert.Equal(HttpStatusCode.NotAcceptable, answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task Watches_from_every_version_see_the_same_order()
+    {
+        var path = await PathAsync("configmaps");
+        var made = await Task.WhenAll(Enumerable.Range(0, 8).Select(i => CreateAsync(path, $"metadata: {{name: m{i}}}")));
+        made = [.. made.OrderBy(m => m.ResourceVersion.PadLeft(20, '0'))];
+        for (var i = 1; i < made.Length; i++)
+        {
+            using var watch = await WatchStream.OpenAsync(fixture.Server, $"{path}?watch=1&resourceVersion={made[i - 1].ResourceVersion}");
+            Assert.Equal(made[i..].Select(m => "ADDED " + m.Name), await watch.NextAsync(made.Length - i));
+        }
+    }
+
+    [Theory]
+    [InlineData("configmaps")]
+    [InlineData("secrets")]
+    public async Task An_empty_key_is_refused(string resource)
+    {
+        var (code, _) = await fixture.Server.SendAsync(HttpMethod.Post, await PathAsync(resource), """{"metadata":{"name":"a"},"data":{"":"YQ=="}}""");
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, code);
+    }
+
+    [Fact]
+    public async Task A_pods_generation_counts_changes_of_its_spec_and_its_deletion()
+    {
+        await CreateAsync("/api/v1/namespaces/default/serviceaccounts", "metadata: {name: default}");
+        const string Pods = "/api/v1/namespaces/default/pods";
+        Assert.Equal(1, (await CreateAsync(Pods, "{metadata: {name: a, generation: 100}, spec: {nodeName: a, containers: [{name: a, image: a}]}}")).Generation);
+        Assert.Equal(1, (await PatchAsync(Pods + "/a", "metadata: {generation: 7, annotations: {a: b}}")).Generation);
+        Assert.Equal(1, (await PatchAsync(Pods + "/a/status", "status: {message: patched}")).Generation);
+        Assert.Equal(2, (await PatchAsync(Pods + "/a", "spec: {activeDeadlineSeconds: 5000}")).Generation);
+        Assert.Equal(3, (await fixture.Server.SendAsync(HttpMethod.Delete, Pods + "/a")).Body.Generation);
+    }
+
+    [Fact]
+    public async Task A_service_takes_and_gives_back_what_its_type_needs()
+    {
+        var path = await PathAsync("services");
+        await CreateAsync(path, "{metadata: {name: a}, spec: {type: ExternalName, externalName: a.example, ports: [{port: 80}]}}");
+        foreach (var type in (string[])["ClusterIP", "ExternalName", "NodePort", "ExternalName"])
+        {
+            var spec = (await PatchAsync(path + "/a", $"spec: {{type: {type}}}")).Object("spec");
+            Assert.Equal((type != "ExternalName", type == "NodePort"), (spec.Has("clusterIP"), spec.Objects("ports").Single().Has("nodePort")));
+        }
+    }
+
+    [Fact]
+    public async Task Applying_empty_values_again_writes_nothing_and_a_new_template_is_counted()
+    {
+        const string Path = "/apis/apps/v1/namespaces/default/daemonsets/a?fieldManager=a";
+        const string Counter = "deprecated.daemonset.template.generation";
+        const string Set = """
+            apiVersion: apps/v1
+            kind: DaemonSet
+            metadata: {name: a}
+            spec:
+              selector: {matchLabels: {a: b}}
+              template: {metadata: {labels: {a: b}}, spec: {hostPID: false, containers: [{name: a, image: a, args: []}]}}
+            """;
+        var (_, first) = await fixture.Server.SendAsync(HttpMethod.Patch, Path, Set, Apply);
+        first.Objects("metadata", "managedFields").Single()["time"] = "2001-01-01T00:00:00Z";
+        (_, first) = await fixture.Server.SendAsync(HttpMethod.Put, Path, first.ToJsonString());
+
+        var (_, again) = await fixture.Server.SendAsync(HttpMethod.Patch, Path, Set, Apply);
+        Assert.Equal((first.ResourceVersion, "1"), (again.ResourceVersion, again.Annotations.Text(Counter)));
+        Assert.Equal("1", (await PatchAsync(Path, "spec: {minReadySeconds: 1}")).Annotations.Text(Counter));
+        Assert.Equal("2", (await PatchAsync(Path, "spec: {template: {spec: {hostPID: true}}}")).Annotations.Text(Counter));
+    }
+
+    [Fact]
+    public async Task A_volume_records_when_its_phase_changed()
+    {
+        const string Volumes = "/api/v1/persistentvolumes";
+        const string LongAgo = "2001-01-01T00:00:00Z";
+        await CreateAsync(Volumes, "{metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1}, hostPath: {path: /a}}}");
+        Assert.Equal(LongAgo, await TimeAfterAsync($"phase: Available, lastPhaseTransitionTime: '{LongAgo}'"));
+        Assert.Equal(LongAgo, await TimeAfterAsync("lastPhaseTransitionTime: null"));
+        Assert.True(string.CompareOrdinal(await TimeAfterAsync("phase: Bound"), LongAgo) > 0);
+
+        async Task<string> TimeAfterAsync(string status) => (await PatchAsync(Volumes + "/a/status", $"status: {{{status}}}")).Text("status", "lastPhaseTransitionTime");
+    }
+
+    private async Task<string> DefineAsync(string group, string schema, string moreVersions = "")
+    {
+        var definition = $$$"""
+            metadata: {name: things.{{{group}}}.example.com}
+            spec:
+              group: {{{group}}}.example.com
+              scope: Cluster
+              names: {plural: things, kind: Thing}
+              versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: { {{{schema}}} } } } {{{moreVersions}}}]
+            """;
+        var (code, answer) = await fixture.Server.SendAsync(HttpMethod.Post, Definitions, definition, "application/yaml");
+        Assert.True(code is HttpStatusCode.Created or HttpStatusCode.Conflict, answer.Text("message"));
+        var path = $"/apis/{group}.example.com/v1/things";
+        await Eventually.TrueAsync(async () => (await fixture.Server.Admin.GetAsync(path, Cancel)).IsSuccessStatusCode);
+        return path;
+    }
+
+    private async Task<string> PathAsync(string resource) => $"/api/v1/namespaces/{await fixture.Server.NamespaceAsync()}/{resource}";
+
+    private async Task<JsonObject> GetAsync(string path, string accept = "application/json")
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, path) { Headers = { { "Accept", accept } } };
+        using var answer = await fixture.Server.Admin.SendAsync(request, Cancel);
+        return (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonObject>(Cancel))!;
+    }
+
+    private Task<JsonObject> CreateAsync(string path, string yaml) => WriteAsync(HttpMethod.Post, path, yaml, "application/json");
+
+    private Task<JsonObject> PatchAsync(string path, string yaml) => WriteAsync(HttpMethod.Patch, path, yaml, "application/merge-patch+json");
+
+    private async Task<JsonObject> WriteAsync(HttpMethod method, string path, string yaml, string type)
+    {
+        var (code, answer) = await fixture.Server.SendAsync(method, path, BuiltIns.Yaml(yaml).ToJsonString(), type);
+        Assert.True(code is HttpStatusCode.OK or HttpStatusCode.Created, answer.Text("message"));
+        return answer;
+    }
+}
