@@ -52,7 +52,9 @@ public static partial class NameRules
         name = MaskTrailingDash(name, isPrefix);
         if (name.Length > 63)
             yield return "must be no more than 63 bytes";
-        if (!LabelPattern().IsMatch(name))
+        if (name.Contains('.', StringComparison.Ordinal) && !DnsSubdomain(name).Any())
+            yield return "must not contain dots";
+        else if (!LabelPattern().IsMatch(name))
             yield return $"{LabelText} (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')";
     }
 

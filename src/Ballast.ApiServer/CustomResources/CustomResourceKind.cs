@@ -86,7 +86,7 @@ internal static class CustomResourceKind
                 {
                     SchemaName = $"{string.Join('.', group.Split('.').Reverse())}.{name}.{kind.Kind}",
                     CustomSchema = schema,
-                    DeprecationWarning = Deprecation(version, kind),
+                    DeprecationWarning = Deprecation(crd, version, kind),
                     FromStorage = document => Read(document, kind, schema),
                 },
             ],
@@ -119,10 +119,16 @@ internal static class CustomResourceKind
         return fields;
     }
 
-    private static string? Deprecation(JsonObject version, GroupVersionKind kind)
+    private static string? Deprecation(JsonObject crd, JsonObject version, GroupVersionKind kind)
     {
         if (version.Bool("deprecated") != true)
             return null;
-        return version.Text("deprecationWarning") is { Length: > 0 } warning ? warning : $"{kind.GroupVersion} {kind.Kind} is deprecated";
+        if (version.Text("deprecationWarning") is { Length: > 0 } warning)
+            return warning;
+        var best = crd.Objects("spec", "versions")
+            .Where(v => v == version || (v.Bool("served") == true && v.Bool("deprecated") != true))
+            .Select(v => v.Text("name"))
+            .Min(VersionPriority.Comparer);
+        return $"{kind.GroupVersion} {kind.Kind} is deprecated" + (best == kind.Version ? "" : $"; use {kind.Group}/{best} {kind.Kind}");
     }
 }

@@ -23,6 +23,9 @@ internal sealed class NamespaceContent(ApiClient client, ResourceDiscovery disco
             .ToLookup(r => r.Resource.GroupResource == Pods);
         foreach (var pods in deletable[true])
             await DeleteAllAsync(ns, pods, remains, cancel);
+        // A pod that still runs must not lose its network policy (KEP-5080).
+        if (remains.Resources.Count > 0 || remains.DeletionFailures.Count > 0)
+            return remains;
         await Task.WhenAll(deletable[false].Select(r => DeleteAllAsync(ns, r, remains, cancel)));
         return remains;
     }

@@ -225,7 +225,7 @@ kind: HorizontalPodAutoscaler
 metadata: {name: no-group}
 spec: {maxReplicas: 2, scaleTargetRef: {kind: Deployment, name: a}}
 ---
-apiVersion: autoscaling/v1
+apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata: {name: core-group}
 spec: {maxReplicas: 2, scaleTargetRef: {kind: ReplicationController, name: a}}

@@ -358,7 +358,7 @@ public sealed class CustomResourceServerTests(TwoServers servers) : IClassFixtur
         using var beta = await _server.Admin.GetAsync($"{_widgets.Path(ns, "v1beta1")}/a", Cancel);
         var read = JsonNode.Parse(await beta.Content.ReadAsStringAsync(Cancel))!;
         Assert.Equal(($"{_widgets.Group}/v1beta1", """{"color":"red"}"""), (read["apiVersion"]!.ToString(), read["spec"]!.ToJsonString()));
-        Assert.Contains($"299 - \"{_widgets.Group}/v1beta1 Widget is deprecated\"", beta.Headers.GetValues("Warning"));
+        Assert.Contains($"299 - \"{_widgets.Group}/v1beta1 Widget is deprecated; use {_widgets.Group}/v1 Widget\"", beta.Headers.GetValues("Warning"));
         Assert.Equal(HttpStatusCode.NotFound, (await _server.SendAsync(HttpMethod.Get, $"{_widgets.Path(ns, "v1beta1")}/a/status")).Code);
         var (code, blue) = await _server.SendAsync(
             HttpMethod.Post,

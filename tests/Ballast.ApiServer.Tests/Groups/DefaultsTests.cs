@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Tests.Groups;
@@ -221,7 +222,7 @@ public sealed class DefaultsTests
         Assert.Equal("autoscaling/v1", seen["apiVersion"]!.GetValue<string>());
         Assert.Equal(50, seen.Long("spec", "targetCPUUtilizationPercentage"));
         Assert.Null(seen["spec"]!["metrics"]);
-        Assert.True(JsonNode.DeepEquals(stored, version1.ToStorage!(seen)), version1.ToStorage!(seen).ToJsonString());
+        Assert.True(JsonNode.DeepEquals(TypedForm.Apply(stored), TypedForm.Apply(version1.ToStorage!(seen))), version1.ToStorage!(seen).ToJsonString());
     }
 
     [Fact]

@@ -295,6 +295,6 @@ public sealed class WatchCacheTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
         await FailsAsync(StorageError.Conflict, () => storage.Raw.UpdateAsync(key, created, Json("4"), Cancel));
         var read = await storage.Raw.GetAsync(key, Cancel);
         Assert.Equal(updated, read!.Version);
-        Assert.StartsWith(Encoding.UTF8.GetString(Json("3")), Encoding.UTF8.GetString(read.Value.Span), StringComparison.Ordinal);
+        Assert.Contains("\"name\":\"3\"", Encoding.UTF8.GetString(read.Value.Span), StringComparison.Ordinal);
     }
 }

@@ -6,7 +6,7 @@ namespace Ballast.ApiServer.Groups.Core;
 
 internal sealed class PodTemplateStrategy : ResourceStrategy
 {
-    public PodTemplateStrategy() => (ReturnsDeletedObject, HasGeneration) = (true, true);
+    public PodTemplateStrategy() => ReturnsDeletedObject = true;
 
     public override void Default(JsonObject document) => PodSpecDefaults.ApplyToTemplate(document.Object("template"));
 

@@ -120,7 +120,8 @@ internal sealed class ContainerValidation(Field spec)
         var taken = new HashSet<string>();
         foreach (var port in spec["containers"].Items.SelectMany(c => c["ports"].Items))
         {
-            if (onHost && port["hostPort"].Number != port["containerPort"].Number)
+            // A template may leave the host port out: its pods get it as a default.
+            if (onHost && port["hostPort"].Number is { } hostPort && hostPort != port["containerPort"].Number)
                 port["containerPort"].At(port["hostPort"].Path).Invalid("must match `containerPort` when `hostNetwork` is true");
             if (
                 port["hostPort"].Number is not (null or 0) and var number

@@ -71,11 +71,6 @@ internal static class PodSpecValidation
         spec["serviceAccountName"].DnsSubdomain();
         spec["hostname"].DnsLabel();
         spec["subdomain"].DnsLabel();
-        foreach (var secret in spec["imagePullSecrets"].Items)
-        {
-            if (secret["name"].IsEmpty)
-                secret["name"].Missing();
-        }
         if (spec["shareProcessNamespace"].IsTrue && spec["hostPID"].IsTrue)
             spec["shareProcessNamespace"].Invalid("ShareProcessNamespace and HostPID cannot both be enabled");
         if (spec["hostUsers"].IsPresent && !spec["hostUsers"].IsTrue)

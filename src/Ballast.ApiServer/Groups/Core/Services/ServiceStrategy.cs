@@ -41,17 +41,20 @@ internal sealed class ServiceStrategy : ResourceStrategy
             spec.SetDefault("internalTrafficPolicy", "Cluster");
         if (document.ServiceType == "LoadBalancer")
             spec.SetDefault("allocateLoadBalancerNodePorts", true);
-        ShareClusterIp(spec);
     }
 
-    public override void PrepareForCreate(JsonObject document) =>
+    public override void PrepareForCreate(JsonObject document)
+    {
+        ShareClusterIp(document.ObjectAt("spec"));
         document["status"] = new JsonObject { ["loadBalancer"] = new JsonObject() };
+    }
 
     public override void PrepareForUpdate(JsonObject document, JsonObject old)
     {
         base.PrepareForUpdate(document, old);
         if (document["spec"] is not JsonObject spec || old.Object("spec") is not { } before)
             return;
+        ShareClusterIp(spec);
         DropWhatTheOldTypeHad(document, old, spec, before);
         if (document.NeedsClusterIp && old.NeedsClusterIp)
         {

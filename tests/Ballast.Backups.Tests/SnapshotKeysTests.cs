@@ -1,0 +1,46 @@
+using System.Text.RegularExpressions;
+using Ballast.Admin;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Pki;
+using Ballast.Testing.Etcd;
+
+namespace Ballast.Backups.Tests;
+
+public sealed class SnapshotKeysTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("ballast-keys-").FullName;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Only_the_keys_of_current_objects_are_needed()
+    {
+        await using var cluster = await EtcdCluster.StartAsync();
+        using var etcd = cluster.CreateClient();
+        var old = await etcd.KeyValues.CreateAsync("/registry/secrets/a", "k8s:enc:aescbc:v1:old:x"u8.ToArray(), 0, Cancel);
+        await etcd.KeyValues.PutIfModRevisionAsync("/registry/secrets/a", old.Revision, "k8s:enc:kms:v2:new:x"u8.ToArray(), 0, Cancel);
+        await etcd.KeyValues.CreateAsync("/other/secrets/a", "k8s:enc:aescbc:v1:other:x"u8.ToArray(), 0, Cancel);
+        var file = Path.Combine(_folder, "snapshot.db");
+        await new SnapshotSave(etcd, TimeProvider.System).RunAsync(file, Cancel);
+
+        Assert.Equal(["new"], SnapshotContents.Read(file, Cancel).EncryptionKeysBelow("/registry"));
+    }
+
+    [Fact]
+    public void A_further_control_plane_has_the_first_ones_key_and_no_other()
+    {
+        var (first, second) = (new HostPaths(Path.Combine(_folder, "1")), new HostPaths(Path.Combine(_folder, "2")));
+        EncryptionKeys.Ensure(first);
+        var name = Regex.Match(File.ReadAllText(first.Pki(EncryptionKeys.FileName)), @"key-\w+").Value;
+        EncryptionKeys.Ensure(first);
+        new ControlPlanePki(second, KeyAlgorithm.EcdsaP256, TimeProvider.System).CopyShared(first, f => f == EncryptionKeys.FileName);
+        var copy = second.Pki(EncryptionKeys.FileName);
+
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(copy));
+        SnapshotKeys.Require([name], copy);
+        var refusal = Assert.Throws<ClusterException>(() => SnapshotKeys.Require([name, "old"], copy));
+        Assert.EndsWith($"the key \"old\", which {copy} does not have", refusal.Message, StringComparison.Ordinal);
+    }
+}
