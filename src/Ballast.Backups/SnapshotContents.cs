@@ -87,9 +87,11 @@ public sealed class SnapshotContents
             foreach (var stored in file.Entries(Keys))
             {
                 var entry = KeyValue.Parser.ParseFrom(stored.Value.Span);
-                if (StoredValue.KeyNameOf(entry.Value.Span) is { } name
+                if (
+                    StoredValue.KeyNameOf(entry.Value.Span) is { } name
                     && NameOf(entry).StartsWith(below, StringComparison.Ordinal)
-                    && stored.Key.Span.SequenceEqual(_revisions.GetValueOrDefault(NameOf(entry))))
+                    && stored.Key.Span.SequenceEqual(_revisions.GetValueOrDefault(NameOf(entry)))
+                )
                     names.Add(name);
             }
         });

@@ -25,5 +25,7 @@ internal static class StoredValue
 
     /// <summary>The name of the key or KMS plugin in <c>k8s:enc:PROVIDER:VERSION:NAME:</c>. Null if the value is not encrypted.</summary>
     public static string? KeyNameOf(ReadOnlySpan<byte> value) =>
-        value.StartsWith("k8s:enc:"u8) ? Encoding.UTF8.GetString(value[..Math.Min(value.Length, 256)]).Split(':').ElementAtOrDefault(4) : null;
+        value.StartsWith("k8s:enc:"u8)
+            ? Encoding.UTF8.GetString(value[..Math.Min(value.Length, 256)]).Split(':').ElementAtOrDefault(4)
+            : null;
 }

@@ -55,6 +55,13 @@ public static class Json
         return JsonNode.DeepEquals(Stored(left), Stored(right));
 
         JsonObject Stored(object? status) =>
-            TypedForm.Apply(new() { ["kind"] = kind.Kind, ["apiVersion"] = kind.ApiVersion, ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)) });
+            TypedForm.Apply(
+                new()
+                {
+                    ["kind"] = kind.Kind,
+                    ["apiVersion"] = kind.ApiVersion,
+                    ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)),
+                }
+            );
     }
 }

@@ -53,7 +53,10 @@ public static class ClusterFile
                 {
                     AllowEvenEtcd = bool.TryParse(value, out var allow) ? allow : throw Wrong(key, value, line, "true or false"),
                 },
-                "encryptSecrets" => options with { EncryptSecrets = bool.TryParse(value, out var encrypt) ? encrypt : throw Wrong(key, value, line, "true or false") },
+                "encryptSecrets" => options with
+                {
+                    EncryptSecrets = bool.TryParse(value, out var encrypt) ? encrypt : throw Wrong(key, value, line, "true or false"),
+                },
                 "topology" => options with
                 {
                     Topology = Enum.TryParse<Topology>(value, ignoreCase: true, out var topology)

@@ -215,7 +215,8 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             if (spec.ControlPlaneHosts.FirstOrDefault(h => File.Exists(directory.Paths(h).Pki(file))) is not { } other)
                 throw new ClusterException(
                     $"{directory.Paths(first).Pki(file)} is gone, and no other control plane has a copy: the cluster's "
-                        + (file == EncryptionKeys.FileName ? "Secrets cannot be read" : "certificates cannot be verified") + " without it; put the file back"
+                        + (file == EncryptionKeys.FileName ? "Secrets cannot be read" : "certificates cannot be verified")
+                        + " without it; put the file back"
                 );
             new ControlPlanePki(directory.Paths(first), spec.KeyAlgorithm, time).CopyShared(directory.Paths(other), f => f == file);
         }

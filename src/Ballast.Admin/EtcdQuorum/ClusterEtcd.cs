@@ -42,10 +42,12 @@ public static class ClusterEtcd
     }
 
     /// <summary>Where the API server of a control plane keeps its objects: what <c>--etcd-prefix</c> says.</summary>
-    public static string PrefixOf(HostPaths controlPlane) => ApiServerFlag(controlPlane, "etcd-prefix") ?? ControlPlaneManifests.DefaultEtcdPrefix;
+    public static string PrefixOf(HostPaths controlPlane) =>
+        ApiServerFlag(controlPlane, "etcd-prefix") ?? ControlPlaneManifests.DefaultEtcdPrefix;
 
     /// <summary>The EncryptionConfiguration of a control plane's API server; null if it has none.</summary>
-    public static string? EncryptionConfigOf(HostPaths controlPlane) => ApiServerFlag(controlPlane, "encryption-provider-config")
+    public static string? EncryptionConfigOf(HostPaths controlPlane) =>
+        ApiServerFlag(controlPlane, "encryption-provider-config")
         ?? (controlPlane.Pki(EncryptionKeys.FileName) is var usual && File.Exists(usual) ? usual : null);
 
     /// <summary>A member's client URL, as its static pod carries it; null where it does not.</summary>

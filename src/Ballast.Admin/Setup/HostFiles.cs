@@ -48,7 +48,11 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
 
     /// <summary>As <see cref="Shared"/>, of what a control plane may have or not.</summary>
     public IReadOnlyList<(string Key, string Path)> SharedWhereThere =>
-        [("backup-key", BackupSettings.KeyOn(_paths)), ("backup-s3-credentials", BackupSettings.S3CredentialsOn(_paths)), (EncryptionKeys.FileName, _paths.Pki(EncryptionKeys.FileName))];
+        [
+            ("backup-key", BackupSettings.KeyOn(_paths)),
+            ("backup-s3-credentials", BackupSettings.S3CredentialsOn(_paths)),
+            (EncryptionKeys.FileName, _paths.Pki(EncryptionKeys.FileName)),
+        ];
 
     private ControlPlaneManifests Manifests => new(_paths, host.Name, host.Address, BallastVersion.Text);
 

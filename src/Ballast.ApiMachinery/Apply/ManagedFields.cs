@@ -97,7 +97,8 @@ public static class ManagedFields
             && ManagedEntries.Read(old).SameAs(ManagedEntries.Read(document));
 
         static bool SameExcept(string field, JsonObject a, JsonObject b) =>
-            a.Count == b.Count && a.All(f => b.TryGetPropertyValue(f.Key, out var other) && (f.Key == field || JsonNode.DeepEquals(f.Value, other)));
+            a.Count == b.Count
+            && a.All(f => b.TryGetPropertyValue(f.Key, out var other) && (f.Key == field || JsonNode.DeepEquals(f.Value, other)));
     }
 
     private static void Take(ManagedEntries entries, ManagerId id, Comparison comparison, FieldManager manager)
@@ -147,5 +148,6 @@ public static class ManagedFields
     }
 
     // What an object of a built-in kind has before anyone sets a field belongs to nobody.
-    private static JsonObject Fresh(JsonObject document) => TypedForm.Apply(new() { ["kind"] = document.Kind, ["apiVersion"] = document.ApiVersion });
+    private static JsonObject Fresh(JsonObject document) =>
+        TypedForm.Apply(new() { ["kind"] = document.Kind, ["apiVersion"] = document.ApiVersion });
 }

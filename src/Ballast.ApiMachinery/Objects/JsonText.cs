@@ -28,7 +28,12 @@ public static class JsonText
 
     /// <summary>Compact, with no more escapes than JSON needs.</summary>
     public static JsonWriterOptions StoredWriter { get; } =
-        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true, MaxDepth = StoredDepth };
+        new()
+        {
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            SkipValidation = true,
+            MaxDepth = StoredDepth,
+        };
 
     /// <summary>For what clients send.</summary>
     public static JsonDocumentOptions Sent { get; } = new() { MaxDepth = MaxDepth, AllowDuplicateProperties = false };

@@ -63,7 +63,7 @@ public sealed class ProtobufKind
         output.Write(message);
     }
 
-    /// <summary>Writes one frame of a watch: its length in four bytes, then a <c>WatchEvent</c> of this type that holds the object.</summary>
+    /// <summary>Writes one frame of a watch: its length in four bytes, then a <c>WatchEvent</c> with the object.</summary>
     public void WriteEvent(IBufferWriter<byte> output, ReadOnlySpan<byte> type, ReadOnlySpan<byte> message)
     {
         var size = _envelope.Length + WireWriter.FieldSize(message.Length);

@@ -26,7 +26,10 @@ public static class ProtobufObject
         var typeMeta = WireReader.BytesAt(envelope, 1);
         var (apiVersion, kind) = (WireReader.TextAt(typeMeta, 1), WireReader.TextAt(typeMeta, 2));
         // DeleteOptions come with the apiVersion of whatever is deleted.
-        var type = kind == "DeleteOptions" ? MessageType.Named("meta.v1.DeleteOptions") : MessageType.Of(GroupVersion.Parse(apiVersion).WithKind(kind));
+        var type =
+            kind == "DeleteOptions"
+                ? MessageType.Named("meta.v1.DeleteOptions")
+                : MessageType.Of(GroupVersion.Parse(apiVersion).WithKind(kind));
         return type is null
             ? throw new FormatException($"no kind \"{kind}\" is registered for version \"{apiVersion}\" in protobuf")
             : MessageDecoder.Decode(WireReader.BytesAt(envelope, 2), type, new() { ["kind"] = kind, ["apiVersion"] = apiVersion });

@@ -37,7 +37,9 @@ public sealed class TypedForm
             {
                 FieldType.String or FieldType.Bytes => TextLength(scalar) == 0,
                 FieldType.Bool => scalar.GetValueKind() == JsonValueKind.False,
-                FieldType.Int32 or FieldType.Int64 => scalar.TryGetValue(out long wide) ? wide == 0 : scalar.TryGetValue(out int narrow) && narrow == 0,
+                FieldType.Int32 or FieldType.Int64 => scalar.TryGetValue(out long wide)
+                    ? wide == 0
+                    : scalar.TryGetValue(out int narrow) && narrow == 0,
                 _ => false,
             },
             _ => false,

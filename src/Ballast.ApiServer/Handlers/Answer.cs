@@ -31,7 +31,12 @@ internal static class Answer
     public static Task JsonAsync(ApiRequest request, int code, ReadOnlyMemory<byte> json, WireFormat format = WireFormat.Json) =>
         format switch
         {
-            WireFormat.Protobuf when ProtobufObject.Encode(json.Span) is { } bytes => BytesAsync(request, code, ProtobufObject.MediaType, bytes),
+            WireFormat.Protobuf when ProtobufObject.Encode(json.Span) is { } bytes => BytesAsync(
+                request,
+                code,
+                ProtobufObject.MediaType,
+                bytes
+            ),
             WireFormat.Yaml => BytesAsync(request, code, MediaTypes.Yaml, Yaml(json.Span)),
             _ => BytesAsync(request, code, MediaTypes.Json, WantsPretty(request.Http.Request) ? Pretty(json.Span) : json),
         };
@@ -134,7 +139,8 @@ internal static class Answer
             || agent.StartsWith("Mozilla/", StringComparison.Ordinal);
     }
 
-    private static byte[] Yaml(ReadOnlySpan<byte> json) => Encoding.UTF8.GetBytes(YamlDocuments.Write(JsonNode.Parse(json, null, JsonText.Stored)!));
+    private static byte[] Yaml(ReadOnlySpan<byte> json) =>
+        Encoding.UTF8.GetBytes(YamlDocuments.Write(JsonNode.Parse(json, null, JsonText.Stored)!));
 
     private static byte[] Pretty(ReadOnlySpan<byte> json) =>
         JsonSerializer.SerializeToUtf8Bytes(JsonNode.Parse(json, null, JsonText.Stored), Indented);

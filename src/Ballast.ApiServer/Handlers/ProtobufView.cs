@@ -7,7 +7,7 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>Objects, lists and watch events as protobuf. The first reader of an object encodes it, and the others share those bytes.</summary>
+/// <summary>Objects, lists and watch events as protobuf. The first reader of an object encodes it, for all others.</summary>
 internal sealed class ProtobufView(ResourceScope scope, AcceptedMedia media) : IWatchEncoder
 {
     private readonly ProtobufKind _kind = ProtobufKind.Find(
@@ -31,7 +31,9 @@ internal sealed class ProtobufView(ResourceScope scope, AcceptedMedia media) : I
             request.Cancel.ThrowIfCancellationRequested();
             items[i] = MessageOf(objects[i]);
         }
-        return Answer.StreamAsync(request, ProtobufObject.MediaType, items.Sum(item => item.LongLength), output => WriteListAsync(output, items, meta, request.Cancel));
+        return Answer.StreamAsync(request, ProtobufObject.MediaType, items.Sum(item => item.LongLength), output =>
+            WriteListAsync(output, items, meta, request.Cancel)
+        );
     }
 
     public void Write(IBufferWriter<byte> output, in WatchEvent change) =>

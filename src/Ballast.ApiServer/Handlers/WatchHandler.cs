@@ -61,7 +61,13 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         }
     }
 
-    private async Task StreamAsync(ResourceScope scope, WatchQuery query, IWatchEncoder encoder, PipeWriter output, CancellationToken cancel)
+    private async Task StreamAsync(
+        ResourceScope scope,
+        WatchQuery query,
+        IWatchEncoder encoder,
+        PipeWriter output,
+        CancellationToken cancel
+    )
     {
         var sent = EndpointMetrics.WatchEvents.WithLabels(scope.Definition.Group, scope.Version.Name, scope.Definition.Resource);
         await using var events = scope.Store.Objects.WatchAsync(query, cancel).GetAsyncEnumerator(cancel);

@@ -195,7 +195,9 @@ public sealed partial class ResourceStore(
         if (Deletion.IsComplete(document, definition.Strategy))
             return await RemoveAsync(request, current, document, cancel);
         var json = Documents.Encode(document);
-        var isUnchanged = request.IsApply ? ManagedFields.DifferOnlyInTimes(old, document) : json.AsSpan().SequenceEqual(Documents.Encode(old));
+        var isUnchanged = request.IsApply
+            ? ManagedFields.DifferOnlyInTimes(old, document)
+            : json.AsSpan().SequenceEqual(Documents.Encode(old));
         if (isUnchanged && !objects.IsStale(current))
             return isNewest ? current : null;
         if (request.DryRun)

@@ -56,7 +56,9 @@ internal class ResourceStrategy : IResourceStrategy
         Field.Collect(document, field => CheckUpdate(field, old));
 
     public virtual IEnumerable<string> Warnings(JsonObject document, JsonObject? old) =>
-        old is null || document.Generation != old.Generation ? Warn(new(document, FieldPath.Root, FieldErrors.Collect([]))).Take(MostWarnings) : [];
+        old is null || document.Generation != old.Generation
+            ? Warn(new(document, FieldPath.Root, FieldErrors.Collect([]))).Take(MostWarnings)
+            : [];
 
     public virtual long? GracePeriodSeconds(JsonObject document, long? asked) => null;
 

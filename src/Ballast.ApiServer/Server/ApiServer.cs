@@ -290,7 +290,11 @@ public sealed class ApiServer : IAsyncDisposable
         yield return new("/healthz", [HealthCheck.Ping, log, etcd, .. _encryption.Checks, .. _bootstrap.Checks], Failed);
         // A server that lost etcd must not be restarted for it, and one that is shutting down is alive: neither counts here.
         yield return new("/livez", [HealthCheck.Ping, log, .. _bootstrap.Checks], Failed);
-        yield return new("/readyz", [HealthCheck.Ping, log, etcd, etcdReady, .. _encryption.Checks, caches, .. _bootstrap.Checks, shutdown], Failed);
+        yield return new(
+            "/readyz",
+            [HealthCheck.Ping, log, etcd, etcdReady, .. _encryption.Checks, caches, .. _bootstrap.Checks, shutdown],
+            Failed
+        );
 
         void Failed(string check, string reason) => _log.LogInformation("{Check}: {Reason}", check, reason);
     }

@@ -33,7 +33,9 @@ internal sealed class StorageFlags(FlagSet flags)
     public StorageOptions ToOptions()
     {
         if (_mediaType.Value is not (MediaTypes.Json or ProtobufObject.MediaType))
-            throw new UsageException($"--storage-media-type \"{_mediaType.Value}\" must be {MediaTypes.Json} or {ProtobufObject.MediaType}");
+            throw new UsageException(
+                $"--storage-media-type \"{_mediaType.Value}\" must be {MediaTypes.Json} or {ProtobufObject.MediaType}"
+            );
         if (_reload.Value && _encryptionConfig.Value.Length == 0)
             throw new UsageException("--encryption-provider-config-automatic-reload must be set with --encryption-provider-config");
         return new(_mediaType.Value == ProtobufObject.MediaType, _encryptionConfig.Value, _reload.Value);

@@ -149,7 +149,8 @@ internal sealed class EtcdWriter(
             return Outcome.Unknown;
         foreach (var change in changes.Where(c => !c.IsDelete))
         {
-            var then = await etcd.RangeAsync(KeyRange.Single(codec.Root + key), new RangeOptions(change.Version), cancel).ConfigureAwait(false);
+            var then = await etcd.RangeAsync(KeyRange.Single(codec.Root + key), new RangeOptions(change.Version), cancel)
+                .ConfigureAwait(false);
             if (then.KeyValues.Count > 0 && marked.Span.SequenceEqual(then.KeyValues[0].Value.Span))
                 return Outcome.Made(change.Version);
         }
@@ -170,7 +171,13 @@ internal sealed class EtcdWriter(
     private Task<IReadOnlyList<KeyChange>?> ChangesAsync(string key, long since, long until, CancellationToken cancel) =>
         history is null || since == 0 ? Task.FromResult<IReadOnlyList<KeyChange>?>(null) : history.ChangesAsync(key, since, until, cancel);
 
-    private async Task<StorageException> RefusalAsync(string key, long expected, IReadOnlyList<WriteCondition> conditions, TransactionResult result, CancellationToken cancel)
+    private async Task<StorageException> RefusalAsync(
+        string key,
+        long expected,
+        IReadOnlyList<WriteCondition> conditions,
+        TransactionResult result,
+        CancellationToken cancel
+    )
     {
         for (var i = 0; i < conditions.Count; i++)
         {

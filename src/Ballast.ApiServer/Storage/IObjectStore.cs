@@ -20,7 +20,7 @@ public interface IObjectStore : IObjectWriter
     /// <summary>Newest revision this store has seen; 0 before the first.</summary>
     long Revision { get; }
 
-    /// <summary>Whether an object that was read here needs a write even if it is unchanged, because the encryption key has changed.</summary>
+    /// <summary>Whether an object that was read here needs a write even if it is unchanged, to get a new encryption key.</summary>
     bool IsStale(StoredObject stored) => false;
 
     /// <summary>The same store, for writes that are made only while the conditions hold; else they fail with

@@ -66,7 +66,7 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
 
     private Message? _message;
 
-    /// <summary>The object as a protobuf message, made once from <paramref name="json"/>, which is its form in that kind's version.</summary>
+    /// <summary>The object as a protobuf message, made once from <paramref name="json"/>, its form in that version.</summary>
     internal byte[] MessageFor(ProtobufKind kind, ReadOnlySpan<byte> json) =>
         (_message is { } known && known.Kind == kind ? known : _message = new(kind, kind.Encode(json))).Bytes;
 

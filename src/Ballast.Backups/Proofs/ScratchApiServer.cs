@@ -72,7 +72,11 @@ internal sealed class ScratchApiServer : IAsyncDisposable
         try
         {
             if (encryptionConfig is not null)
-                AtomicFile.Write(scratch.Paths.Pki(EncryptionKeys.FileName), await File.ReadAllTextAsync(encryptionConfig, cancel), AtomicFile.Secret);
+                AtomicFile.Write(
+                    scratch.Paths.Pki(EncryptionKeys.FileName),
+                    await File.ReadAllTextAsync(encryptionConfig, cancel),
+                    AtomicFile.Secret
+                );
             await scratch.StartAsync(program, etcd, prefix, cancel);
             return scratch;
         }

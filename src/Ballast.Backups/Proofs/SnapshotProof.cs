@@ -109,7 +109,15 @@ public sealed class SnapshotProof(
             "Start a scratch kube-apiserver on it",
             async token =>
             {
-                server = await ScratchApiServer.StartAsync(program, restored, prefix, keys.Count > 0 ? EncryptionConfig() : null, scratch, time, token);
+                server = await ScratchApiServer.StartAsync(
+                    program,
+                    restored,
+                    prefix,
+                    keys.Count > 0 ? EncryptionConfig() : null,
+                    scratch,
+                    time,
+                    token
+                );
                 return "";
             },
             cancel

@@ -55,7 +55,10 @@ public static class BackupControllerCommand
                 context.Time,
                 Random.Shared,
                 flags.EtcdPrefix.Value
-            ) { EncryptionConfig = () => ClusterEtcd.EncryptionConfigOf(host) };
+            )
+            {
+                EncryptionConfig = () => ClusterEtcd.EncryptionConfigOf(host),
+            };
             var work = new BackupWork(store, etcd, host, flags.Key.Value, proof, context.Time);
             return await process.RunAsync(
                 Server(flags, process.Health, context),

@@ -54,7 +54,10 @@ internal static class UpCommand
         {
             Description = "Allow an even number of etcd members. It survives no more failures than one member less.",
         };
-        var encrypt = new Option<bool>("--encrypt-secrets") { Description = "Encrypt Secrets in etcd, with a key that is kept beside the CAs." };
+        var encrypt = new Option<bool>("--encrypt-secrets")
+        {
+            Description = "Encrypt Secrets in etcd, with a key that is kept beside the CAs.",
+        };
         var wait = new Option<string>("--wait")
         {
             Description = "How long to wait until everything is Ready.",

@@ -10,7 +10,7 @@ using Ballast.Testing;
 
 namespace Ballast.ApiServer.Tests.Compatibility;
 
-/// <summary>Demands of the conformance tests, and of tools, that span several requests. The server is its own, as it gets new groups.</summary>
+/// <summary>Demands of the conformance tests, and of tools, that span several requests. They add API groups to the server.</summary>
 public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<ApiServerFixture>
 {
     private const string Definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -30,7 +30,12 @@ public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<A
         await PublishedAsync("v1");
 
         Task ChangeAsync(string field, string value) =>
-            fixture.Server.SendAsync(HttpMethod.Patch, Definitions + "/things.versions.example.com", $$"""[{"op":"replace","path":"/spec/versions/1/{{field}}","value":{{value}}}]""", "application/json-patch+json");
+            fixture.Server.SendAsync(
+                HttpMethod.Patch,
+                Definitions + "/things.versions.example.com",
+                $$"""[{"op":"replace","path":"/spec/versions/1/{{field}}","value":{{value}}}]""",
+                "application/json-patch+json"
+            );
 
         async Task PublishedAsync(params string[] versions)
         {
@@ -64,16 +69,28 @@ public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<A
     [InlineData("metadata: {name: e}, inner: {apiVersion: a/v1, kind: A, metadata: {odd: 1}}", ".inner.metadata.odd: field not declared")]
     public async Task Strict_field_validation_holds_for_applied_custom_resources(string fields, string message)
     {
-        var path = await DefineAsync("strict", $"type: object, properties: {{spec: {{{Open}}}, inner: {{{Open}, x-kubernetes-embedded-resource: true}}}}");
+        var path = await DefineAsync(
+            "strict",
+            $"type: object, properties: {{spec: {{{Open}}}, inner: {{{Open}, x-kubernetes-embedded-resource: true}}}}"
+        );
         var yaml = $"# YAML\n{{apiVersion: strict.example.com/v1, kind: Thing, {fields}}}";
-        var (_, answer) = await fixture.Server.SendAsync(HttpMethod.Patch, $"{path}/{BuiltIns.Yaml(yaml).Name}?fieldManager=a&fieldValidation=Strict", yaml, Apply);
+        var (_, answer) = await fixture.Server.SendAsync(
+            HttpMethod.Patch,
+            $"{path}/{BuiltIns.Yaml(yaml).Name}?fieldManager=a&fieldValidation=Strict",
+            yaml,
+            Apply
+        );
         Assert.Matches(message, answer.Text("message"));
     }
 
     [Fact]
     public async Task A_deprecated_version_of_a_custom_resource_warns_and_is_never_protobuf()
     {
-        var path = await DefineAsync("old", Open, ", {name: v1beta1, served: true, deprecated: true, schema: {openAPIV3Schema: {type: object}}}");
+        var path = await DefineAsync(
+            "old",
+            Open,
+            ", {name: v1beta1, served: true, deprecated: true, schema: {openAPIV3Schema: {type: object}}}"
+        );
         using var request = new HttpRequestMessage(HttpMethod.Get, path.Replace("/v1/", "/v1beta1/", StringComparison.Ordinal));
         request.Headers.Add("Accept", "application/vnd.kubernetes.protobuf, */*");
         using var answer = await fixture.Server.Admin.SendAsync(request, Cancel);
@@ -109,7 +126,11 @@ public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<A
     [InlineData("secrets")]
     public async Task An_empty_key_is_refused(string resource)
     {
-        var (code, _) = await fixture.Server.SendAsync(HttpMethod.Post, await PathAsync(resource), """{"metadata":{"name":"a"},"data":{"":"YQ=="}}""");
+        var (code, _) = await fixture.Server.SendAsync(
+            HttpMethod.Post,
+            await PathAsync(resource),
+            """{"metadata":{"name":"a"},"data":{"":"YQ=="}}"""
+        );
         Assert.Equal(HttpStatusCode.UnprocessableEntity, code);
     }
 
@@ -118,7 +139,12 @@ public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<A
     {
         await CreateAsync("/api/v1/namespaces/default/serviceaccounts", "metadata: {name: default}");
         const string Pods = "/api/v1/namespaces/default/pods";
-        Assert.Equal(1, (await CreateAsync(Pods, "{metadata: {name: a, generation: 100}, spec: {nodeName: a, containers: [{name: a, image: a}]}}")).Generation);
+        Assert.Equal(
+            1,
+            (
+                await CreateAsync(Pods, "{metadata: {name: a, generation: 100}, spec: {nodeName: a, containers: [{name: a, image: a}]}}")
+            ).Generation
+        );
         Assert.Equal(1, (await PatchAsync(Pods + "/a", "metadata: {generation: 7, annotations: {a: b}}")).Generation);
         Assert.Equal(1, (await PatchAsync(Pods + "/a/status", "status: {message: patched}")).Generation);
         Assert.Equal(2, (await PatchAsync(Pods + "/a", "spec: {activeDeadlineSeconds: 5000}")).Generation);
@@ -133,7 +159,10 @@ public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<A
         foreach (var type in (string[])["ClusterIP", "ExternalName", "NodePort", "ExternalName"])
         {
             var spec = (await PatchAsync(path + "/a", $"spec: {{type: {type}}}")).Object("spec");
-            Assert.Equal((type != "ExternalName", type == "NodePort"), (spec.Has("clusterIP"), spec.Objects("ports").Single().Has("nodePort")));
+            Assert.Equal(
+                (type != "ExternalName", type == "NodePort"),
+                (spec.Has("clusterIP"), spec.Objects("ports").Single().Has("nodePort"))
+            );
         }
     }
 
@@ -165,12 +194,16 @@ public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<A
     {
         const string Volumes = "/api/v1/persistentvolumes";
         const string LongAgo = "2001-01-01T00:00:00Z";
-        await CreateAsync(Volumes, "{metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1}, hostPath: {path: /a}}}");
+        await CreateAsync(
+            Volumes,
+            "{metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1}, hostPath: {path: /a}}}"
+        );
         Assert.Equal(LongAgo, await TimeAfterAsync($"phase: Available, lastPhaseTransitionTime: '{LongAgo}'"));
         Assert.Equal(LongAgo, await TimeAfterAsync("lastPhaseTransitionTime: null"));
         Assert.True(string.CompareOrdinal(await TimeAfterAsync("phase: Bound"), LongAgo) > 0);
 
-        async Task<string> TimeAfterAsync(string status) => (await PatchAsync(Volumes + "/a/status", $"status: {{{status}}}")).Text("status", "lastPhaseTransitionTime");
+        async Task<string> TimeAfterAsync(string status) =>
+            (await PatchAsync(Volumes + "/a/status", $"status: {{{status}}}")).Text("status", "lastPhaseTransitionTime");
     }
 
     private async Task<string> DefineAsync(string group, string schema, string moreVersions = "")
@@ -201,7 +234,8 @@ public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<A
 
     private Task<JsonObject> CreateAsync(string path, string yaml) => WriteAsync(HttpMethod.Post, path, yaml, "application/json");
 
-    private Task<JsonObject> PatchAsync(string path, string yaml) => WriteAsync(HttpMethod.Patch, path, yaml, "application/merge-patch+json");
+    private Task<JsonObject> PatchAsync(string path, string yaml) =>
+        WriteAsync(HttpMethod.Patch, path, yaml, "application/merge-patch+json");
 
     private async Task<JsonObject> WriteAsync(HttpMethod method, string path, string yaml, string type)
     {

@@ -57,7 +57,9 @@ public sealed partial class UpstreamAnswerTests(ApiServerFixture fixture)
         var folder = Path.GetDirectoryName(source)!;
         var documents = File.ReadAllText(Path.Combine(folder, "documents.yaml")).Split("---\n").Select(BuiltIns.Yaml);
         var answers = File.ReadAllLines(Path.Combine(folder, "answers.jsonl"));
-        return documents.Select((sent, i) => (sent, JsonNode.Parse(answers[i])!.AsObject())).ToDictionary(c => $"{c.sent.Kind} {c.sent.Name}");
+        return documents
+            .Select((sent, i) => (sent, JsonNode.Parse(answers[i])!.AsObject()))
+            .ToDictionary(c => $"{c.sent.Kind} {c.sent.Name}");
     }
 
     // Uids, generated names, the time of the request, and the version that a dry run echoes.

@@ -299,7 +299,7 @@ public sealed class CustomResourceServerTests(TwoServers servers) : IClassFixtur
             (await _server.SendAsync(HttpMethod.Get, $"{_widgets.Path(ns)}/a")).Body["spec"]!["shape"] is not null
         );
         var read = (await _server.SendAsync(HttpMethod.Get, $"{_widgets.Path(ns)}/a")).Body;
-        Assert.Equal("""{"replicas":1,"color":"red","shape":"round"}""", read["spec"]!.ToJsonString());
+        Assert.Equal("""{"color":"red","replicas":1,"shape":"round"}""", read["spec"]!.ToJsonString());
         var listed = (await _server.SendAsync(HttpMethod.Get, _widgets.Path(ns))).Body["items"]![0]!;
         Assert.Equal("round", listed["spec"]!["shape"]!.ToString());
         // What only the schema adds is no change: the generation stays.
@@ -358,7 +358,10 @@ public sealed class CustomResourceServerTests(TwoServers servers) : IClassFixtur
         using var beta = await _server.Admin.GetAsync($"{_widgets.Path(ns, "v1beta1")}/a", Cancel);
         var read = JsonNode.Parse(await beta.Content.ReadAsStringAsync(Cancel))!;
         Assert.Equal(($"{_widgets.Group}/v1beta1", """{"color":"red"}"""), (read["apiVersion"]!.ToString(), read["spec"]!.ToJsonString()));
-        Assert.Contains($"299 - \"{_widgets.Group}/v1beta1 Widget is deprecated; use {_widgets.Group}/v1 Widget\"", beta.Headers.GetValues("Warning"));
+        Assert.Contains(
+            $"299 - \"{_widgets.Group}/v1beta1 Widget is deprecated; use {_widgets.Group}/v1 Widget\"",
+            beta.Headers.GetValues("Warning")
+        );
         Assert.Equal(HttpStatusCode.NotFound, (await _server.SendAsync(HttpMethod.Get, $"{_widgets.Path(ns, "v1beta1")}/a/status")).Code);
         var (code, blue) = await _server.SendAsync(
             HttpMethod.Post,

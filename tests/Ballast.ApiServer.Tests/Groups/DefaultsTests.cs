@@ -222,7 +222,10 @@ public sealed class DefaultsTests
         Assert.Equal("autoscaling/v1", seen["apiVersion"]!.GetValue<string>());
         Assert.Equal(50, seen.Long("spec", "targetCPUUtilizationPercentage"));
         Assert.Null(seen["spec"]!["metrics"]);
-        Assert.True(JsonNode.DeepEquals(TypedForm.Apply(stored), TypedForm.Apply(version1.ToStorage!(seen))), version1.ToStorage!(seen).ToJsonString());
+        Assert.True(
+            JsonNode.DeepEquals(TypedForm.Apply(stored), TypedForm.Apply(version1.ToStorage!(seen))),
+            version1.ToStorage!(seen).ToJsonString()
+        );
     }
 
     [Fact]

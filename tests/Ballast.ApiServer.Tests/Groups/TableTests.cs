@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiServer.Registry.Tables;
 
 namespace Ballast.ApiServer.Tests.Groups;
@@ -173,7 +174,7 @@ public sealed class TableTests
         Assert.Equal("p", converted["regarding"]!["name"]!.GetValue<string>());
         Assert.Equal(Expected, BuiltIns.Find("events", "").Versions[0].Columns.Cells(core, Now).ToJsonString(Relaxed));
         Assert.Equal(Expected, definition.Versions[0].Columns.Cells(converted, Now).ToJsonString(Relaxed));
-        Assert.True(JsonNode.DeepEquals(core, definition.Versions[0].ToStorage!(converted)));
+        Assert.True(JsonNode.DeepEquals(TypedForm.Apply(core), definition.Versions[0].ToStorage!(converted)));
     }
 
     private static readonly System.Text.Json.JsonSerializerOptions Relaxed = new()

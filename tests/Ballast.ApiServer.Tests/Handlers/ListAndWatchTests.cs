@@ -199,10 +199,7 @@ public sealed class ListAndWatchTests(ApiServerFixture fixture)
     [Fact]
     public async Task What_is_not_served_is_refused_with_what_is()
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, "/api/v1/configmaps")
-        {
-            Headers = { { "Accept", "application/xml" } },
-        };
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/api/v1/configmaps") { Headers = { { "Accept", "application/xml" } } };
         using var answer = await Server.Admin.SendAsync(request, Cancel);
         Assert.Equal(HttpStatusCode.NotAcceptable, answer.StatusCode);
         Assert.Contains(

@@ -21,7 +21,9 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
     [Fact]
     public void Every_built_in_kind_has_a_protobuf_form() =>
         Assert.All(
-            BuiltIns.All.Where(d => d.Group != "metrics.k8s.io").SelectMany(d => d.Versions.Select(v => new GroupVersionKind(d.Group, v.Name, d.Kind))),
+            BuiltIns
+                .All.Where(d => d.Group != "metrics.k8s.io")
+                .SelectMany(d => d.Versions.Select(v => new GroupVersionKind(d.Group, v.Name, d.Kind))),
             kind => Assert.NotNull(ProtobufKind.Find(kind))
         );
 
@@ -29,7 +31,10 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
     public async Task Objects_errors_and_dry_runs_are_answered_in_protobuf()
     {
         var path = await MapsAsync("a");
-        Assert.Equal((await fixture.Server.SendAsync(HttpMethod.Get, path + "/a")).Body.ToJsonString(), ProtobufObject.Decode(await GetAsync(path + "/a")).ToJsonString());
+        Assert.Equal(
+            (await fixture.Server.SendAsync(HttpMethod.Get, path + "/a")).Body.ToJsonString(),
+            ProtobufObject.Decode(await GetAsync(path + "/a")).ToJsonString()
+        );
         Assert.Equal("NotFound", ProtobufObject.Decode(await GetAsync(path + "/b")).Text("reason"));
 
         using var dry = await SendAsync(HttpMethod.Put, path + "/a?dryRun=All", Protobuf, Map("a", "changed"));
@@ -104,7 +109,10 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
     {
         using var request = new HttpRequestMessage(method, path) { Headers = { { "Accept", accept } } };
         if (body is not null)
-            request.Content = new ReadOnlyMemoryContent(ProtobufObject.Encode(Documents.Encode(body))!.Value) { Headers = { ContentType = new(Protobuf) } };
+            request.Content = new ReadOnlyMemoryContent(ProtobufObject.Encode(Documents.Encode(body))!.Value)
+            {
+                Headers = { ContentType = new(Protobuf) },
+            };
         return await fixture.Server.Admin.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancel);
     }
 

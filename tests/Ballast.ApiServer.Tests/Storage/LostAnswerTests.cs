@@ -13,7 +13,10 @@ public sealed class ProtobufLostAnswerTests(SingleEtcd etcd) : LostAnswerTests(e
 
 public sealed class EncryptedLostAnswerTests(SingleEtcd etcd) : LostAnswerTests(etcd, new() { Protobuf = true, Encryption = () => Rules })
 {
-    private static readonly EncryptionRules Rules = new([(Resource, new LocalKeyProvider("aesgcm", "one", new AesGcmCipher(new byte[32]))), (Resource, new IdentityProvider())]);
+    private static readonly EncryptionRules Rules = new([
+        (Resource, new LocalKeyProvider("aesgcm", "one", new AesGcmCipher(new byte[32]))),
+        (Resource, new IdentityProvider()),
+    ]);
 }
 
 /// <summary>Writes whose answers are lost on their way, or that never arrive.</summary>

@@ -101,7 +101,10 @@ public sealed class NamespaceTests : IAsyncDisposable
         await _cluster.RunAsync(c => new NamespaceController(c));
 
         await _cluster.Client.Resources<V1Namespace>().DeleteAsync(null, "team", null, Cluster.Cancel);
-        await _cluster.UntilAsync(async () => (await _cluster.GetAsync<V1Namespace>("team", null)).Status.Conditions?.Count > 0, "conditions");
+        await _cluster.UntilAsync(
+            async () => (await _cluster.GetAsync<V1Namespace>("team", null)).Status.Conditions?.Count > 0,
+            "conditions"
+        );
         Assert.Single(await _cluster.ListAsync<V1ConfigMap>("team"));
 
         await _cluster.Client.Resources<V1Pod>().MergePatchAsync("team", "a", """{"metadata":{"finalizers":null}}""", Cluster.Cancel);

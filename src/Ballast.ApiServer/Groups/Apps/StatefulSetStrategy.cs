@@ -42,7 +42,14 @@ internal sealed class StatefulSetStrategy : ResourceStrategy
         PodSpecDefaults.ApplyToTemplate(spec.Object("template"));
     }
 
-    protected override IEnumerable<string> Warn(Field document) => PodWarnings.Of(document["spec"]["template"]).Concat(document["spec"]["volumeClaimTemplates"].Items.SelectMany(claim => Deprecations.FractionalBytes(claim["spec"].At(claim.Path)["resources"])));
+    protected override IEnumerable<string> Warn(Field document) =>
+        PodWarnings
+            .Of(document["spec"]["template"])
+            .Concat(
+                document["spec"]
+                    ["volumeClaimTemplates"]
+                    .Items.SelectMany(claim => Deprecations.FractionalBytes(claim["spec"].At(claim.Path)["resources"]))
+            );
 
     protected override void Check(Field document)
     {

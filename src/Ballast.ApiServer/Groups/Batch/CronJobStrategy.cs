@@ -24,7 +24,8 @@ internal sealed class CronJobStrategy : ResourceStrategy
         PodSpecDefaults.ApplyToTemplate(spec.Object("jobTemplate", "spec", "template"));
     }
 
-    protected override IEnumerable<string> Warn(Field document) => PodWarnings.OfWorkload(document, document["spec"]["jobTemplate"]["spec"]["template"]);
+    protected override IEnumerable<string> Warn(Field document) =>
+        PodWarnings.OfWorkload(document, document["spec"]["jobTemplate"]["spec"]["template"]);
 
     protected override void Check(Field document)
     {

@@ -30,7 +30,11 @@ internal static class Deprecations
         select $"{volume.Path.Child(source.Key == "storageos" ? "storageOS" : source.Key)}: {why}";
 
     public static IEnumerable<string> StorageClassAnnotation(Field document) =>
-        Annotation(document, "volume.beta.kubernetes.io/storage-class", "deprecated since v1.8; use \"storageClassName\" attribute instead");
+        Annotation(
+            document,
+            "volume.beta.kubernetes.io/storage-class",
+            "deprecated since v1.8; use \"storageClassName\" attribute instead"
+        );
 
     public static IEnumerable<string> Annotation(Field owner, string key, string why) =>
         owner.Value?["metadata"]?["annotations"]?[key] is null ? [] : [$"{owner["metadata"]["annotations"].Path.Key(key)}: {why}"];

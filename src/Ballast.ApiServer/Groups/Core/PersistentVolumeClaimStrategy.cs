@@ -28,7 +28,8 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
             ShareDataSource(document.ObjectAt("spec"));
     }
 
-    protected override IEnumerable<string> Warn(Field document) => Deprecations.StorageClassAnnotation(document).Concat(Deprecations.FractionalBytes(document["spec"]["resources"]));
+    protected override IEnumerable<string> Warn(Field document) =>
+        Deprecations.StorageClassAnnotation(document).Concat(Deprecations.FractionalBytes(document["spec"]["resources"]));
 
     protected override void Check(Field document) => CheckSpec(document["spec"]);
 
@@ -135,7 +136,13 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
         }
         else if (spec.Object("dataSource") is { } source)
         {
-            if ((source.Text("apiGroup"), source.Text("kind")) is ("", "PersistentVolumeClaim") or ("snapshot.storage.k8s.io", "VolumeSnapshot"))
+            if (
+                (source.Text("apiGroup"), source.Text("kind"))
+                is
+                    ("", "PersistentVolumeClaim")
+                    or
+                    ("snapshot.storage.k8s.io", "VolumeSnapshot")
+            )
                 spec["dataSourceRef"] = source.DeepClone();
             else
                 spec.Remove("dataSource");

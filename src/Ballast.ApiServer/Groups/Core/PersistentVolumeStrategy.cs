@@ -7,7 +7,8 @@ namespace Ballast.ApiServer.Groups.Core;
 
 internal sealed class PersistentVolumeStrategy : ResourceStrategy
 {
-    private const string RecycleWarning = "spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. "
+    private const string RecycleWarning =
+        "spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. "
         + "Instead, the recommended approach is to use dynamic provisioning.";
 
     public PersistentVolumeStrategy() => ReturnsDeletedObject = true;
@@ -22,9 +23,15 @@ internal sealed class PersistentVolumeStrategy : ResourceStrategy
         VolumeDefaults.ApplyToNetworkVolumes(spec);
     }
 
-    public override void PrepareForCreate(JsonObject document) => document["status"] = new JsonObject { ["phase"] = "Pending", ["lastPhaseTransitionTime"] = document.Text("metadata", "creationTimestamp") };
+    public override void PrepareForCreate(JsonObject document) =>
+        document["status"] = new JsonObject
+        {
+            ["phase"] = "Pending",
+            ["lastPhaseTransitionTime"] = document.Text("metadata", "creationTimestamp"),
+        };
 
-    protected override IEnumerable<string> Warn(Field document) => [
+    protected override IEnumerable<string> Warn(Field document) =>
+        [
             .. Deprecations.StorageClassAnnotation(document),
             .. document["spec"]["persistentVolumeReclaimPolicy"].Text == "Recycle" ? [RecycleWarning] : Array.Empty<string>(),
             .. document["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"].Items.SelectMany(Deprecations.NodeSelectorTerm),

@@ -23,7 +23,10 @@ internal sealed class SecretStrategy : ResourceStrategy
             document.CarryOver("type", old);
     }
 
-    protected override IEnumerable<string> Warn(Field document) => document["type"].Text == "kubernetes.io/tls" && document["data"]["tls.crt"].IsEmpty ? ["tls: failed to find any PEM data in certificate input"] : [];
+    protected override IEnumerable<string> Warn(Field document) =>
+        document["type"].Text == "kubernetes.io/tls" && document["data"]["tls.crt"].IsEmpty
+            ? ["tls: failed to find any PEM data in certificate input"]
+            : [];
 
     protected override void Check(Field document)
     {

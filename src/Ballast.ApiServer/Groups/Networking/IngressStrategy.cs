@@ -12,7 +12,10 @@ internal sealed class IngressStrategy : ResourceStrategy
     private static readonly string[] BadSequences = ["//", "/./", "/../", "%2f", "%2F"];
     private static readonly string[] BadEnds = ["/..", "/."];
 
-    protected override IEnumerable<string> Warn(Field document) => document.Object.Has("metadata", "annotations", ClassAnnotation) && !document.Object.Has("spec", "ingressClassName") ? [$"annotation \"{ClassAnnotation}\" is deprecated, please use 'spec.ingressClassName' instead"] : [];
+    protected override IEnumerable<string> Warn(Field document) =>
+        document.Object.Has("metadata", "annotations", ClassAnnotation) && !document.Object.Has("spec", "ingressClassName")
+            ? [$"annotation \"{ClassAnnotation}\" is deprecated, please use 'spec.ingressClassName' instead"]
+            : [];
 
     protected override void Check(Field document)
     {

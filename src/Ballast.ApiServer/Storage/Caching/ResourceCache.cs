@@ -95,24 +95,24 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
     // Readers see the new state only once all events are in it.
     private void Apply(IReadOnlyList<EtcdEvent> events, State state)
     {
-            var objects = state.Objects;
-            var version = state.Version;
-            var changes = new List<Change>(events.Count);
-            foreach (var e in events)
-            {
-                if (e.KeyValue.ModRevision <= state.Version || ToChange(e, objects) is not { } change)
-                    continue; // in the list already
-                objects = change.IsDelete ? objects.Without(change.Object.Key) : objects.With(change.Object);
-                version = change.Version;
-                changes.Add(change);
-            }
-            _state = new State(objects, version, IsFilled: true);
-            foreach (var change in changes)
-            {
-                _window.Add(change);
-                Dispatch(change);
-            }
-            metrics.Applied(changes.Count, objects.Count, version, _window.Capacity);
+        var objects = state.Objects;
+        var version = state.Version;
+        var changes = new List<Change>(events.Count);
+        foreach (var e in events)
+        {
+            if (e.KeyValue.ModRevision <= state.Version || ToChange(e, objects) is not { } change)
+                continue; // in the list already
+            objects = change.IsDelete ? objects.Without(change.Object.Key) : objects.With(change.Object);
+            version = change.Version;
+            changes.Add(change);
+        }
+        _state = new State(objects, version, IsFilled: true);
+        foreach (var change in changes)
+        {
+            _window.Add(change);
+            Dispatch(change);
+        }
+        metrics.Applied(changes.Count, objects.Count, version, _window.Capacity);
     }
 
     private Change? ToChange(EtcdEvent e, Snapshot objects)
@@ -120,11 +120,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         var key = e.KeyValue.Key[Root.Length..];
         var previous = objects.Find(key);
         if (!e.IsDelete) // one string for all of an object's versions that are held
-            return new Change(
-                codec.Decode(previous?.Key ?? key, e.KeyValue),
-                previous,
-                IsDelete: false
-            );
+            return new Change(codec.Decode(previous?.Key ?? key, e.KeyValue), previous, IsDelete: false);
         return previous is null ? null : new Change(previous.AtVersion(e.KeyValue.ModRevision), previous, IsDelete: true);
     }
 

@@ -46,7 +46,7 @@ internal sealed class AesGcmCipher(byte[] key) : ICipher
     }
 }
 
-/// <summary>32 random bytes, then AES-GCM with a key derived from them (RFC 5869). No key is used twice, so the seed never wears out.</summary>
+/// <summary>32 random bytes, then AES-GCM with a key derived from them (RFC 5869). The seed never wears out.</summary>
 internal sealed class DerivedKeyCipher(byte[] seed) : ICipher
 {
     public const int Size = 32;

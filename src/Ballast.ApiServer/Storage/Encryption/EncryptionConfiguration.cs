@@ -20,7 +20,8 @@ internal sealed record EncryptionConfiguration
     }
 
     /// <summary>Reads <c>secrets</c>, <c>deployments.apps</c>, <c>*.apps</c>, <c>*.</c> (the core group) or <c>*.*</c>.</summary>
-    public static GroupResource ParseResource(string name) => name.Split('.', 2) is [var resource, var group] ? new(group, resource) : new("", name);
+    public static GroupResource ParseResource(string name) =>
+        name.Split('.', 2) is [var resource, var group] ? new(group, resource) : new("", name);
 
     public EncryptionRules ToRules(Func<Plugin, KmsProvider> connect) =>
         new([

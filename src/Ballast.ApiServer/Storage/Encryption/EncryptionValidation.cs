@@ -65,10 +65,20 @@ internal sealed class EncryptionValidation
         {
             CheckName(key.Name, at.Child("name"));
             // A value names its key, so two keys with one name could not be told apart.
-            if (rule.Resources.Select(r => (r, provider, key.Name)).Any(id => !_keys.TryAdd(id, key.Secret) && !_keys[id].SequenceEqual(key.Secret)))
+            if (
+                rule
+                    .Resources.Select(r => (r, provider, key.Name))
+                    .Any(id => !_keys.TryAdd(id, key.Secret) && !_keys[id].SequenceEqual(key.Secret))
+            )
                 _errors.Add(FieldError.Duplicate(at.Child("name"), key.Name));
             if (!sizes.Contains(key.Secret.Length))
-                _errors.Add(FieldError.Invalid(at.Child("secret"), "REDACTED", $"secret is not of the expected length, got {key.Secret.Length}, expected one of [{string.Join(' ', sizes)}]"));
+                _errors.Add(
+                    FieldError.Invalid(
+                        at.Child("secret"),
+                        "REDACTED",
+                        $"secret is not of the expected length, got {key.Secret.Length}, expected one of [{string.Join(' ', sizes)}]"
+                    )
+                );
         }
     }
 

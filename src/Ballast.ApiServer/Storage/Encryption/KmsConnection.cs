@@ -8,7 +8,7 @@ using Grpc.Net.Client;
 
 namespace Ballast.ApiServer.Storage.Encryption;
 
-/// <summary>The calls to a KMS v2 plugin. Each ends within the plugin's timeout, and fails with a <see cref="CryptographicException"/>.</summary>
+/// <summary>The calls to a KMS v2 plugin. Each has a timeout, and fails with a <see cref="CryptographicException"/>.</summary>
 internal sealed class KmsConnection : IDisposable
 {
     private const int LongestSocketPath = 107;
@@ -27,7 +27,12 @@ internal sealed class KmsConnection : IDisposable
         (_plugin, _time) = (plugin, time);
         _channel = GrpcChannel.ForAddress(
             "http://localhost",
-            new() { HttpHandler = UnixSocket.HandlerFor(SocketOf(plugin.Endpoint)!), DisposeHttpClient = true, MaxReceiveMessageSize = LargestAnswer }
+            new()
+            {
+                HttpHandler = UnixSocket.HandlerFor(SocketOf(plugin.Endpoint)!),
+                DisposeHttpClient = true,
+                MaxReceiveMessageSize = LargestAnswer,
+            }
         );
         _client = new(_channel);
     }
@@ -57,13 +62,25 @@ internal sealed class KmsConnection : IDisposable
             throw Failure("it encrypted with another key than its status names");
         if (answer.Ciphertext.Length is 0 or > LongestField)
             throw Failure("got an empty or overlong ciphertext");
-        return new() { KeyId = keyId, Source = answer.Ciphertext, SourceType = SourceType.Seed, Annotations = { answer.Annotations } };
+        return new()
+        {
+            KeyId = keyId,
+            Source = answer.Ciphertext,
+            SourceType = SourceType.Seed,
+            Annotations = { answer.Annotations },
+        };
     }
 
     /// <summary>Decrypts the seed or key of a stored value.</summary>
     public async Task<ICipher> UnwrapAsync(EncryptedObject wrapped)
     {
-        var request = new DecryptRequest { Ciphertext = wrapped.Source, KeyId = wrapped.KeyId, Annotations = { wrapped.Annotations }, Uid = Guid.NewGuid().ToString() };
+        var request = new DecryptRequest
+        {
+            Ciphertext = wrapped.Source,
+            KeyId = wrapped.KeyId,
+            Annotations = { wrapped.Annotations },
+            Uid = Guid.NewGuid().ToString(),
+        };
         var secret = (await CallAsync(options => _client.DecryptAsync(request, options))).Plaintext.ToByteArray();
         if (secret.Length != DerivedKeyCipher.Size)
             throw Failure($"it decrypted a key to {secret.Length} bytes");

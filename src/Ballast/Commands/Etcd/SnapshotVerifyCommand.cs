@@ -46,7 +46,10 @@ internal static class SnapshotVerifyCommand
                         TimeProvider.System,
                         Random.Shared,
                         host is not null ? ClusterEtcd.PrefixOf(host) : ControlPlaneManifests.DefaultEtcdPrefix
-                    ) { EncryptionConfig = () => result.GetValue(keys) ?? (host is null ? null : ClusterEtcd.EncryptionConfigOf(host)) };
+                    )
+                    {
+                        EncryptionConfig = () => result.GetValue(keys) ?? (host is null ? null : ClusterEtcd.EncryptionConfigOf(host)),
+                    };
                     return IsName(result.GetValue(what)!)
                         ? await target.WithStoreAsync(result, async store =>
                             Tell(await ProveAsync(store, result.GetValue(what)!, proof, scratch, cancel))

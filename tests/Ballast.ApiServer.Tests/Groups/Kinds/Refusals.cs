@@ -37,7 +37,7 @@ internal static class Refusals
         spec: {accessModes: [ReadWriteOncePod, ReadWriteOnce], resources: {requests: {storage: 1Gi}}} => spec.accessModes: Forbidden: may not use ReadWriteOncePod with other access modes
         spec: {accessModes: [Sometimes], resources: {requests: {storage: 1Gi}}} => spec.accessModes: Unsupported value: "Sometimes": supported values: "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"
         spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 0}}} => spec.resources[storage]: Invalid value: 0: must be greater than zero
-        spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, dataSource: {kind: Pod, name: p}} => spec.dataSource: Invalid value: "Pod": must be 'PersistentVolumeClaim' when referencing the default apiGroup
+        spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, dataSourceRef: {kind: Pod, name: p}} => spec.dataSource: Invalid value: "Pod": must be 'PersistentVolumeClaim' when referencing the default apiGroup
 
         # persistentvolumes
         spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce]} => spec: Required value: must specify a volume type

@@ -137,7 +137,13 @@ public sealed class EncryptionTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
         const string Key = "/rotation/secrets/default/a";
         var file = Path.Combine(_folder, "encryption.yaml");
         await File.WriteAllTextAsync(file, Configuration("secrets", "identity: {}"), Cancel);
-        await using var server = await TestApiServer.StartAsync(etcd.Cluster, o => o with { EtcdPrefix = "/rotation", Storage = new(true, file, true) });
+        await using var server = await TestApiServer.StartAsync(etcd.Cluster, o =>
+            o with
+            {
+                EtcdPrefix = "/rotation",
+                Storage = new(true, file, true),
+            }
+        );
         await server.SendAsync(HttpMethod.Post, Secrets, """{"metadata":{"name":"a"},"stringData":{"a":"hunter2"}}""");
         Assert.Matches("(?s)^k8s\0.*hunter2", await RawAsync(Key));
 
@@ -162,7 +168,11 @@ public sealed class EncryptionTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
     }
 
     [Theory]
-    [InlineData("secrets", "aesgcm: {keys: [{name: a, secret: c2hvcnQ=}]}", "keys[0].secret: Invalid value: \"REDACTED\": secret is not of")]
+    [InlineData(
+        "secrets",
+        "aesgcm: {keys: [{name: a, secret: c2hvcnQ=}]}",
+        "keys[0].secret: Invalid value: \"REDACTED\": secret is not of"
+    )]
     [InlineData("secrets", "secretbox: {keys: []}", "resources[0].providers[0].secretbox.keys: Required value")]
     [InlineData("secrets", "identity: null", "must have exactly one of")]
     [InlineData("secrets", "aesgmc: {}", "unknown field \"resources[0].providers[0].aesgmc\"")]
@@ -171,24 +181,33 @@ public sealed class EncryptionTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
     [InlineData("Secrets", "identity: {}", "should not contain capital letters")]
     [InlineData("'*.', secrets", "identity: {}", "resources[1]: Invalid value: \"secrets\": resource is masked")]
     public void A_wrong_configuration_is_refused_with_its_position(string resources, string provider, string message) =>
-        Assert.Contains(message, Assert.Throws<FormatException>(() => EncryptionConfiguration.Parse(Configuration(resources, provider))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            message,
+            Assert.Throws<FormatException>(() => EncryptionConfiguration.Parse(Configuration(resources, provider))).Message,
+            StringComparison.Ordinal
+        );
 
     private static string Local(string provider) => $"{provider}: {{keys: [{{name: one, secret: {Secret}}}]}}";
 
     private static string Configuration(string resources, params string[] providers) =>
         $"""
-        apiVersion: apiserver.config.k8s.io/v1
-        kind: EncryptionConfiguration
-        resources:
-          - resources: [{resources}]
-            providers: [{string.Join(", ", providers.Select(p => "{" + p + "}"))}]
-        """;
+            apiVersion: apiserver.config.k8s.io/v1
+            kind: EncryptionConfiguration
+            resources:
+              - resources: [{resources}]
+                providers: [{string.Join(", ", providers.Select(p => "{" + p + "}"))}]
+            """;
 
     /// <summary>What kube-apiserver 1.34 stored for <c>default/a</c>, with the keys of these tests.</summary>
     private static byte[] UpstreamValue(string resource, [CallerFilePath] string source = "") =>
-        Convert.FromBase64String(File.ReadLines(Path.Combine(Path.GetDirectoryName(source)!, "upstream-values.txt")).Select(l => l.Split(' ')).Single(l => l[0] == resource)[1]);
+        Convert.FromBase64String(
+            File.ReadLines(Path.Combine(Path.GetDirectoryName(source)!, "upstream-values.txt"))
+                .Select(l => l.Split(' '))
+                .Single(l => l[0] == resource)[1]
+        );
 
-    private async Task<string> RawAsync(string key) => Encoding.Latin1.GetString((await etcd.Client.KeyValues.GetAsync(key, Cancel))!.Value.Span);
+    private async Task<string> RawAsync(string key) =>
+        Encoding.Latin1.GetString((await etcd.Client.KeyValues.GetAsync(key, Cancel))!.Value.Span);
 
     private async Task<CachedStorage> StorageAsync(string provider, TimeProvider? time = null)
     {

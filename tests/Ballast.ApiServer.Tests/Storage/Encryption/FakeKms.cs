@@ -46,7 +46,12 @@ internal sealed class FakeKms : IAsyncDisposable
         var request = body.ToArray()[5..];
         IMessage answer = Path.GetFileName(http.Request.Path) switch
         {
-            "Status" => new StatusResponse { Version = "v2", Healthz = Health, KeyId = KeyId },
+            "Status" => new StatusResponse
+            {
+                Version = "v2",
+                Healthz = Health,
+                KeyId = KeyId,
+            },
             "Encrypt" => new EncryptResponse { Ciphertext = Reversed(EncryptRequest.Parser.ParseFrom(request).Plaintext), KeyId = KeyId },
             _ => new DecryptResponse { Plaintext = Reversed(DecryptRequest.Parser.ParseFrom(request).Ciphertext) },
         };

@@ -12,11 +12,16 @@ internal static class PodWarnings
     private const string UseSeccompField = "non-functional in v1.27+; use the \"seccompProfile\" field instead";
 
     /// <summary>For a kind that names its pods after itself.</summary>
-    public static IEnumerable<string> OfWorkload(Field document, Field template) => OfName(document, "Pod names and hostnames").Concat(Of(template));
+    public static IEnumerable<string> OfWorkload(Field document, Field template) =>
+        OfName(document, "Pod names and hostnames").Concat(Of(template));
 
     public static IEnumerable<string> OfName(Field document, string usedIn) =>
         string.Join(' ', NameRules.DnsLabel(document.Object.Text("metadata", "name"))) is { Length: > 0 } problems
-            ? [$"metadata.name: this is used in {usedIn}, which can result in surprising behavior; a DNS label is recommended: [{problems}]"]
+            ?
+            [
+                $"metadata.name: this is used in {usedIn}, which can result in surprising behavior; "
+                    + $"a DNS label is recommended: [{problems}]",
+            ]
             : [];
 
     public static IEnumerable<string> Of(Field pod)
@@ -36,7 +41,9 @@ internal static class PodWarnings
         spec["nodeSelector"]
             .Entries.Where(e => Deprecations.OfNodeLabel(e.Key) is not null)
             .Select(e => $"{e.Field.Path}: {Deprecations.OfNodeLabel(e.Key)}")
-            .Concat(spec["topologySpreadConstraints"].Items.SelectMany(c => Deprecations.NodeLabel(c["topologyKey"]).Concat(NoSelector(c))));
+            .Concat(
+                spec["topologySpreadConstraints"].Items.SelectMany(c => Deprecations.NodeLabel(c["topologyKey"]).Concat(NoSelector(c)))
+            );
 
     private static IEnumerable<string> Affinity(Field affinity)
     {
@@ -45,7 +52,8 @@ internal static class PodWarnings
         var podTerms = PodTerms(affinity["podAffinity"]).Concat(PodTerms(affinity["podAntiAffinity"]));
         return nodeTerms.SelectMany(Deprecations.NodeSelectorTerm).Concat(podTerms.SelectMany(NoSelector));
 
-        static IEnumerable<Field> PodTerms(Field pods) => pods[Required].Items.Concat(pods[Preferred].Items.Select(p => p["podAffinityTerm"]));
+        static IEnumerable<Field> PodTerms(Field pods) =>
+            pods[Required].Items.Concat(pods[Preferred].Items.Select(p => p["podAffinityTerm"]));
     }
 
     private static IEnumerable<string> NoSelector(Field term) =>
@@ -57,7 +65,10 @@ internal static class PodWarnings
     // An annotation beside the field that replaces it is there for older clusters, and gets no warning.
     private static IEnumerable<(string Key, string Why)> DeprecatedAnnotations(Field pod, Field[] containers)
     {
-        yield return ("scheduler.alpha.kubernetes.io/critical-pod", "non-functional in v1.16+; use the \"priorityClassName\" field instead");
+        yield return (
+            "scheduler.alpha.kubernetes.io/critical-pod",
+            "non-functional in v1.16+; use the \"priorityClassName\" field instead"
+        );
         if (!pod.Object.Has("spec", "securityContext", "seccompProfile"))
             yield return ("seccomp.security.alpha.kubernetes.io/pod", UseSeccompField);
         foreach (var container in containers.Select(c => c.Object))
@@ -65,7 +76,10 @@ internal static class PodWarnings
             if (!container.Has("securityContext", "seccompProfile"))
                 yield return ("container.seccomp.security.alpha.kubernetes.io/" + container.Text("name"), UseSeccompField);
             if (!container.Has("securityContext", "appArmorProfile"))
-                yield return ("container.apparmor.security.beta.kubernetes.io/" + container.Text("name"), "deprecated since v1.30; use the \"appArmorProfile\" field instead");
+                yield return (
+                    "container.apparmor.security.beta.kubernetes.io/" + container.Text("name"),
+                    "deprecated since v1.30; use the \"appArmorProfile\" field instead"
+                );
         }
     }
 
@@ -98,7 +112,11 @@ internal static class PodWarnings
         Field[] ports = [.. all];
         if (ports.Length < 2)
             yield break;
-        foreach (var (port, first) in Repeated(ports, p => $"{p["hostIP"].Text} {p["hostPort"].Number} {p["containerPort"].Number} {p["protocol"].Text}"))
+        foreach (
+            var (port, first) in Repeated(ports, p =>
+                $"{p["hostIP"].Text} {p["hostPort"].Number} {p["containerPort"].Number} {p["protocol"].Text}"
+            )
+        )
             yield return $"{port.Path}: duplicate port definition with {first.Path}";
         foreach (var (port, first) in Repeated(ports.Where(p => !p["name"].IsEmpty), p => p["name"].Text))
             yield return $"{port.Path}: duplicate port name \"{port["name"].Text}\" with {first.Path}, "

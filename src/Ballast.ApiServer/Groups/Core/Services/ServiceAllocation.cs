@@ -65,7 +65,11 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
             if (await addresses.AllocateAsync(document, IPAddress.Parse(ip), ranges, dryRun, cancel).ConfigureAwait(false) is { } problem)
             {
                 var path = FieldPath.Of("spec").Child("clusterIPs").Index(asked.IndexOf(ip));
-                throw StatusException.Invalid(Service, document.Name, [FieldError.Invalid(path, spec["clusterIPs"], $"failed to allocate IP {ip}: {problem}")]);
+                throw StatusException.Invalid(
+                    Service,
+                    document.Name,
+                    [FieldError.Invalid(path, spec["clusterIPs"], $"failed to allocate IP {ip}: {problem}")]
+                );
             }
             taken.Add(ip);
         }
