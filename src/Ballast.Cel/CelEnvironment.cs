@@ -36,6 +36,9 @@ public sealed class CelEnvironment
     /// <summary>All that Kubernetes 1.36 offers to every expression.</summary>
     public static CelEnvironment Kubernetes { get; } = new([.. Libraries]);
 
+    /// <summary>The same, and <c>Object{…}</c> and <c>JSONPatch{…}</c> for mutating admission policies.</summary>
+    public static CelEnvironment Mutations => field ??= new([.. Libraries, MutationLibrary.Instance]);
+
     internal static IReadOnlyList<Library> Libraries =>
         [
             StandardLibrary.Instance,
@@ -81,5 +84,14 @@ public sealed class CelEnvironment
 
     internal IReadOnlyList<Overload>? FindFunction(string name) => _functions.GetValueOrDefault(name);
 
-    internal ObjectType? FindObjectType(string name) => _objectTypes.GetValueOrDefault(name);
+    internal ObjectType? FindObjectType(string name) =>
+        _objectTypes.GetValueOrDefault(name)
+        ?? (
+            _objectTypes.GetValueOrDefault(name.Split('.')[0]) is { IsOpen: true } root
+                ? root with
+                {
+                    Type = CelType.Object(name, root.Type.Fields),
+                }
+                : null
+        );
 }

@@ -33,7 +33,14 @@ public static class TypedErrors
         return [.. found.Sentences.Order(StringComparer.Ordinal)];
     }
 
-    private static void Walk(JsonNode? value, Schema? schema, bool unknownIsFine, DocumentPath path, FieldProblems found)
+    private static void Walk(
+        JsonNode? value,
+        Schema? schema,
+        bool unknownIsFine,
+        DocumentPath path,
+        FieldProblems found,
+        bool preserve = false
+    )
     {
         if (schema is null)
         {
@@ -51,12 +58,12 @@ public static class TypedErrors
         else if (schema.IsList)
             WalkList(value, schema, path, found);
         else if (schema.IsObject)
-            WalkMap(value, schema, path, found);
+            WalkMap(value, schema, preserve || schema.PreserveUnknownFields, path, found);
         else if (ScalarError(value, schema.Type) is { } error)
             Add(found, path, error);
     }
 
-    private static void WalkMap(JsonNode value, Schema schema, DocumentPath path, FieldProblems found)
+    private static void WalkMap(JsonNode value, Schema schema, bool preserve, DocumentPath path, FieldProblems found)
     {
         if (value is not JsonObject map)
         {
@@ -68,7 +75,7 @@ public static class TypedErrors
             if (schema.EmbeddedResource && name is ("apiVersion" or "kind"))
                 continue;
             var field = schema.EmbeddedResource && name == "metadata" ? SchemaCatalog.ObjectMeta : schema.Field(name);
-            Walk(child, field, schema.PreserveUnknownFields, path.Child(name), found);
+            Walk(child, field, preserve, path.Child(name), found);
         }
     }
 
@@ -94,7 +101,7 @@ public static class TypedErrors
                 if (!seen.Add(step))
                     Add(found, path, $"duplicate entries for key {FieldStep.Display(step)}");
             }
-            Walk(list[i], schema.Items ?? Schema.Any, unknownIsFine: true, at, found);
+            Walk(list[i], schema.Items ?? Schema.Any, unknownIsFine: true, at, found, schema.PreserveUnknownFields);
         }
     }
 

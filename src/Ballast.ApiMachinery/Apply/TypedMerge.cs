@@ -4,7 +4,7 @@ using Ballast.ApiMachinery.Schemas;
 namespace Ballast.ApiMachinery.Apply;
 
 /// <summary>Lays an applied document over a live one: its fields win, maps and keyed lists merge, what is atomic is replaced.</summary>
-internal static class TypedMerge
+public static class TypedMerge
 {
     /// <summary>A new document; neither argument is changed.</summary>
     public static JsonObject Merge(JsonObject live, JsonObject applied, Schema schema) => MergeMaps(live, applied, schema);

@@ -46,6 +46,10 @@ public sealed class StatusException : Exception
             Detail(resource, name)
         );
 
+    /// <summary>The refusal of an admission webhook or policy, which chooses the code and the reason itself.</summary>
+    public static StatusException Denied(int code, string reason, string message, JsonObject? details) =>
+        new(code, reason, message, details);
+
     public static StatusException NotFound(GroupResource resource, string name) =>
         new(404, "NotFound", $"{resource} \"{name}\" not found", Detail(resource, name));
 

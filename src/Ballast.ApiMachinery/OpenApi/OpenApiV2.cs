@@ -49,6 +49,27 @@ public static class OpenApiV2
         };
     }
 
+    /// <summary>Adds to <paramref name="document"/> what another server's document says about a group version. Its own definitions stay.</summary>
+    public static JsonObject Merge(JsonObject document, JsonObject other, GroupVersion version)
+    {
+        foreach (var (path, item) in other["paths"] as JsonObject ?? [])
+            if (path.StartsWith(OpenApiV3.Root(version) + "/", StringComparison.Ordinal))
+                document.ObjectAt("paths")[path] = WithParameters(item, other["parameters"]);
+        foreach (var (name, definition) in other["definitions"] as JsonObject ?? [])
+            document.ObjectAt("definitions").TryAdd(name, definition?.DeepClone());
+        return document;
+    }
+
+    /// <summary>A copy that has shared parameters in place of the references to them.</summary>
+    private static JsonNode? WithParameters(JsonNode? node, JsonNode? shared) =>
+        node switch
+        {
+            JsonObject map when map.StringAt("$ref")?.Split('/') is ["#", "parameters", var name] => shared?[name]?.DeepClone(),
+            JsonObject map => new JsonObject(map.Select(field => KeyValuePair.Create(field.Key, WithParameters(field.Value, shared)))),
+            JsonArray list => new JsonArray([.. list.Select(item => WithParameters(item, shared))]),
+            _ => node?.DeepClone(),
+        };
+
     private static JsonObject PathItem(JsonObject item) =>
         new(
             item.Select(part =>

@@ -16,7 +16,11 @@ public static class JsonPatch
     /// for one that does
     /// not fit the document or whose test fails.
     /// </exception>
-    public static JsonObject Apply(JsonObject document, JsonNode? patch)
+    public static JsonObject Apply(JsonObject document, JsonNode? patch) =>
+        ApplyIfTestsHold(document, patch) ?? throw StatusException.Unprocessable();
+
+    /// <summary>As <see cref="Apply"/>, but null if a <c>test</c> fails.</summary>
+    public static JsonObject? ApplyIfTestsHold(JsonObject document, JsonNode? patch)
     {
         if (patch is not JsonArray operations)
             throw StatusException.BadRequest(
@@ -39,7 +43,10 @@ public static class JsonPatch
                 ?? throw StatusException.BadRequest(
                     $"error decoding patch: json: cannot unmarshal {TypeErrors.Describe(node)} into Go value of type handlers.jsonPatchOp"
                 );
-            root = ApplyOne(root, operation, limits);
+            if (operation.StringAt("op") != "test")
+                root = ApplyOne(root, operation, limits);
+            else if (!Test(root, Pointer(operation, "path"), operation["value"]))
+                return null;
         }
         return root as JsonObject ?? throw StatusException.Unprocessable();
     }
@@ -74,8 +81,6 @@ public static class JsonPatch
                 var original = Get(root, Pointer(operation, "from"));
                 limits.Copy(original);
                 return Add(root, path, original?.DeepClone(), limits);
-            case "test":
-                return Test(root, path, operation["value"]) ? root : throw StatusException.Unprocessable();
             default:
                 throw StatusException.Unprocessable();
         }

@@ -27,15 +27,39 @@ public static class UnknownFields
         return found.Sentences;
     }
 
-    private static bool Walk(JsonNode? node, Schema schema, DocumentPath path, FieldProblems? found, bool prune, bool isResource) =>
+    // A list that preserves unknown fields preserves those of its items.
+    private static bool Walk(
+        JsonNode? node,
+        Schema schema,
+        DocumentPath path,
+        FieldProblems? found,
+        bool prune,
+        bool isResource,
+        bool preserve = false
+    ) =>
         node switch
         {
-            JsonObject value => WalkObject(value, schema, path, found, prune, isResource || schema.EmbeddedResource),
-            JsonArray list when schema.Items is { } items => WalkList(list, items, path, found, prune),
+            JsonObject value => WalkObject(value, schema, path, found, prune, isResource || schema.EmbeddedResource, preserve),
+            JsonArray list when schema.Items is { } items => WalkList(
+                list,
+                items,
+                path,
+                found,
+                prune,
+                preserve || schema.PreserveUnknownFields
+            ),
             _ => false,
         };
 
-    private static bool WalkObject(JsonObject value, Schema schema, DocumentPath path, FieldProblems? found, bool prune, bool isResource)
+    private static bool WalkObject(
+        JsonObject value,
+        Schema schema,
+        DocumentPath path,
+        FieldProblems? found,
+        bool prune,
+        bool isResource,
+        bool preserve
+    )
     {
         var any = false;
         HashSet<string>? unknown = null;
@@ -47,7 +71,7 @@ public static class UnknownFields
                 any |= child is JsonObject or JsonArray && Walk(child, known, path.Child(name), found, prune, isResource: false);
                 continue;
             }
-            if (schema.PreserveUnknownFields)
+            if (preserve || schema.PreserveUnknownFields)
                 continue;
             Report(found, path, name);
             (unknown ??= []).Add(name);
@@ -63,11 +87,11 @@ public static class UnknownFields
     private static void Report(FieldProblems? found, DocumentPath path, string name) =>
         found?.Add(() => $"unknown field \"{path.Child(name)}\"");
 
-    private static bool WalkList(JsonArray list, Schema items, DocumentPath path, FieldProblems? found, bool prune)
+    private static bool WalkList(JsonArray list, Schema items, DocumentPath path, FieldProblems? found, bool prune, bool preserve)
     {
         var any = false;
         for (var i = 0; i < list.Count; i++)
-            any |= list[i] is JsonObject or JsonArray && Walk(list[i], items, path.Index(i), found, prune, isResource: false);
+            any |= list[i] is JsonObject or JsonArray && Walk(list[i], items, path.Index(i), found, prune, isResource: false, preserve);
         return any;
     }
 

@@ -13,6 +13,11 @@ public sealed class AdmissionChain(IReadOnlyList<IAdmissionPlugin> plugins) : IW
         foreach (var plugin in _mutating)
             if (plugin.Handles(attributes.Operation))
                 await plugin.AdmitAsync(attributes, cancel);
+        if (attributes.Reinvocation is { IsNeeded: true, IsSecondRound: false } reinvocation)
+        {
+            reinvocation.IsSecondRound = true;
+            await MutateAsync(attributes, cancel);
+        }
     }
 
     public async ValueTask ValidateAsync(AdmissionAttributes attributes, CancellationToken cancel)

@@ -44,10 +44,10 @@ public static class AdmissionPlugins
         new("DefaultIngressClass", true, p => new DefaultIngressClass(p.Objects)),
         new("PodTopologyLabels", true, p => new PodTopologyLabels(p.Objects)),
         new("DenyServiceExternalIPs", false, null),
-        new("MutatingAdmissionPolicy", true, null),
-        new("MutatingAdmissionWebhook", true, null),
-        new("ValidatingAdmissionPolicy", true, null),
-        new("ValidatingAdmissionWebhook", true, null),
+        Dynamic("MutatingAdmissionPolicy"),
+        Dynamic("MutatingAdmissionWebhook"),
+        Dynamic("ValidatingAdmissionPolicy"),
+        Dynamic("ValidatingAdmissionWebhook"),
         new("ResourceQuota", true, p => new ResourceQuota(p.Objects, p.Time)),
     ];
 
@@ -57,6 +57,7 @@ public static class AdmissionPlugins
     /// <param name="catalog">Read when writes come; may still be empty now.</param>
     /// <param name="authorization">Asked for rights that a write needs beside its own.</param>
     /// <param name="time">For short waits.</param>
+    /// <param name="dynamic">The plugins that API objects configure.</param>
     /// <exception cref="UsageException">An unknown name, one that is both on and off, or one enabled that this server does not
     /// have.</exception>
     public static IReadOnlyList<IAdmissionPlugin> Create(
@@ -64,7 +65,8 @@ public static class AdmissionPlugins
         IReadOnlyList<string> disable,
         IResourceCatalog catalog,
         ServerAuthorization authorization,
-        TimeProvider time
+        TimeProvider time,
+        IReadOnlyList<IAdmissionPlugin>? dynamic = null
     )
     {
         CheckKnown("enable-admission-plugins", enable);
@@ -73,10 +75,11 @@ public static class AdmissionPlugins
             throw new UsageException($"[{both}] in enable-admission-plugins and disable-admission-plugins overlapped");
         if (Ordered.FirstOrDefault(e => e.Make is null && enable.Contains(e.Name)) is { } missing)
             throw new UsageException($"enable-admission-plugins plugin \"{missing.Name}\" is not available in this server");
-        var parts = new Parts(new AdmissionObjects(catalog), authorization, time);
+        var parts = new Parts(new AdmissionObjects(catalog), authorization, time) { Dynamic = dynamic ?? [] };
         return
         [
             new RbacEscalation(authorization.Authorizer, authorization.Rules, new RoleRules(catalog)),
+            new Policies.ParameterAccess(catalog, authorization.Authorizer),
             .. Ordered
                 .Where(e => (e.OnByDefault || enable.Contains(e.Name)) && !disable.Contains(e.Name))
                 .Select(e => e.Make?.Invoke(parts))
@@ -84,16 +87,21 @@ public static class AdmissionPlugins
         ];
     }
 
+    private static Entry Dynamic(string name) => new(name, true, p => p.Dynamic.SingleOrDefault(plugin => plugin.Name == name));
+
     private static void CheckKnown(string flag, IReadOnlyList<string> names)
     {
         if (names.FirstOrDefault(name => Ordered.All(e => e.Name != name)) is { } unknown)
             throw new UsageException($"{flag} plugin \"{unknown}\" is unknown");
     }
 
-    private sealed record Parts(AdmissionObjects Objects, ServerAuthorization Authorization, TimeProvider Time);
+    private sealed record Parts(AdmissionObjects Objects, ServerAuthorization Authorization, TimeProvider Time)
+    {
+        public required IReadOnlyList<IAdmissionPlugin> Dynamic { get; init; }
+    }
 
     /// <param name="Name">Upstream's.</param>
     /// <param name="OnByDefault">Upstream's default.</param>
     /// <param name="Make">Null where only the place in the order is known.</param>
-    private sealed record Entry(string Name, bool OnByDefault, Func<Parts, IAdmissionPlugin>? Make);
+    private sealed record Entry(string Name, bool OnByDefault, Func<Parts, IAdmissionPlugin?>? Make);
 }

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
+using Ballast.ApiServer.Backends;
 using Ballast.ApiServer.Groups.ApiExtensions;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
@@ -20,13 +21,15 @@ namespace Ballast.ApiServer.CustomResources;
 /// <param name="catalog">Serves the built-in resources already.</param>
 /// <param name="storage">Where the instances are.</param>
 /// <param name="makeStore">Makes a definition's store.</param>
+/// <param name="webhooks">Reaches conversion webhooks.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">For what operators should know.</param>
-public sealed class CustomResourceController(
+internal sealed class CustomResourceController(
     IReadOnlyList<ResourceDefinition> builtIn,
     ResourceCatalog catalog,
     IStorage storage,
     Func<ResourceDefinition, IResourceStore> makeStore,
+    BackendConnections webhooks,
     TimeProvider time,
     ILogger<CustomResourceController> log
 )
@@ -37,7 +40,9 @@ public sealed class CustomResourceController(
     private static readonly TimeSpan EstablishDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly ServedCustomResources _served = new(builtIn, catalog, storage);
+    private readonly ServedCustomResources _served = new(builtIn, catalog, storage, crd =>
+        CustomResourceKind.Definitions(crd, webhooks, time)
+    );
     private readonly Channel<bool> _work = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
     );

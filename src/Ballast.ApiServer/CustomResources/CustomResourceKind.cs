@@ -2,6 +2,8 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.JsonPaths;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
+using Ballast.ApiServer.Backends;
+using Ballast.ApiServer.CustomResources.Conversion;
 using Ballast.ApiServer.Discovery;
 using Ballast.ApiServer.Groups.ApiExtensions;
 using Ballast.ApiServer.Groups.ApiExtensions.Rules;
@@ -28,15 +30,19 @@ internal static class CustomResourceKind
 
     public static string StoragePrefix(JsonObject crd) => $"{crd.Text("spec", "group")}/{crd.Text("spec", "names", "plural")}";
 
-    /// <summary>The storage version, whether it is served or not.</summary>
-    public static ResourceDefinition Stored(JsonObject crd) => Definition(crd, StorageVersion(crd));
+    /// <summary>The storage version, whether it is served or not. It converts nothing, so it needs no webhook.</summary>
+    public static ResourceDefinition Stored(JsonObject crd) => Definition(crd, StorageVersion(crd), conversion: null);
 
-    public static IReadOnlyList<ResourceDefinition> Definitions(JsonObject crd)
+    public static IReadOnlyList<ResourceDefinition> Definitions(JsonObject crd, BackendConnections webhooks, TimeProvider time)
     {
+        IVersionConversion conversion =
+            crd.Text("spec", "conversion", "strategy") == "Webhook"
+                ? new WebhookConversion(crd, webhooks, time)
+                : new NoConversion(crd.Text("spec", "group"), [.. crd.Objects("spec", "versions").Select(v => v.Text("name"))]);
         var versions = crd.Objects("spec", "versions")
             .Where(v => v.Bool("served") == true)
             .OrderBy(v => v.Text("name"), VersionPriority.Comparer);
-        return [.. versions.Select(v => Definition(crd, v))];
+        return [.. versions.Select(v => Definition(crd, v, conversion))];
     }
 
     /// <summary>What of a CRD <see cref="Definitions"/> depends on. While it stays the same, so do the definitions, and what is cached for
@@ -51,7 +57,7 @@ internal static class CustomResourceKind
 
     private static JsonObject StorageVersion(JsonObject crd) => crd.Objects("spec", "versions").First(v => v.Bool("storage") == true);
 
-    private static ResourceDefinition Definition(JsonObject crd, JsonObject version)
+    private static ResourceDefinition Definition(JsonObject crd, JsonObject version, IVersionConversion? conversion)
     {
         var (group, name) = (crd.Text("spec", "group"), version.Text("name"));
         var names = crd.Object("status", "acceptedNames");
@@ -77,6 +83,7 @@ internal static class CustomResourceKind
             StorageVersion = StorageVersion(crd).Text("name"),
             StoragePrefix = StoragePrefix(crd),
             Strategy = strategy,
+            Conversion = conversion,
             Subresources = Subresources(kind, hasStatus ? new CustomStatusStrategy(schema, rules, expressions) : null, scale)
                 .ToDictionary(s => s.Name),
             SelectableFields = SelectableFields(version),
@@ -88,6 +95,8 @@ internal static class CustomResourceKind
                     CustomSchema = schema,
                     DeprecationWarning = Deprecation(version, kind),
                     FromStorage = document => Read(document, kind, schema),
+                    // With a webhook, the ConvertingStore does it.
+                    ToStorage = conversion is WebhookConversion ? document => document : null,
                 },
             ],
         };

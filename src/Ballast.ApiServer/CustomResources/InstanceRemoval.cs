@@ -76,7 +76,7 @@ internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<ResourceDef
             try
             {
                 _ = await instances.DeleteAsync(
-                    new(UserInfo.ApiServer, stored.Attributes.Namespace, stored.Attributes.Name),
+                    new(UserInfo.ApiServer, stored.Attributes.Namespace, stored.Attributes.Name) { SkipsDynamicAdmission = true },
                     new DeleteOptions(),
                     cancel
                 );

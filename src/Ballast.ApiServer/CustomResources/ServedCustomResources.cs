@@ -14,8 +14,13 @@ namespace Ballast.ApiServer.CustomResources;
 /// <param name="builtIn">Served beside them; where both claim a resource, the built-in one is served.</param>
 /// <param name="catalog">Gets the definitions.</param>
 /// <param name="storage">Where their objects' caches end with them.</param>
-internal sealed class ServedCustomResources(IReadOnlyList<ResourceDefinition> builtIn, ResourceCatalog catalog, IStorage storage)
-    : IFeedConsumer
+/// <param name="define">Makes the definitions of a CRD.</param>
+internal sealed class ServedCustomResources(
+    IReadOnlyList<ResourceDefinition> builtIn,
+    ResourceCatalog catalog,
+    IStorage storage,
+    Func<JsonObject, IReadOnlyList<ResourceDefinition>> define
+) : IFeedConsumer
 {
     private readonly Dictionary<string, Made> _made = [];
     private Dictionary<string, JsonObject> _crds = [];
@@ -70,7 +75,7 @@ internal sealed class ServedCustomResources(IReadOnlyList<ResourceDefinition> bu
     {
         var fingerprint = CustomResourceKind.Fingerprint(crd);
         if (!_made.TryGetValue(crd.Name, out var made) || made.Fingerprint != fingerprint)
-            _made[crd.Name] = made = new(fingerprint, CustomResourceKind.StoragePrefix(crd), CustomResourceKind.Definitions(crd));
+            _made[crd.Name] = made = new(fingerprint, CustomResourceKind.StoragePrefix(crd), define(crd));
         return made;
     }
 

@@ -1,39 +1,53 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Groups.ApiRegistration;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Discovery;
 
-/// <summary>What discovery says about a set of definitions. Made once for each set; groups stand in the definitions' order.</summary>
+/// <summary>What discovery says about a set of definitions. Made once for each set; groups stand in the order of their priority.</summary>
 internal sealed class DiscoveryDocuments
 {
     private readonly Dictionary<GroupVersion, JsonObject> _resources = [];
     private readonly Dictionary<string, JsonObject> _groups = [];
 
-    private DiscoveryDocuments(IReadOnlyList<ResourceDefinition> definitions)
+    private DiscoveryDocuments(IReadOnlyList<ResourceDefinition> definitions, IReadOnlyList<ExtensionApi> extensions)
     {
-        Definitions = definitions;
-        var groups = definitions.GroupBy(d => d.Group).ToList();
-        foreach (var group in groups)
+        (Definitions, Extensions) = (definitions, extensions);
+        var local = definitions.ToLookup(d => d.Group);
+        var remote = extensions.ToDictionary(e => e.Version);
+        foreach (var version in definitions.SelectMany(d => d.Versions.Select(v => new GroupVersion(d.Group, v.Name))).Distinct())
+            _resources[version] = ResourceList(version, local[version.Group]);
+
+        foreach (
+            var group in _resources.Keys.Union(remote.Keys).GroupBy(v => v.Group).OrderByDescending(g => g.Max(v => Priority(v).Group))
+        )
         {
-            foreach (var version in VersionsOf(group))
-                _resources[new(group.Key, version)] = ResourceList(new(group.Key, version), group);
+            var versions = group.OrderByDescending(v => Priority(v).Version).ThenBy(v => v.Version, VersionPriority.Comparer).ToList();
+            var entries = versions.Select(v => remote.GetValueOrDefault(v)?.Aggregated() ?? AggregatedVersion(v, local[v.Group]));
+            (group.Key.Length == 0 ? Core : Groups).Add(AggregatedGroup(group.Key, entries));
             if (group.Key.Length > 0)
-                _groups[group.Key] = Group(group.Key, VersionsOf(group));
+                _groups[group.Key] = Group(group.Key, [.. versions.Select(v => v.Version)]);
         }
-        Core = Aggregated(groups.Where(g => g.Key.Length == 0));
-        Groups = Aggregated(groups.Where(g => g.Key.Length > 0));
+
+        (long Group, long Version) Priority(GroupVersion version) =>
+            remote.TryGetValue(version, out var api)
+                ? (api.GroupPriority, api.VersionPriority)
+                : LocalApiServices.PriorityOf(version.Group);
     }
 
     public IReadOnlyList<ResourceDefinition> Definitions { get; }
 
+    public IReadOnlyList<ExtensionApi> Extensions { get; }
+
     /// <summary>The aggregated form of <c>/api</c>, without its apiVersion's version.</summary>
-    public JsonArray Core { get; }
+    public JsonArray Core { get; } = [];
 
     /// <summary>The aggregated form of <c>/apis</c>.</summary>
-    public JsonArray Groups { get; }
+    public JsonArray Groups { get; } = [];
 
-    public static DiscoveryDocuments Of(IReadOnlyList<ResourceDefinition> definitions) => new(definitions);
+    public static DiscoveryDocuments Of(IReadOnlyList<ResourceDefinition> definitions, params IReadOnlyList<ExtensionApi> extensions) =>
+        new(definitions, extensions);
 
     /// <summary><c>/api/v1</c>, <c>/apis/GROUP/VERSION</c>; null where nothing is served there.</summary>
     public JsonObject? Resources(GroupVersion version) => _resources.GetValueOrDefault(version);
@@ -60,7 +74,11 @@ internal sealed class DiscoveryDocuments
     public IEnumerable<string> Paths =>
         _groups
             .Keys.Select(g => $"/apis/{g}")
-            .Concat(_resources.Keys.Select(v => v.Group.Length == 0 ? $"/api/{v.Version}" : $"/apis/{v}"));
+            .Concat(
+                _resources
+                    .Keys.Union(Extensions.Select(e => e.Version))
+                    .Select(v => v.Group.Length == 0 ? $"/api/{v.Version}" : $"/apis/{v}")
+            );
 
     private static JsonObject Headed(string kind, JsonObject content)
     {
@@ -69,9 +87,6 @@ internal sealed class DiscoveryDocuments
             document[name] = value?.DeepClone();
         return document;
     }
-
-    private static IReadOnlyList<string> VersionsOf(IEnumerable<ResourceDefinition> group) =>
-        [.. group.SelectMany(d => d.Versions.Select(v => v.Name)).Distinct().Order(VersionPriority.Comparer)];
 
     private static JsonObject Group(string group, IReadOnlyList<string> versions) =>
         new()
@@ -139,25 +154,13 @@ internal sealed class DiscoveryDocuments
         return resource;
     }
 
-    private static JsonArray Aggregated(IEnumerable<IGrouping<string, ResourceDefinition>> groups)
+    private static JsonNode AggregatedGroup(string group, IEnumerable<JsonObject> versions)
     {
-        var items = new JsonArray();
-        foreach (var group in groups)
-        {
-            var metadata = new JsonObject();
-            if (group.Key.Length > 0)
-                metadata["name"] = group.Key;
-            metadata["creationTimestamp"] = null;
-            items.Add(
-                (JsonNode)
-                    new JsonObject
-                    {
-                        ["metadata"] = metadata,
-                        ["versions"] = new JsonArray([.. VersionsOf(group).Select(v => AggregatedVersion(new(group.Key, v), group))]),
-                    }
-            );
-        }
-        return items;
+        var metadata = new JsonObject();
+        if (group.Length > 0)
+            metadata["name"] = group;
+        metadata["creationTimestamp"] = null;
+        return new JsonObject { ["metadata"] = metadata, ["versions"] = new JsonArray([.. versions]) };
     }
 
     private static JsonObject AggregatedVersion(GroupVersion version, IEnumerable<ResourceDefinition> group) =>
@@ -205,7 +208,7 @@ internal sealed class DiscoveryDocuments
     private static GroupVersionKind KindOf(ResourceDefinition definition, Subresource subresource, GroupVersion version) =>
         subresource.Handler is FieldSubresource ? version.WithKind(definition.Kind) : subresource.Kind;
 
-    private static JsonObject KindDocument(GroupVersionKind kind) =>
+    public static JsonObject KindDocument(GroupVersionKind kind) =>
         new()
         {
             ["group"] = kind.Group,

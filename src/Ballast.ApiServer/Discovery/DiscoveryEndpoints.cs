@@ -9,8 +9,9 @@ namespace Ballast.ApiServer.Discovery;
 
 /// <summary>Serves discovery below <c>/api</c> and <c>/apis</c>, in the plain form and in the aggregated one.</summary>
 /// <param name="catalog">What is served.</param>
+/// <param name="extensions">What extension API servers serve.</param>
 /// <param name="serverAddress">Where clients may find this server; <c>/api</c> says it.</param>
-public sealed class DiscoveryEndpoints(IResourceCatalog catalog, string serverAddress)
+public sealed class DiscoveryEndpoints(IResourceCatalog catalog, Func<IReadOnlyList<ExtensionApi>> extensions, string serverAddress)
 {
     private volatile DiscoveryDocuments? _documents;
 
@@ -21,10 +22,10 @@ public sealed class DiscoveryEndpoints(IResourceCatalog catalog, string serverAd
     {
         get
         {
-            var definitions = catalog.Definitions;
+            var (definitions, apis) = (catalog.Definitions, extensions());
             var current = _documents;
-            if (current is null || !ReferenceEquals(current.Definitions, definitions))
-                _documents = current = DiscoveryDocuments.Of(definitions);
+            if (current is null || !ReferenceEquals(current.Definitions, definitions) || !current.Extensions.SequenceEqual(apis))
+                _documents = current = DiscoveryDocuments.Of(definitions, apis);
             return current;
         }
     }

@@ -27,7 +27,7 @@ public sealed class ResourceHandlers
         _writes = new(responder, time);
         _deletes = new(responder);
         _subresources = new(_reads, _writes, admission);
-        _virtual = new(responder);
+        _virtual = new(responder, admission);
     }
 
     /// <summary>Whether the resource that is asked for is known here, and its subresource.</summary>

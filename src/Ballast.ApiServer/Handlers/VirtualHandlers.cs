@@ -6,7 +6,7 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Handlers;
 
 /// <summary>Resources that etcd does not hold: reviews that are answered, objects that are made when they are asked for.</summary>
-internal sealed class VirtualHandlers(ObjectResponder responder)
+internal sealed class VirtualHandlers(ObjectResponder responder, IWriteAdmission admission)
 {
     public Task ServeAsync(ApiRequest request, ResourceScope scope) =>
         (scope.Definition.Virtual, request.Info.Verb) switch
@@ -17,7 +17,7 @@ internal sealed class VirtualHandlers(ObjectResponder responder)
             _ => throw StatusException.NotImplemented($"{scope.Definition.GroupResource} is not served by this server"),
         };
 
-    private static async Task CreateAsync(ApiRequest request, ResourceScope scope, ICreateSubresource review)
+    private async Task CreateAsync(ApiRequest request, ResourceScope scope, ICreateSubresource review)
     {
         var media = MediaTypes.Negotiate(request.Http.Request, shapes: false);
         var options = WriteOptions.Parse(request.Http.Request, "CreateOptions");
@@ -25,6 +25,9 @@ internal sealed class VirtualHandlers(ObjectResponder responder)
         if (scope.Definition.Namespaced && body.Namespace.Length > 0 && body.Namespace != request.Info.Namespace)
             throw StatusException.BadRequest("the namespace of the provided object does not match the namespace sent on the request");
         var resourceRequest = WriteHandlers.RequestOf(request, scope, options) with { Name = body.Name };
+        var write = new AdmissionAttributes(AdmissionOperation.Create, scope.Definition, resourceRequest, body, null);
+        await admission.MutateAsync(write, request.Cancel);
+        await admission.ValidateAsync(write, request.Cancel);
         await Answer.DocumentAsync(request, 201, await review.CreateAsync(resourceRequest, body, request.Cancel), media.Format);
     }
 

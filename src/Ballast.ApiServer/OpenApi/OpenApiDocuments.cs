@@ -20,11 +20,12 @@ internal sealed class OpenApiDocuments
     private readonly Lazy<EncodedDocument> _v2;
     private readonly Lazy<EncodedDocument> _v2Protobuf;
 
-    public OpenApiDocuments(IReadOnlyList<ResourceDefinition> definitions)
+    public OpenApiDocuments(IReadOnlyList<ResourceDefinition> definitions, params IReadOnlyList<ExtensionApi> extensions)
     {
-        Definitions = definitions;
+        (Definitions, Extensions) = (definitions, extensions);
         _documents = definitions
             .SelectMany(d => d.Versions.Select(v => (Version: new GroupVersion(d.Group, v.Name), Resource: ServedOf(d, v))))
+            .Where(p => extensions.All(e => e.Version != p.Version))
             .GroupBy(p => p.Version, p => p.Resource)
             .ToDictionary(
                 g => g.Key,
@@ -32,15 +33,22 @@ internal sealed class OpenApiDocuments
                     EncodedDocument.Of(Documents.Encode(OpenApiV3.Document(g.Key, [.. g], KubernetesVersion.Git)))
                 )
             );
+        var local = _documents.Values.ToList();
+        foreach (var extension in extensions)
+            if (extension.OpenApiV3 is { } document)
+                _documents[extension.Version] = new(() => EncodedDocument.Of(Documents.Encode(document)));
         _index = new(() =>
             EncodedDocument.Of(
                 Documents.Encode(OpenApiV3.Index(_documents.Select(d => (d.Key, (ReadOnlyMemory<byte>)d.Value.Value.Bytes))))
             )
         );
         var v2 = new Lazy<System.Text.Json.Nodes.JsonObject>(() =>
-            OpenApiV2.Document(
-                _documents.Values.Select(d => System.Text.Json.Nodes.JsonNode.Parse(d.Value.Bytes, null, JsonText.Stored)!.AsObject()),
-                KubernetesVersion.Git
+            extensions.Aggregate(
+                OpenApiV2.Document(
+                    local.Select(d => System.Text.Json.Nodes.JsonNode.Parse(d.Value.Bytes, null, JsonText.Stored)!.AsObject()),
+                    KubernetesVersion.Git
+                ),
+                (all, extension) => OpenApiV2.Merge(all, extension.OpenApiV2 ?? [], extension.Version)
             )
         );
         _v2 = new(() => EncodedDocument.Of(Documents.Encode(v2.Value)));
@@ -48,6 +56,8 @@ internal sealed class OpenApiDocuments
     }
 
     public IReadOnlyList<ResourceDefinition> Definitions { get; }
+
+    public IReadOnlyList<ExtensionApi> Extensions { get; }
 
     public EncodedDocument Index => _index.Value;
 

@@ -1,5 +1,6 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.OpenApi;
+using Ballast.ApiServer.Discovery;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
 using Microsoft.AspNetCore.Http;
@@ -8,7 +9,7 @@ namespace Ballast.ApiServer.OpenApi;
 
 /// <summary>Serves <c>/openapi/v2</c> and <c>/openapi/v3</c>; a client that has a document already, and says its hash, is told
 /// so.</summary>
-public sealed class OpenApiEndpoints(IResourceCatalog catalog)
+public sealed class OpenApiEndpoints(IResourceCatalog catalog, Func<IReadOnlyList<ExtensionApi>> extensions)
 {
     private volatile OpenApiDocuments? _documents;
 
@@ -16,10 +17,10 @@ public sealed class OpenApiEndpoints(IResourceCatalog catalog)
     {
         get
         {
-            var definitions = catalog.Definitions;
+            var (definitions, apis) = (catalog.Definitions, extensions());
             var current = _documents;
-            if (current is null || !ReferenceEquals(current.Definitions, definitions))
-                _documents = current = new OpenApiDocuments(definitions);
+            if (current is null || !ReferenceEquals(current.Definitions, definitions) || !current.Extensions.SequenceEqual(apis))
+                _documents = current = new OpenApiDocuments(definitions, apis);
             return current;
         }
     }

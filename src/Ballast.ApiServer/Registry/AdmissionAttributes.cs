@@ -8,6 +8,7 @@ public enum AdmissionOperation
     Create,
     Update,
     Delete,
+    Connect,
 }
 
 /// <summary>A write on its way to storage: upstream's <c>admission.Attributes</c>.</summary>
@@ -27,6 +28,15 @@ public sealed record AdmissionAttributes(
 {
     /// <summary>The object's name; empty for one whose name is yet to be generated.</summary>
     public string Name => Request.Name.Length > 0 ? Request.Name : Document?.Name ?? Old?.Name ?? "";
+
+    /// <summary>Null unless it is a deletion.</summary>
+    public DeleteOptions? DeleteOptions { get; init; }
+
+    /// <summary>A TokenReview, a SubjectAccessReview or the like: a question, of which nothing is stored.</summary>
+    public bool IsReview => Definition.Group is "authentication.k8s.io" or "authorization.k8s.io";
+
+    /// <summary>Null until a mutating webhook or policy matches.</summary>
+    internal Reinvocation? Reinvocation { get; set; }
 
     public bool Is(string group, string resource, string subresource = "") =>
         Definition.Resource == resource && Definition.Group == group && Request.Subresource == subresource;

@@ -84,6 +84,17 @@ public sealed class LargeObjects(int most)
             all.Leave(this);
         }
 
+        /// <summary>Gives it back until <paramref name="answer"/> is there.</summary>
+        public async Task<T> YieldUntilAsync<T>(Task<T> answer, CancellationToken cancel)
+        {
+            var wasTaken = _begin is not null;
+            Dispose();
+            var result = await answer;
+            if (wasTaken)
+                await TakeAsync(LargeFrom, cancel);
+            return result;
+        }
+
         internal bool TryBegin() => _begin!.TrySetResult();
     }
 }

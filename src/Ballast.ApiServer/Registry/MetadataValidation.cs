@@ -64,7 +64,8 @@ internal static class MetadataValidation
             );
     }
 
-    private static IEnumerable<FieldError> ValidateMaps(JsonObject document)
+    /// <summary>Labels and annotations.</summary>
+    public static IEnumerable<FieldError> ValidateMaps(JsonObject document)
     {
         foreach (var (key, value) in document.Labels ?? [])
         {

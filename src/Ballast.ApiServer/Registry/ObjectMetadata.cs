@@ -17,11 +17,18 @@ internal static class ObjectMetadata
         "selfLink",
     ];
 
-    public static void PrepareForCreate(JsonObject document, bool hasGeneration, TimeProvider time)
+    /// <summary>Removes what only the server may set, so that a new object cannot tell a webhook that it is being deleted.</summary>
+    public static void Wipe(JsonObject document)
     {
         var metadata = document.Metadata;
         foreach (var field in ServerOwned)
             metadata.Remove(field);
+    }
+
+    public static void PrepareForCreate(JsonObject document, bool hasGeneration, TimeProvider time)
+    {
+        Wipe(document);
+        var metadata = document.Metadata;
         metadata["uid"] = Guid.NewGuid().ToString();
         metadata["creationTimestamp"] = KubernetesTime.Format(time.GetUtcNow());
         if (hasGeneration)

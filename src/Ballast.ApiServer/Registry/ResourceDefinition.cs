@@ -50,6 +50,9 @@ public sealed record ResourceDefinition
 
     public required IResourceStrategy Strategy { get; init; }
 
+    /// <summary>Between the versions of a custom resource; null for built-in ones.</summary>
+    public IVersionConversion? Conversion { get; init; }
+
     /// <summary>By name: <c>status</c>, <c>scale</c>, <c>binding</c> …; in discovery's order.</summary>
     public IReadOnlyDictionary<string, Subresource> Subresources { get; init; } = new Dictionary<string, Subresource>();
 

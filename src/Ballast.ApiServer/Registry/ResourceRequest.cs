@@ -40,6 +40,12 @@ public sealed record ResourceRequest(UserInfo User, string Namespace, string Nam
     /// <summary>What the client's writes depend on besides; null for most.</summary>
     public LeaseFence? Fence { get; init; }
 
+    /// <summary>Webhooks and policies do not see this write. It follows from one that they saw, as a deletion from an eviction.</summary>
+    public bool SkipsDynamicAdmission { get; init; }
+
+    /// <summary>Waits for another server without keeping other large objects waiting.</summary>
+    public Task<T> WaitForAsync<T>(Task<T> answer, CancellationToken cancel) => Turn?.YieldUntilAsync(answer, cancel) ?? answer;
+
     /// <summary>Makes a write of <paramref name="objects"/>, fenced where the client asks for it.</summary>
     /// <exception cref="StatusException">The client does not hold its Lease.</exception>
     public Task<T> WriteAsync<T>(

@@ -40,6 +40,7 @@ public sealed partial class ResourceStore(
         // Here and on updates before the server adds anything: that belongs to nobody.
         FieldOwnership.Track(request, null, document, definition, time);
         var place = await PlaceAsync(request, cancel);
+        ObjectMetadata.Wipe(document);
         await admission.MutateAsync(new(AdmissionOperation.Create, definition, request, document, null), cancel);
         ObjectMetadata.PrepareForCreate(document, strategy.HasGeneration, time);
         strategy.PrepareForCreate(document);
@@ -65,10 +66,13 @@ public sealed partial class ResourceStore(
             }
             catch (StorageException moved) when (moved.Error == StorageError.ConditionFailed)
             {
-                // The namespace is not what admission saw: it decides again.
+                // The namespace is not what admission saw: it decides again. Webhooks and policies must not mutate twice.
                 _ = await Namespaces.GetAsync(request.Namespace, ReadConsistency.Linearizable, cancel);
                 place = await PlaceAsync(request, cancel);
-                await admission.MutateAsync(new(AdmissionOperation.Create, definition, request, document, null), cancel);
+                await admission.MutateAsync(
+                    new(AdmissionOperation.Create, definition, request with { SkipsDynamicAdmission = true }, document, null),
+                    cancel
+                );
             }
             catch (StorageException failure)
             {
@@ -119,7 +123,9 @@ public sealed partial class ResourceStore(
             }
             catch (StatusException) when (!isNewest)
             {
-                // Refused on what the cache has; only the newest object decides.
+                // Only the newest object decides. If that was the one, webhooks are not asked a second time.
+                if (await IsNewestAsync(request, current, cancel))
+                    throw;
             }
             (current, isNewest) = (await ReadAsync(request, ReadConsistency.Linearizable, cancel), true);
         }
@@ -151,7 +157,11 @@ public sealed partial class ResourceStore(
             {
                 throw failure.ToStatus(definition.GroupResource, request.Name);
             }
-            catch (Exception stale) when (!isNewest && stale is StatusException or StorageException) { }
+            catch (Exception stale) when (!isNewest && stale is StatusException or StorageException)
+            {
+                if (stale is StatusException && await IsNewestAsync(request, current, cancel))
+                    throw;
+            }
             (current, isNewest) = (await ReadAsync(request, ReadConsistency.Linearizable, cancel), true);
         }
     }
@@ -192,7 +202,7 @@ public sealed partial class ResourceStore(
             return await RemoveAsync(request, current, document, cancel);
         var json = Documents.Encode(document);
         if (json.AsSpan().SequenceEqual(Documents.Encode(old)))
-            return isNewest ? current : null;
+            return isNewest || await IsNewestAsync(request, current, cancel) ? current : null;
         if (request.DryRun)
             return current with { Json = Documents.Encode(WithVersion(document, current)) };
         if (definition.Effects is not { } effects)
@@ -230,7 +240,7 @@ public sealed partial class ResourceStore(
     {
         var document = current.ToDocument();
         CheckPreconditions(options, document);
-        var write = new AdmissionAttributes(AdmissionOperation.Delete, definition, request, null, document);
+        var write = new AdmissionAttributes(AdmissionOperation.Delete, definition, request, null, document) { DeleteOptions = options };
         await admission.MutateAsync(write, cancel);
         await admission.ValidateAsync(write, cancel);
         switch (Deletion.Plan(document, definition.Strategy, options, time.GetUtcNow()))
@@ -243,7 +253,7 @@ public sealed partial class ResourceStore(
                 ObjectMetadata.Tidy(document);
                 return (await PutAsync(request, current, Documents.Encode(document), definition.Strategy, cancel), false);
             default:
-                return isNewest ? (current, false) : null;
+                return isNewest || await IsNewestAsync(request, current, cancel) ? (current, false) : null;
         }
     }
 
@@ -348,6 +358,9 @@ public sealed partial class ResourceStore(
             throw failure.ToStatus(definition.GroupResource, request.Name);
         }
     }
+
+    private async Task<bool> IsNewestAsync(ResourceRequest request, StoredObject? cached, CancellationToken cancel) =>
+        (await ReadAsync(request, ReadConsistency.Linearizable, cancel))?.Version == cached?.Version;
 
     /// <summary>A patch of a few bytes may be for a large object.</summary>
     private static Task TakeTurnAsync(ResourceRequest request, StoredObject? current, CancellationToken cancel) =>

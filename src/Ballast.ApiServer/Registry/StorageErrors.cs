@@ -22,6 +22,7 @@ public static class StorageErrors
                 StorageError.TooLargeVersion => StatusException.TooLargeResourceVersion(askedVersion, failure.Version),
                 // As upstream hands it on.
                 StorageError.TooLarge => StatusException.Unknown("etcdserver: request is too large"),
+                StorageError.NotConverted => StatusException.Unknown(failure.Message),
                 StorageError.Unavailable => StatusException.ServiceUnavailable(
                     $"etcd is not available, nothing was written: {failure.Message}"
                 ),

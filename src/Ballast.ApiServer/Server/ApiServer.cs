@@ -9,6 +9,7 @@ using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Authorization.Reviews;
 using Ballast.ApiServer.Bootstrap;
 using Ballast.ApiServer.CustomResources;
+using Ballast.ApiServer.CustomResources.Conversion;
 using Ballast.ApiServer.Discovery;
 using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Groups.Core;
@@ -53,6 +54,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ServiceAllocationRepair _serviceAllocations;
     private readonly CustomResourceController _customResources;
+    private readonly ServerExtensions _extensions;
     private readonly ServerLifecycle _lifecycle = new();
     private readonly WebApplication _web;
     private readonly CancellationTokenSource _stopBackground = new();
@@ -79,7 +81,7 @@ public sealed class ApiServer : IAsyncDisposable
         var storeLog = context.Logs.CreateLogger<ResourceStore>();
         Func<ResourceDefinition, IResourceStore> makeStore = definition => new ResourceStore(
             definition,
-            _storage.Open(definition.StoragePrefix, definition.GroupResource),
+            ConvertingStore.Wrap(_storage.Open(definition.StoragePrefix, definition.GroupResource), definition),
             _catalog!,
             admission!,
             context.Time,
@@ -89,8 +91,16 @@ public sealed class ApiServer : IAsyncDisposable
         var security = options.ToAuthentication();
         var authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
         _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs);
+        _extensions = new ServerExtensions(options, security.RequestHeader, _catalog, _authorization.Authorizer, context);
         admission = new AdmissionChain(
-            AdmissionPlugins.Create(options.EnableAdmissionPlugins, options.DisableAdmissionPlugins, _catalog, _authorization, context.Time)
+            AdmissionPlugins.Create(
+                options.EnableAdmissionPlugins,
+                options.DisableAdmissionPlugins,
+                _catalog,
+                _authorization,
+                context.Time,
+                _extensions.Admission.Plugins
+            )
         );
         // The others of the control plane are on this host, and listen where this server does where that is a loopback address.
         _componentStatuses = new ComponentHealth(
@@ -118,6 +128,7 @@ public sealed class ApiServer : IAsyncDisposable
             _catalog,
             _storage,
             makeStore,
+            _extensions.Backends,
             context.Time,
             context.Logs.CreateLogger<CustomResourceController>()
         );
@@ -143,7 +154,7 @@ public sealed class ApiServer : IAsyncDisposable
             context.Logs.CreateLogger<ServiceAllocationRepair>()
         );
 
-        var discovery = new DiscoveryEndpoints(_catalog, $"{options.AdvertiseAddress}:{options.SecurePort}");
+        var discovery = new DiscoveryEndpoints(_catalog, _extensions.Aggregator.Apis, $"{options.AdvertiseAddress}:{options.SecurePort}");
         var chain = new HandlerChain(
             authentication.Authenticator,
             new Impersonation(_authorization.Authorizer),
@@ -155,12 +166,15 @@ public sealed class ApiServer : IAsyncDisposable
                 () => discovery.Paths
             ),
             new ResourceHandlers(_catalog, admission, options.MinRequestTimeout, context.Time),
-            () => _customResources.NotReadyBecause,
+            () => _customResources.NotReadyBecause ?? _extensions.Aggregator.NotReadyBecause,
             _lifecycle,
             options.RequestTimeout,
             context.Time,
             context.Logs.CreateLogger<HandlerChain>()
-        );
+        )
+        {
+            Extensions = _extensions.Aggregator.Route,
+        };
         var certificate = SecureServing.CertificateFrom(
             options.TlsCertFile,
             options.TlsPrivateKeyFile,
@@ -189,6 +203,7 @@ public sealed class ApiServer : IAsyncDisposable
             Observed("authorization", () => _authorization.RunAsync(stop)),
             Observed("bootstrap", () => _bootstrap.RunAsync(_catalog, stop)),
             Observed("custom resources", () => _customResources.RunAsync(stop)),
+            Observed("extensions", () => _extensions.RunAsync(stop)),
             Observed("service allocations", () => _serviceAllocations.RunAsync(stop))
         );
         _registration = Observed("kubernetes service", () => _kubernetesService.RunAsync(stop));
@@ -258,7 +273,7 @@ public sealed class ApiServer : IAsyncDisposable
         yield return new("/version", request => Answer.DocumentAsync(request, 200, KubernetesVersion.Document));
         yield return new(IssuerDiscovery.ConfigurationPath, request => Answer.RawAsync(request, MediaTypes.Json, issuer.Configuration));
         yield return new(IssuerDiscovery.KeysPath, request => Answer.RawAsync(request, "application/jwk-set+json", issuer.Keys));
-        var openApi = new OpenApiEndpoints(_catalog);
+        var openApi = new OpenApiEndpoints(_catalog, _extensions.Aggregator.Apis);
         yield return new("/openapi/v2", openApi.ServeV2Async);
         yield return new("/openapi/v3", openApi.ServeV3Async, IsPrefix: true);
         yield return new("/api", discovery.ServeAsync, IsPrefix: true);
@@ -269,7 +284,9 @@ public sealed class ApiServer : IAsyncDisposable
     {
         var etcd = new HealthCheck("etcd", _storage.ProbeAsync);
         var etcdReady = new HealthCheck("etcd-readiness", _storage.ProbeAsync);
-        var caches = new HealthCheck("informer-sync", _ => new(_storage.NotReadyBecause ?? _customResources.NotReadyBecause));
+        var caches = new HealthCheck("informer-sync", _ =>
+            new(_storage.NotReadyBecause ?? _customResources.NotReadyBecause ?? _extensions.Aggregator.NotReadyBecause)
+        );
         var log = new HealthCheck("log", _ => default);
         var shutdown = new HealthCheck("shutdown", _ => new(_lifecycle.IsShuttingDown ? "process is shutting down" : null));
         yield return new("/healthz", [HealthCheck.Ping, log, etcd, .. _bootstrap.Checks], Failed);

@@ -26,6 +26,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<IReadOnlyList<string>> _requestHeaderUsernames;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderGroups;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderExtra;
+    private readonly ExtensionFlags _extensions;
     private readonly Flag<string> _kubeletCertificate;
     private readonly Flag<string> _kubeletKey;
     private readonly Flag<string> _kubeletCa;
@@ -93,6 +94,7 @@ internal sealed class ApiServerFlags
         _requestHeaderUsernames = flags.StringSlice("requestheader-username-headers", [], "Request headers to inspect for usernames.");
         _requestHeaderGroups = flags.StringSlice("requestheader-group-headers", [], "Request headers to inspect for groups.");
         _requestHeaderExtra = flags.StringSlice("requestheader-extra-headers-prefix", [], "Request header prefixes to inspect.");
+        _extensions = new(flags);
         _kubeletCertificate = flags.String("kubelet-client-certificate", "", "Path to a client cert file for TLS.");
         _kubeletKey = flags.String("kubelet-client-key", "", "Path to a client key file for TLS.");
         _kubeletCa = flags.String(
@@ -198,8 +200,6 @@ internal sealed class ApiServerFlags
                 + "load balancer again. Min is 0 (off), Max is .02 (1/50 requests); .001 (1/1000) is a recommended starting point."
         );
 
-        flags.Accepted("proxy-client-cert-file", "there is no aggregation layer that would use it.");
-        flags.Accepted("proxy-client-key-file", "there is no aggregation layer that would use it.");
         flags.Accepted("profiling", "there is no profiler on the serving port.");
         flags.Accepted("feature-gates", "no feature is behind a gate.");
         flags.Accepted("runtime-config", "every version is served that is built in.");
@@ -207,7 +207,7 @@ internal sealed class ApiServerFlags
         flags.Accepted("storage-media-type", "objects are stored as JSON.");
         flags.Accepted("watch-cache", "every resource has one.");
         flags.Accepted("default-watch-cache-size", "caches size themselves.");
-        flags.Accepted("enable-aggregator-routing", "there is no aggregation layer.");
+        flags.Accepted("enable-aggregator-routing", "Services are always reached at their endpoints.");
         flags.Accepted("endpoint-reconciler-type", "it is lease.");
         flags.Accepted("apiserver-count", "leases count the servers.");
         flags.Accepted("kubelet-https", "kubelets are only spoken to over HTTPS.");
@@ -243,6 +243,7 @@ internal sealed class ApiServerFlags
             RequestHeaderUsernameHeaders = _requestHeaderUsernames.Value,
             RequestHeaderGroupHeaders = _requestHeaderGroups.Value,
             RequestHeaderExtraHeadersPrefix = _requestHeaderExtra.Value,
+            Extensions = _extensions.ToOptions(),
             KubeletClientCertificate = _kubeletCertificate.Value,
             KubeletClientKey = _kubeletKey.Value,
             KubeletCertificateAuthority = _kubeletCa.Value,

@@ -40,6 +40,8 @@ public sealed record ApiServerOptions
 
     public IReadOnlyList<string> RequestHeaderExtraHeadersPrefix { get; init; } = [];
 
+    public ExtensionOptions Extensions { get; init; } = new();
+
     public string KubeletClientCertificate { get; init; } = "";
 
     public string KubeletClientKey { get; init; } = "";

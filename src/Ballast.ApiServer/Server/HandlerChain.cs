@@ -42,6 +42,9 @@ public sealed class HandlerChain(
     ILogger<HandlerChain> log
 )
 {
+    /// <summary>Finds the extension API server that a request is for; null if it is for this server.</summary>
+    public Func<RequestInfo, Func<ApiRequest, Task>?> Extensions { get; init; } = _ => null;
+
     public async Task HandleAsync(HttpContext http)
     {
         var started = time.GetTimestamp();
@@ -84,7 +87,9 @@ public sealed class HandlerChain(
 
             // The answer.
             using var tracked = request.Info.IsLongRunning ? RequestMetrics.TrackLongRunning(request) : null;
-            if (request.Info.IsResourceRequest ? !await resources.TryServeAsync(request) : !await paths.TryServeAsync(request))
+            if (Extensions(request.Info) is { } forward)
+                await forward(request);
+            else if (request.Info.IsResourceRequest ? !await resources.TryServeAsync(request) : !await paths.TryServeAsync(request))
                 await Answer.TextAsync(request, StatusCodes.Status404NotFound, "404 page not found\n");
         }
         catch (StatusException failure)

@@ -29,6 +29,9 @@ public enum StorageError
 
     /// <summary>etcd holds something under the resource's prefix that is not a JSON object; the message names its key.</summary>
     Corrupt,
+
+    /// <summary>A conversion webhook failed. In a write, that may have been on the way back, after the object was stored.</summary>
+    NotConverted,
 }
 
 /// <summary>A storage operation's failure. <see cref="Current"/> is the object that a Conflict was lost to.</summary>

@@ -252,7 +252,7 @@ internal sealed class Checker
         foreach (var field in literal.Fields)
         {
             var given = VisitOptional(field.Value, field.IsOptional);
-            if (type is null)
+            if (type is null || literal.Declared!.IsOpen)
                 continue;
             if (!type.Fields.TryGetValue(field.Name, out var wanted))
                 _source.Report(field.Position, $"undefined field '{field.Name}'");

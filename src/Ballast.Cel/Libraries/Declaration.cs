@@ -15,4 +15,8 @@ internal sealed class Declaration(string name, CelType type, CelValue? constant 
 /// <summary>A type whose objects expressions can make.</summary>
 /// <param name="Type">With its fields.</param>
 /// <param name="Create">Makes one of the fields that are set; an error where they do not do.</param>
-internal sealed record ObjectType(CelType Type, Func<IReadOnlyDictionary<string, CelValue>, CelValue> Create);
+internal sealed record ObjectType(CelType Type, Func<IReadOnlyDictionary<string, CelValue>, CelValue> Create)
+{
+    /// <summary>It takes any field, and so do the types below it, such as <c>Object.spec</c>.</summary>
+    public bool IsOpen { get; init; }
+}

@@ -163,8 +163,6 @@ internal static class MinimalObjects
           version: v1
           groupPriorityMinimum: 100
           versionPriority: 100
-          insecureSkipTLSVerify: true
-          service: {namespace: default, name: none}
         ---
         apiVersion: apps/v1
         kind: ControllerRevision

@@ -103,7 +103,7 @@ public sealed class DefinitionValidationTests
     [InlineData(
         "conversion",
         """{"strategy":"Webhook"}""",
-        "spec.conversion.strategy: Forbidden: conversion webhooks are not supported by this server yet"
+        "spec.conversion.webhookClientConfig: Required value: required when strategy is set to Webhook"
     )]
     [InlineData(
         "versions.0.subresources.scale.specReplicasPath",

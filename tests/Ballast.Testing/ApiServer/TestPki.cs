@@ -35,6 +35,9 @@ public sealed class TestPki : IDisposable
     public X509Certificate2 Client(string user, params IEnumerable<string> groups) =>
         Issue(string.Join(',', groups.Select(g => $"O={g}").Append($"CN={user}")), "1.3.6.1.5.5.7.3.2");
 
+    /// <summary>A server's certificate with its key, for the loopback address and <paramref name="dnsName"/>.</summary>
+    public X509Certificate2 Server(string dnsName) => Issue($"CN={dnsName}", "1.3.6.1.5.5.7.3.1", dnsName);
+
     /// <summary>Writes <c>NAME.crt</c> and <c>NAME.key</c>.</summary>
     public void Write(string name, X509Certificate2 certificate)
     {

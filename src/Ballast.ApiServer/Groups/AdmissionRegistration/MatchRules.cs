@@ -47,8 +47,7 @@ internal static class MatchRules
         }
     }
 
-    /// <summary>Conditions in CEL; what they say is not looked into.</summary>
-    public static void CheckConditions(Field conditions)
+    public static void CheckConditions(Field conditions, ExpressionCompiler compiler)
     {
         conditions.MaxItems(MaxConditions);
         conditions.UniqueItems("name");
@@ -56,6 +55,7 @@ internal static class MatchRules
         {
             if (string.IsNullOrWhiteSpace(condition["expression"].Text))
                 condition["expression"].Missing();
+            AdmissionExpression.Check(condition["expression"], compiler.MatchCondition);
             if (condition["name"].Required())
                 condition["name"].QualifiedName();
         }

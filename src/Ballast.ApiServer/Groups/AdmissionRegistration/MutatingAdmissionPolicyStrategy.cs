@@ -11,16 +11,19 @@ internal sealed class MutatingAdmissionPolicyStrategy : PolicyStrategy
         ("JSONPatch", "jsonPatch"),
     ];
 
-    protected override void CheckAction(Field document)
+    protected override void CheckAction(Field document, ExpressionCompiler compiler)
     {
         var spec = document["spec"];
         spec["mutations"].Required("mutations must contain at least one item");
         foreach (var mutation in spec["mutations"].Items)
-            CheckMutation(mutation);
+            CheckMutation(mutation, compiler);
+        foreach (var operation in spec["matchConstraints"]["resourceRules"].Items.SelectMany(rule => rule["operations"].Items))
+            if (operation.Text == "DELETE")
+                operation.OneOf("*", "CONNECT", "CREATE", "UPDATE");
         spec["reinvocationPolicy"].RequiredOneOf("IfNeeded", "Never");
     }
 
-    private static void CheckMutation(Field mutation)
+    private static void CheckMutation(Field mutation, ExpressionCompiler compiler)
     {
         var type = mutation["patchType"];
         type.RequiredOneOf("ApplyConfiguration", "JSONPatch");
@@ -32,7 +35,7 @@ internal sealed class MutatingAdmissionPolicyStrategy : PolicyStrategy
             else if (type.Text == name && !patch.IsPresent)
                 patch.Missing($"must be specified when patchType is {name}");
             else if (type.Text == name)
-                CheckExpression(patch["expression"]);
+                CheckExpression(patch["expression"], name == "JSONPatch" ? compiler.JsonPatch : compiler.ApplyConfiguration);
         }
     }
 }

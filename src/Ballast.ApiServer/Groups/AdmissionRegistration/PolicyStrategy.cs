@@ -32,19 +32,21 @@ internal abstract class PolicyStrategy : ResourceStrategy
         {
             spec["matchConstraints"].Missing();
         }
-        MatchRules.CheckConditions(spec["matchConditions"]);
-        foreach (var variable in spec["variables"].Items)
-            CheckVariable(variable);
-        CheckAction(document);
+        var compiler = new ExpressionCompiler(spec.Object);
+        MatchRules.CheckConditions(spec["matchConditions"], compiler);
+        foreach (var (variable, compiled) in spec["variables"].Items.Zip(compiler.Variables))
+            CheckVariable(variable, compiled.Expression);
+        CheckAction(document, compiler);
     }
 
     /// <summary>What the policy does with the requests it looks at.</summary>
-    protected abstract void CheckAction(Field document);
+    protected abstract void CheckAction(Field document, ExpressionCompiler compiler);
 
-    protected static void CheckExpression(Field expression)
+    protected static void CheckExpression(Field expression, Func<string, AdmissionExpression> compile)
     {
         if (string.IsNullOrWhiteSpace(expression.Text))
             expression.Missing("expression is not specified");
+        AdmissionExpression.Check(expression, compile);
     }
 
     private static void CheckParamKind(Field reference)
@@ -72,13 +74,13 @@ internal abstract class PolicyStrategy : ResourceStrategy
             apiVersion.Add(FieldError.Invalid(apiVersion.Path, parts[^1], problems));
     }
 
-    private static void CheckVariable(Field variable)
+    private static void CheckVariable(Field variable, AdmissionExpression compiled)
     {
         var name = variable["name"];
         if (string.IsNullOrWhiteSpace(name.Text))
             name.Missing("name is not specified");
         else if (NameRules.CIdentifier(name.Text).Any())
             name.Invalid("name is not a valid CEL identifier");
-        CheckExpression(variable["expression"]);
+        CheckExpression(variable["expression"], _ => compiled);
     }
 }

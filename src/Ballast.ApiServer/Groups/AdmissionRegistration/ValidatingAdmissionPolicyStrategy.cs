@@ -8,7 +8,7 @@ internal sealed class ValidatingAdmissionPolicyStrategy : PolicyStrategy
     private const int MaxAuditAnnotations = 20;
     private const int MaxValueExpressionBytes = 5 * 1024;
 
-    protected override void CheckAction(Field document)
+    protected override void CheckAction(Field document, ExpressionCompiler compiler)
     {
         var (validations, annotations) = (document["spec"]["validations"], document["spec"]["auditAnnotations"]);
         if (validations.IsEmpty && annotations.IsEmpty)
@@ -18,20 +18,21 @@ internal sealed class ValidatingAdmissionPolicyStrategy : PolicyStrategy
             return;
         }
         foreach (var validation in validations.Items)
-            CheckValidation(validation);
+            CheckValidation(validation, compiler);
         if (annotations.Items.Count() > MaxAuditAnnotations)
             annotations.Invalid($"must not have more than {MaxAuditAnnotations} auditAnnotations");
         foreach (var annotation in annotations.Items)
-            CheckAnnotation(annotation, document["metadata"]["name"].Text);
+            CheckAnnotation(annotation, document["metadata"]["name"].Text, compiler);
         annotations.UniqueItems("key");
     }
 
-    private static void CheckValidation(Field validation)
+    private static void CheckValidation(Field validation, ExpressionCompiler compiler)
     {
-        CheckExpression(validation["expression"]);
+        CheckExpression(validation["expression"], compiler.Validation);
         var (message, expression) = (validation["message"], validation["messageExpression"]);
         if (!expression.IsEmpty && string.IsNullOrWhiteSpace(expression.Text))
             expression.Invalid("must be non-empty if specified");
+        AdmissionExpression.Check(expression, compiler.Message);
         if (!message.IsEmpty && string.IsNullOrWhiteSpace(message.Text))
             message.Invalid("message must be non-empty if specified");
         else if (message.Text.Trim().Contains('\n', StringComparison.Ordinal))
@@ -40,7 +41,7 @@ internal sealed class ValidatingAdmissionPolicyStrategy : PolicyStrategy
     }
 
     /// <summary>It is written under the policy's name.</summary>
-    private static void CheckAnnotation(Field annotation, string policy)
+    private static void CheckAnnotation(Field annotation, string policy, ExpressionCompiler compiler)
     {
         var (key, value) = (annotation["key"], annotation["valueExpression"]);
         if (policy.Length > 0 && !key.IsEmpty)
@@ -51,5 +52,6 @@ internal sealed class ValidatingAdmissionPolicyStrategy : PolicyStrategy
             value.Missing("valueExpression is not specified");
         else
             value.MaxLength(MaxValueExpressionBytes);
+        AdmissionExpression.Check(value, compiler.AuditValue);
     }
 }

@@ -52,11 +52,12 @@ internal sealed class WebhookConfigurationStrategy(bool mutating) : ResourceStra
         webhook["namespaceSelector"].LabelSelector();
         webhook["objectSelector"].LabelSelector();
         CheckClientConfig(webhook["clientConfig"]);
-        MatchRules.CheckConditions(webhook["matchConditions"]);
+        if (!webhook["matchConditions"].IsEmpty)
+            MatchRules.CheckConditions(webhook["matchConditions"], new(null));
         CheckVersions(webhook["admissionReviewVersions"]);
     }
 
-    private static void CheckVersions(Field versions)
+    public static void CheckVersions(Field versions)
     {
         if (!versions.Required("must specify one of v1, v1beta1"))
             return;
@@ -72,7 +73,7 @@ internal sealed class WebhookConfigurationStrategy(bool mutating) : ResourceStra
             versions.Invalid("must include at least one of v1, v1beta1");
     }
 
-    private static void CheckClientConfig(Field config)
+    public static void CheckClientConfig(Field config)
     {
         if (config["url"].IsPresent == config["service"].IsPresent)
         {

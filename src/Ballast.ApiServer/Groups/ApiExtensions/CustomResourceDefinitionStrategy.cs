@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
+using Ballast.ApiServer.Groups.AdmissionRegistration;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
 
@@ -8,8 +9,6 @@ namespace Ballast.ApiServer.Groups.ApiExtensions;
 
 internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : ResourceStrategy
 {
-    private const string ApprovalAnnotation = "api-approved.kubernetes.io";
-
     public override void Default(JsonObject document)
     {
         if (document["spec"] is not JsonObject spec)
@@ -20,20 +19,27 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
         if (names.Text("listKind").Length == 0 && names.Text("kind") is { Length: > 0 } item)
             names["listKind"] = item + "List";
         spec.ObjectAt("conversion").SetDefault("strategy", "None");
+        spec.Object("conversion", "webhook", "clientConfig", "service")?.SetDefault("port", 443);
     }
 
     /// <summary>What was ever stored must be known, to read it again.</summary>
-    public override void PrepareForCreate(JsonObject document) =>
+    public override void PrepareForCreate(JsonObject document)
+    {
         document["status"] = new JsonObject
         {
             ["conditions"] = new JsonArray(),
             ["acceptedNames"] = new JsonObject { ["plural"] = "", ["kind"] = "" },
             ["storedVersions"] = new JsonArray([.. StorageVersions(document).Select(v => (JsonNode)v)]),
         };
+        ApiApproval.SetCondition(document, time.GetUtcNow());
+    }
+
+    public override IEnumerable<string> Warnings(JsonObject document, JsonObject? old) => SchemaFormats.Warnings(document, old);
 
     public override void PrepareForUpdate(JsonObject document, JsonObject old)
     {
         base.PrepareForUpdate(document, old);
+        ApiApproval.SetCondition(document, time.GetUtcNow());
         var stored = document.Strings("status", "storedVersions").ToList();
         var added = StorageVersions(document).Except(stored).ToList();
         if (added.Count > 0)
@@ -113,20 +119,7 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
             group.Invalid(string.Join(',', problems));
         else if (!group.Text.Contains('.', StringComparison.Ordinal))
             group.Invalid("should be a domain with at least one dot");
-        var isProtected =
-            group.Text is "k8s.io" or "kubernetes.io"
-            || group.Text.EndsWith(".k8s.io", StringComparison.Ordinal)
-            || group.Text.EndsWith(".kubernetes.io", StringComparison.Ordinal);
-        var approval = document["metadata"]["annotations"][ApprovalAnnotation];
-        if (isProtected && approval.IsEmpty)
-        {
-            approval
-                .At(FieldPath.Of("metadata").Child("annotations").Key(ApprovalAnnotation))
-                .Missing(
-                    $"protected groups must have approval annotation \"{ApprovalAnnotation}\", see "
-                        + "https://github.com/kubernetes/enhancements/pull/1111"
-                );
-        }
+        ApiApproval.Check(document);
     }
 
     private static void CheckNames(Field names)
@@ -150,8 +143,21 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
     {
         conversion["strategy"].RequiredOneOf("None", "Webhook");
         if (conversion["strategy"].Text == "Webhook")
-            conversion["strategy"].Forbidden("conversion webhooks are not supported by this server yet");
+            CheckWebhook(conversion);
         else if (conversion["webhook"].IsPresent)
             conversion["webhook"].Forbidden("should not be set when strategy is not set to Webhook");
+    }
+
+    /// <summary>Errors name the fields as upstream's do, by their older names.</summary>
+    private static void CheckWebhook(Field conversion)
+    {
+        var config = conversion["webhook"]["clientConfig"].At(conversion.Path.Child("webhookClientConfig"));
+        if (config.IsPresent)
+            WebhookConfigurationStrategy.CheckClientConfig(config);
+        else
+            config.Missing("required when strategy is set to Webhook");
+        WebhookConfigurationStrategy.CheckVersions(
+            conversion["webhook"]["conversionReviewVersions"].At(conversion.Path.Child("conversionReviewVersions"))
+        );
     }
 }

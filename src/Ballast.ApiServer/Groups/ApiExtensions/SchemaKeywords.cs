@@ -40,7 +40,8 @@ internal static class SchemaKeywords
             Check(below);
     }
 
-    private static IEnumerable<Field> Below(Field schema)
+    /// <summary>The schemas directly inside a schema.</summary>
+    public static IEnumerable<Field> Below(Field schema)
     {
         foreach (var (_, property) in schema["properties"].Entries)
             yield return property;

@@ -61,8 +61,7 @@ internal static class StructuralSchema
             type.Missing(typeMissing);
         else if (isRoot && type.Text != "object")
             type.Invalid("must be object at the root");
-        else if (intOrString && type.Text.Length > 0)
-            type.Invalid("must be empty if x-kubernetes-int-or-string is true");
+
         if (embedded && schema["additionalProperties"].IsPresent)
             schema["additionalProperties"].Forbidden("must not be used if x-kubernetes-embedded-resource is set");
         if (embedded && !preserve && schema["properties"].IsEmpty)

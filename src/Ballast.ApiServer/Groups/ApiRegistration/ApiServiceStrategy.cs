@@ -34,6 +34,13 @@ internal sealed class ApiServiceStrategy : ResourceStrategy
         };
     }
 
+    public override void PrepareForUpdate(JsonObject document, JsonObject old)
+    {
+        base.PrepareForUpdate(document, old);
+        if (old.Has("spec", "service") != document.Has("spec", "service"))
+            PrepareForCreate(document);
+    }
+
     protected override void Check(Field document)
     {
         var spec = document["spec"];

@@ -5,6 +5,8 @@ namespace Ballast.ApiServer.Groups.ApiRegistration;
 /// <summary>The APIService of each group and version that the server serves itself. Their priorities give discovery its order.</summary>
 public static class LocalApiServices
 {
+    private static readonly (int, int) OfCustomResources = (1000, 100);
+
     private static readonly (string Group, string Version, int GroupPriority, int VersionPriority)[] Served =
     [
         ("", "v1", 18000, 1),
@@ -29,6 +31,12 @@ public static class LocalApiServices
         ("resource.k8s.io", "v1", 16200, 15),
         ("flowcontrol.apiserver.k8s.io", "v1", 16100, 21),
     ];
+
+    /// <summary>Where a group of this server stands among those of extension servers. Its own versions are ordered by their names.</summary>
+    public static (int Group, int Version) PriorityOf(string group) =>
+        group == "apiregistration.k8s.io"
+            ? (18000, 15)
+            : Served.Where(s => s.Group == group).Select(s => (s.GroupPriority, s.VersionPriority)).FirstOrDefault(OfCustomResources);
 
     public static IEnumerable<JsonObject> All =>
         Served.Select(s => new JsonObject

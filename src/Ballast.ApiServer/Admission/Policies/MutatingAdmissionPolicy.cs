@@ -1,0 +1,69 @@
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Admission.Expressions;
+using Ballast.ApiServer.Registry;
+using Prometheus;
+
+namespace Ballast.ApiServer.Admission.Policies;
+
+/// <summary>Applies MutatingAdmissionPolicies (KEP-3962), one mutation after the other.</summary>
+internal sealed class MutatingAdmissionPolicy(BoundPolicies policies, IResourceCatalog catalog) : IMutatingAdmission
+{
+    private static readonly Counter Checks = Metrics.CreateCounter(
+        "apiserver_mutating_admission_policy_check_total",
+        "Mutations of mutating admission policies that were applied or failed.",
+        ["policy", "policy_binding", "error_type"]
+    );
+
+    public string Name => "MutatingAdmissionPolicy";
+
+    public bool Handles(AdmissionOperation operation) => operation != AdmissionOperation.Delete;
+
+    public async ValueTask AdmitAsync(AdmissionAttributes attributes, CancellationToken cancel)
+    {
+        foreach (var match in await policies.MatchAsync(attributes, cancel))
+        {
+            var reinvocation = attributes.Reinvocation ??= new();
+            var id = $"{Name}/{match.Binding.Name}";
+            if (!reinvocation.ShouldInvoke(id, attributes.Document))
+                continue;
+            try
+            {
+                foreach (var parameter in await match.Binding.ParametersAsync(match.Policy, attributes.Request.Namespace, catalog, cancel))
+                    if (await (await match.BeginEvaluationAsync(parameter, cancel)).MatchesAsync(match.Policy.Conditions))
+                        await MutateAsync(match, parameter, cancel);
+            }
+            catch (EvaluationException failure)
+            {
+                Fail(match, failure);
+            }
+            if (match.Policy.WantsReinvocation)
+                reinvocation.InvokeAgainIfChanged(id, attributes.Document);
+        }
+    }
+
+    private static async Task MutateAsync(PolicyMatch match, JsonObject? parameter, CancellationToken cancel)
+    {
+        foreach (var mutation in match.Policy.Mutations)
+        {
+            var request = await match.Request.InVersionAsync(match.Version, cancel);
+            var evaluation = await match.BeginEvaluationAsync(parameter, cancel);
+            try
+            {
+                await request.ReplaceAsync(await mutation.ApplyAsync(request.Object!, request.Schema, evaluation), cancel);
+                Checks.WithLabels(match.Policy.Name, match.Binding.Name, "no_error").Inc();
+            }
+            catch (Exception failure) when (failure is EvaluationException or StatusException)
+            {
+                Fail(match, failure);
+            }
+        }
+    }
+
+    private static void Fail(PolicyMatch match, Exception failure)
+    {
+        Checks.WithLabels(match.Policy.Name, match.Binding.Name, "invalid_error").Inc();
+        if (!match.Policy.FailsOpen)
+            throw match.Deny(failure.Message);
+    }
+}

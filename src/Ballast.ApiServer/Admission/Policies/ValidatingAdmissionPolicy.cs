@@ -1,0 +1,114 @@
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Admission.Expressions;
+using Ballast.ApiServer.Registry;
+using Ballast.Cel;
+using Prometheus;
+
+namespace Ballast.ApiServer.Admission.Policies;
+
+/// <summary>Enforces ValidatingAdmissionPolicies (KEP-3488). All are evaluated, so a denied request still gets its warnings and audit.</summary>
+internal sealed class ValidatingAdmissionPolicy(BoundPolicies policies, IResourceCatalog catalog) : IValidatingAdmission
+{
+    private const int MaxAnnotationLength = 10 * 1024;
+
+    private static readonly Counter Checks = Metrics.CreateCounter(
+        "apiserver_validating_admission_policy_check_total",
+        "Checks of validating admission policies that did not pass, by the action taken.",
+        ["policy", "policy_binding", "error_type", "enforcement_action"]
+    );
+
+    public string Name => "ValidatingAdmissionPolicy";
+
+    public bool Handles(AdmissionOperation operation) => true;
+
+    public async ValueTask ValidateAsync(AdmissionAttributes attributes, CancellationToken cancel)
+    {
+        if (await policies.MatchAsync(attributes, cancel) is not { Length: > 0 } matches)
+            return;
+        var findings = new Findings(attributes.Request);
+        foreach (var match in matches)
+        {
+            try
+            {
+                foreach (var parameter in await match.Binding.ParametersAsync(match.Policy, attributes.Request.Namespace, catalog, cancel))
+                    await EvaluateAsync(match, await match.BeginEvaluationAsync(parameter, cancel), findings);
+            }
+            catch (EvaluationException misconfigured)
+            {
+                findings.Add(match, new(misconfigured.Message, IsError: true), ["Deny"]);
+            }
+        }
+        findings.Conclude();
+    }
+
+    private static async Task EvaluateAsync(PolicyMatch match, Evaluation evaluation, Findings findings)
+    {
+        try
+        {
+            if (!await evaluation.MatchesAsync(match.Policy.Conditions))
+                return;
+            foreach (var (index, validation) in match.Policy.Validations.Index())
+                if (await validation.CheckAsync(evaluation) is { } violation)
+                    findings.Add(match, violation with { Index = index }, match.Binding.Actions);
+            foreach (var (key, expression) in match.Policy.AuditAnnotations)
+                if (await evaluation.EvaluateAsync(expression) is { Kind: CelKind.String, AsString: { Length: > 0 } value })
+                    findings.Annotate($"{match.Policy.Name}/{key}", string.Concat(value.EnumerateRunes().Take(MaxAnnotationLength)));
+        }
+        catch (EvaluationException failure)
+        {
+            findings.Add(match, new(failure.Message, IsError: true), match.Binding.Actions);
+        }
+    }
+
+    /// <summary>What all policies have to say about one request.</summary>
+    private sealed class Findings(ResourceRequest request)
+    {
+        private readonly List<(string Key, string Value)> _annotations = [];
+        private readonly JsonArray _audited = [];
+        private StatusException? _denial;
+
+        public void Annotate(string key, string value) => _annotations.Add((key, value));
+
+        public void Add(PolicyMatch match, Violation violation, string[] actions)
+        {
+            var (policy, binding) = (match.Policy.Name, match.Binding.Name);
+            foreach (var action in violation.IsError && match.Policy.FailsOpen ? ["Allow"] : actions)
+            {
+                Checks.WithLabels(policy, binding, violation.IsError ? "invalid_error" : "no_error", action.ToLowerInvariant()).Inc();
+                if (action == "Deny")
+                    _denial ??= match.Deny(violation.Message, violation.Reason);
+                else if (action == "Warn")
+                    request.Warnings.Add(
+                        $"Validation failed for ValidatingAdmissionPolicy '{policy}' with binding '{binding}': {violation.Message}"
+                    );
+                else if (action == "Audit")
+                    _audited.Add(AuditRecord(match, violation));
+            }
+        }
+
+        /// <exception cref="StatusException">The first denial.</exception>
+        public void Conclude()
+        {
+            foreach (var values in _annotations.Distinct().GroupBy(a => a.Key, a => a.Value))
+                request.AuditAnnotations?.Add(values.Key, string.Join(", ", values));
+            if (_audited.Count > 0)
+                request.AuditAnnotations?.Add(
+                    "validation.policy.admission.k8s.io/validation_failure",
+                    System.Text.Encoding.UTF8.GetString(Documents.Encode(_audited))
+                );
+            if (_denial is not null)
+                throw _denial;
+        }
+
+        private static JsonNode AuditRecord(PolicyMatch match, Violation violation) =>
+            new JsonObject
+            {
+                ["message"] = violation.Message,
+                ["policy"] = match.Policy.Name,
+                ["binding"] = match.Binding.Name,
+                ["expressionIndex"] = violation.Index,
+                ["validationActions"] = new JsonArray([.. match.Binding.Actions]),
+            };
+    }
+}

@@ -1,0 +1,60 @@
+using Prometheus;
+
+namespace Ballast.ApiServer.Admission.Webhooks;
+
+/// <summary>Upstream's metrics of admission webhooks, and that of the fail-safe.</summary>
+internal static class WebhookMetrics
+{
+    private static readonly Histogram Duration = Metrics.CreateHistogram(
+        "apiserver_admission_webhook_admission_duration_seconds",
+        "Latency of admission webhooks in seconds.",
+        ["name", "type", "operation", "rejected"],
+        new() { Buckets = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25] }
+    );
+    private static readonly Counter Requests = Metrics.CreateCounter(
+        "apiserver_admission_webhook_request_total",
+        "Calls of admission webhooks.",
+        ["name", "type", "operation", "code", "rejected"]
+    );
+    private static readonly Counter Rejections = Metrics.CreateCounter(
+        "apiserver_admission_webhook_rejection_count",
+        "Requests that were rejected by an admission webhook, or because it failed.",
+        ["name", "type", "operation", "error_type", "rejection_code"]
+    );
+    private static readonly Counter FailOpen = Metrics.CreateCounter(
+        "apiserver_admission_webhook_fail_open_count",
+        "Requests that went on although an admission webhook failed.",
+        ["name", "type"]
+    );
+    private static readonly Counter FailSafe = Metrics.CreateCounter(
+        "apiserver_admission_webhook_fail_safe_total",
+        "Requests that bypassed an unreachable admission webhook because the cluster needs them to recover.",
+        ["name", "type", "resource"]
+    );
+    private static readonly Counter ConditionErrors = Metrics.CreateCounter(
+        "apiserver_admission_match_condition_evaluation_errors_total",
+        "Match conditions that could not be evaluated.",
+        ["name", "kind", "type", "operation"]
+    );
+
+    public static void Called(Webhook webhook, string operation, WebhookVerdict verdict, TimeSpan elapsed)
+    {
+        var rejected = verdict.Rejection is null ? "false" : "true";
+        var code = $"{(verdict.HasFailed ? 503 : verdict.Rejection?.Code ?? 200)}";
+        Duration.WithLabels(webhook.Name, TypeOf(webhook), operation, rejected).Observe(elapsed.TotalSeconds);
+        Requests.WithLabels(webhook.Name, TypeOf(webhook), operation, code, rejected).Inc();
+        if (verdict.Rejection is not null)
+            Rejections
+                .WithLabels(webhook.Name, TypeOf(webhook), operation, verdict.HasFailed ? "calling_webhook_error" : "no_error", code)
+                .Inc();
+        else if (verdict.HasFailed)
+            FailOpen.WithLabels(webhook.Name, TypeOf(webhook)).Inc();
+    }
+
+    public static void Bypassed(Webhook webhook, string resource) => FailSafe.WithLabels(webhook.Name, TypeOf(webhook), resource).Inc();
+
+    public static void ConditionFailed(Webhook webhook, string operation) =>
+        ConditionErrors.WithLabels(webhook.Name, "webhook", TypeOf(webhook), operation).Inc();
+
+    private static string TypeOf(Webhook webhook) => webhook.IsMutating ? "admit" : "validating";
+}

@@ -1,0 +1,190 @@
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Registry;
+using Ballast.Testing;
+using Microsoft.AspNetCore.Http;
+
+namespace Ballast.ApiServer.Tests.Extensions;
+
+public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(fixture)
+{
+    private const string ApiService = "/apis/apiregistration.k8s.io/v1/apiservices/v1.wardle.example.com";
+    private const string Root = "/apis/wardle.example.com/v1";
+    private const string Flunders = Root + "/namespaces/default/flunders";
+
+    [Fact]
+    public async Task Authorized_requests_arrive_with_the_users_identity_and_no_other()
+    {
+        await RegisterAsync();
+        var jane = await UserAsync("jane", "wardle.example.com", "dev");
+        jane.DefaultRequestHeaders.Add("X-Remote-Group", "system:masters");
+        jane.DefaultRequestHeaders.Add("X-Team", "system:masters");
+
+        var seen = (await PostAsync(Flunders + "/%252e%252e?a=b%20c", "{a: 1}", jane)).Succeeded();
+
+        Assert.Equal(
+            ("CN=front-proxy-client", $"{Flunders}/%2e%2e?a=b%20c", "{\"a\":1}"),
+            (seen.Text("caller"), seen.Text("url"), seen.Text("body"))
+        );
+        Assert.Equal(["jane"], seen.Strings("X-Remote-User"));
+        Assert.Equal(
+            ["dev", "system:authenticated"],
+            seen.Strings("X-Remote-Group").Where(g => !g.StartsWith("test-", StringComparison.Ordinal))
+        );
+        Assert.False(seen.Has("X-Team"));
+        (await SendAsync("GET", Flunders, null, Fixture.Server.ClientFor("stranger"))).Refused(403, "cannot list");
+    }
+
+    [Fact]
+    public async Task A_line_break_in_a_name_cannot_add_a_group()
+    {
+        using var unused = new SocketsHttpHandler();
+        using var http = new HttpClient(
+            new Aggregation.IdentityHandler(new("jane\r\nX-Remote-Group: system:masters", []), new([], []), unused)
+        );
+        await Assert.ThrowsAsync<StatusException>(() => http.GetAsync("https://127.0.0.1:1/", Cancel));
+    }
+
+    [Fact]
+    public async Task A_watch_is_passed_on_as_it_comes()
+    {
+        await RegisterAsync();
+        using var watch = new StreamReader(await Fixture.Server.Admin.GetStreamAsync(Flunders + "?watch=true", Cancel));
+        Assert.Contains("watch=true", await watch.ReadLineAsync(Cancel), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Discovery_and_OpenAPI_include_the_extension()
+    {
+        await RegisterAsync();
+
+        AssertJson(
+            """
+            version: v1
+            freshness: Current
+            resources:
+            - resource: flunders
+              responseKind: {group: wardle.example.com, version: v1, kind: Flunder}
+              scope: Namespaced
+              singularResource: ''
+              verbs: [list]
+              subresources: [{subresource: scale, responseKind: {group: autoscaling, version: v1, kind: Scale}, verbs: [get]}]
+            """,
+            await DiscoveredAsync()
+        );
+        Assert.Equal("wardle.example.com", (await GetAsync("/apis")).Objects("groups").First().Text("name"));
+        Assert.True((await GetAsync("/openapi/v3" + Root)).Has("paths", Flunders));
+        var v2 = await GetAsync("/openapi/v2");
+        Assert.Equal((true, false), (v2.Has("definitions", "Flunder"), v2.Has("paths", "/elsewhere")));
+        Assert.Equal("pretty", v2.Objects("paths", Flunders, "parameters").Single().Text("name"));
+    }
+
+    [Fact]
+    public async Task The_condition_says_why_a_server_is_unavailable_until_it_is_back()
+    {
+        await RegisterAsync("spec: {caBundle: null}", "FailedDiscoveryCheck");
+        await RegisterAsync("spec: {service: {port: 8443}}", "ServicePortError");
+        await RegisterAsync("spec: {service: {namespace: $NS}, caBundle: null, insecureSkipTLSVerify: true}", "ServiceNotFound");
+        Assert.Equal(503, (await SendAsync("GET", Flunders)).Code);
+        Assert.Equal("Stale", (await DiscoveredAsync()).Text("freshness"));
+
+        // One of its endpoints refuses connections.
+        await ServiceAsync(Namespace, "backend", 1, Fixture.Port);
+        await ReasonAsync("Passed");
+        for (var i = 0; i < 10; i++)
+            await GetAsync(Flunders);
+
+        (await SendAsync("DELETE", ApiService)).Succeeded();
+        await Eventually.TrueAsync(async () => (await SendAsync("GET", Flunders)).Code == 404);
+        Assert.Null(await DiscoveredAsync());
+    }
+
+    [Fact]
+    public async Task Extension_servers_can_read_whom_to_trust()
+    {
+        const string Path = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication";
+        await Eventually.TrueAsync(async () => (await SendAsync("GET", Path)).Code == 200);
+        var published = await GetAsync(Path);
+        Assert.Equal(Fixture.Pki.Authority.ExportCertificatePem() + "\n", published.Text("data", "requestheader-client-ca-file"));
+        Assert.Equal("[\"X-Remote-User\"]", published.Text("data", "requestheader-username-headers"));
+    }
+
+    private async Task<JsonObject?> DiscoveredAsync()
+    {
+        var client = Fixture.Server.ClientFor("anyone");
+        client.DefaultRequestHeaders.Add("Accept", "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList");
+        return (await SendAsync("GET", "/apis", null, client))
+            .Body.Objects("items")
+            .Where(g => g.Name == "wardle.example.com")
+            .SelectMany(g => g.Objects("versions"))
+            .SingleOrDefault();
+    }
+
+    private async Task RegisterAsync(string changes = "{}", string reason = "Passed")
+    {
+        Fixture.Handlers["apis"] = http =>
+            http.Request.Path != Root
+                ? EchoAsync(http)
+                : WriteAsync(
+                    http,
+                    Yaml(
+                        """
+                        resources:
+                        - {name: flunders, namespaced: true, kind: Flunder, verbs: [list]}
+                        - {name: flunders/scale, namespaced: true, group: autoscaling, version: v1, kind: Scale, verbs: [get]}
+                        """
+                    )
+                );
+        Fixture.Handlers["openapi"] = http =>
+            WriteAsync(
+                http,
+                Yaml(
+                    $$"""
+                    paths: {/elsewhere: {}, {{Flunders}}: {parameters: [{$ref: '#/parameters/p'}]} }
+                    parameters: {p: {name: pretty, in: query, type: string} }
+                    definitions: {Flunder: {type: object} }
+                    """
+                )
+            );
+        await PatchAsync(
+            ApiService + "?fieldManager=test",
+            Merged(
+                    """
+                    metadata: {name: v1.wardle.example.com}
+                    spec:
+                      group: wardle.example.com
+                      version: v1
+                      groupPriorityMinimum: 19000
+                      versionPriority: 10
+                      caBundle: $CA
+                      service: {namespace: hooks, name: backend}
+                    """,
+                    changes
+                )
+                .ToJsonString()
+        );
+        await ReasonAsync(reason);
+    }
+
+    private Task ReasonAsync(string reason) =>
+        Eventually.TrueAsync(async () => (await GetAsync(ApiService)).Condition("Available").Text("reason") == reason, reason);
+
+    private static async Task EchoAsync(HttpContext http)
+    {
+        using var body = new StreamReader(http.Request.Body);
+        var seen = new JsonObject
+        {
+            ["caller"] = http.Connection.ClientCertificate?.Subject,
+            ["url"] = http.Request.Path.Value + http.Request.QueryString.Value,
+            ["body"] = await body.ReadToEndAsync(http.RequestAborted),
+        };
+        foreach (var (name, values) in http.Request.Headers)
+            seen[name] = new JsonArray([.. values]);
+        await WriteAsync(http, seen);
+        if (http.Request.Query.ContainsKey("watch"))
+            await Task.Delay(Timeout.Infinite, http.RequestAborted);
+    }
+
+    private static Task WriteAsync(HttpContext http, JsonObject document) =>
+        http.Response.WriteAsync(document.ToJsonString() + "\n", http.RequestAborted);
+}

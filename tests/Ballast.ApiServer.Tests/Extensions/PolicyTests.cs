@@ -1,0 +1,235 @@
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Registry;
+using Ballast.Testing;
+
+namespace Ballast.ApiServer.Tests.Extensions;
+
+public sealed class PolicyTests(ExtensionFixture fixture) : ExtensionTest(fixture)
+{
+    private const string DryRun = Deployments + "?dryRun=All";
+
+    [Fact]
+    public async Task A_policy_denies_with_its_variables_parameter_and_message()
+    {
+        await PolicyAsync(
+            "validating",
+            """
+            paramKind: {apiVersion: v1, kind: ConfigMap}
+            variables:
+            - {name: replicas, expression: object.spec.replicas}
+            - {name: enough, expression: variables.replicas >= int(params.data.min)}
+            - {name: unused, expression: object.missing}
+            validations:
+            - expression: variables.enough
+              messageExpression: "'%s needs %s'.format([namespaceObject.metadata.name, params.data.min])"
+              reason: Forbidden
+            """,
+            "paramRef: {name: limits, parameterNotFoundAction: Deny}"
+        );
+        (await PostAsync(DryRun, Deployment)).Refused(422, "failed to configure binding: no params found");
+
+        await CreateAsync(ConfigMaps, "{metadata: {name: limits}, data: {min: '2'}}");
+        await GetAsync(ConfigMaps);
+
+        (await PostAsync(DryRun, Deployment)).Refused(
+            403,
+            Expand("deployments.apps \"web\" is forbidden: ValidatingAdmissionPolicy '$NS' with binding '$NS' denied request: $NS needs 2")
+        );
+        await CreateAsync(DryRun, Merged(Deployment, "spec: {replicas: 2}").ToJsonString());
+    }
+
+    [Theory]
+    [InlineData("validations: [{expression: 1 > 2}]", "failed expression: 1 > 2")]
+    [InlineData("validations: [{expression: object.nope > 2}]", "expression 'object.nope > 2' resulted in error: no such key: nope")]
+    [InlineData("{failurePolicy: Ignore, validations: [{expression: object.nope > 2}]}", null)]
+    [InlineData(
+        "{failurePolicy: Ignore, validations: [{expression: 1 > 2, message: plain, messageExpression: string(object.nope)}]}",
+        "plain"
+    )]
+    [InlineData("{matchConditions: [{name: a, expression: '!request.dryRun'}], validations: [{expression: 1 > 2}]}", null)]
+    [InlineData(
+        "validations: [{expression: \"authorizer.serviceAccount('a', 'b').group('').resource('pods').check('get').allowed()\"}]",
+        "failed"
+    )]
+    [InlineData("validations: [{expression: 'lists.range(2000).all(a, lists.range(2000).size() > 0)'}]", "cost limit exceeded")]
+    public async Task Expressions_that_are_false_or_fail(string spec, string? refusal)
+    {
+        await PolicyAsync("validating", spec);
+        var reply = await PostAsync(DryRun, Deployment);
+        if (refusal is null)
+            reply.Succeeded();
+        else
+            reply.Refused(422, refusal);
+    }
+
+    [Fact]
+    public async Task A_binding_can_warn_once_for_each_selected_parameter_and_exclude_names()
+    {
+        foreach (var (name, label) in ((string, string)[])[("a", "limit"), ("b", "other"), ("c", "limit")])
+            await CreateAsync(ConfigMaps, $"metadata: {{name: {name}, labels: {{role: {label}}}}}");
+        await PolicyAsync(
+            "validating",
+            "{paramKind: {apiVersion: v1, kind: ConfigMap}, validations: [{expression: 1 > 2, messageExpression: string(params.metadata.name)}]}",
+            """
+            validationActions: [Warn]
+            paramRef: {selector: {matchLabels: {role: limit}}, parameterNotFoundAction: Allow}
+            matchResources:
+              excludeResourceRules: [{apiGroups: [apps], apiVersions: [v1], operations: ['*'], resources: ['*'], resourceNames: [free]}]
+            """
+        );
+
+        var prefix = Expand("Validation failed for ValidatingAdmissionPolicy '$NS' with binding '$NS': ");
+        Assert.Equal([prefix + "a", prefix + "c"], (await PostAsync(DryRun, Deployment)).Warnings);
+        Assert.Empty((await PostAsync(DryRun, Merged(Deployment, "metadata: {name: free}").ToJsonString())).Warnings);
+    }
+
+    [Fact]
+    public async Task Mutations_merge_and_patch_in_order_and_are_defaulted()
+    {
+        await PolicyAsync(
+            "mutating",
+            """
+            variables: [{name: count, expression: size(object.spec.template.spec.containers)}]
+            mutations:
+            - patchType: ApplyConfiguration
+              applyConfiguration:
+                expression: >
+                  Object{spec: Object.spec{replicas: 1337, template: Object.spec.template{spec: Object.spec.template.spec{
+                    containers: [Object.spec.template.spec.containers{name: 'mesh', image: 'mesh'}]}}}}
+            - patchType: JSONPatch
+              jsonPatch:
+                expression: >
+                  [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}},
+                  JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey('a.io/n'), value: string(variables.count)}]
+            - patchType: JSONPatch
+              jsonPatch:
+                expression: "[JSONPatch{op: 'remove', path: '/spec/replicas'}, JSONPatch{op: 'test', path: '/kind', value: 'Pod'}]"
+            """
+        );
+
+        var created = await CreateAsync(Deployments, Deployment);
+
+        Assert.Equal((1337, "2"), (created.Long("spec", "replicas"), created.Text("metadata", "annotations", "a.io/n")));
+        Assert.Equal(
+            ["web Always", "mesh Always"],
+            created.Objects("spec", "template", "spec", "containers").Select(c => $"{c["name"]} {c["imagePullPolicy"]}")
+        );
+    }
+
+    [Theory]
+    [InlineData("selector: {'matchLabels': {'a': 'b'}}", "may not mutate atomic arrays, maps or structs: .spec.selector")]
+    [InlineData("replcas: 1", ".spec.replcas: field not declared in schema")]
+    [InlineData("replicas: lists.range(10000).map(i, object)", "the patch is too large")]
+    public async Task A_configuration_that_does_not_fit_denies_the_request(string fields, string refusal)
+    {
+        await PolicyAsync(
+            "mutating",
+            $$"""mutations: [{patchType: ApplyConfiguration, applyConfiguration: {expression: "Object{spec: Object.spec{ {{fields}} } }"} }]"""
+        );
+        (await PostAsync(DryRun, Deployment)).Refused(422, refusal);
+    }
+
+    [Theory]
+    [InlineData(
+        "validating",
+        "validations: [{expression: '1 +'}]",
+        "spec.validations[0].expression: Invalid value: \"1 +\": compilation failed"
+    )]
+    [InlineData("validating", "validations: [{expression: '1'}]", "must evaluate to bool but got int")]
+    [InlineData("validating", "validations: [{expression: params.a > 1}]", "undeclared reference to 'params'")]
+    [InlineData("validating", "variables: [{name: a, expression: variables.a}]", "undefined field 'a'")]
+    [InlineData("validating", "auditAnnotations: [{key: a, valueExpression: '1'}]", "spec.auditAnnotations[0].valueExpression")]
+    [InlineData("mutating", "mutations: [{patchType: JSONPatch, jsonPatch: {expression: 'Object{}'}}]", "must evaluate to list(JSONPatch)")]
+    public async Task A_wrong_expression_is_refused_when_it_is_written(string kind, string spec, string message) =>
+        (await PostAsync($"{Admission}{kind}admissionpolicies", Policy("wrong", spec))).Refused(422, message);
+
+    [Fact]
+    public async Task The_status_says_what_does_not_fit_the_matched_kinds()
+    {
+        await CreateAsync(
+            Admission + "validatingadmissionpolicies",
+            Policy("$NS", "validations: [{expression: has(object.metadata.labels)}, {expression: object.replicas > 1}]")
+        );
+        JsonObject policy = [];
+        await Eventually.TrueAsync(async () =>
+            (policy = await GetAsync(Admission + "validatingadmissionpolicies/$NS")).Long("status", "observedGeneration")
+            == policy.Generation
+        );
+
+        var warning = Assert.Single(policy.Objects("status", "typeChecking", "expressionWarnings"));
+        Assert.Equal("spec.validations[1].expression", warning.Text("fieldRef"));
+        Assert.StartsWith(
+            "apps/v1, Kind=Deployment: ERROR: <input>:1:7: undefined field 'replicas'",
+            warning.Text("warning"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Parameters_are_no_way_to_read_secrets()
+    {
+        var author = await UserAsync("author", "admissionregistration.k8s.io");
+        var policy = Policy("$NS", "{paramKind: {apiVersion: v1, kind: Secret}, validations: [{expression: 1 > 2}]}");
+
+        (await PostAsync(Admission + "validatingadmissionpolicies", policy, author)).Refused(403, "must have \"get\" permission");
+        await CreateAsync(Admission + "validatingadmissionpolicies", policy);
+        (
+            await PostAsync(
+                Admission + "validatingadmissionpolicybindings",
+                Binding("$NS", "paramRef: {name: key, parameterNotFoundAction: Deny}"),
+                author
+            )
+        ).Refused(403, "must have \"get\" permission");
+    }
+
+    // Each kind drops the field that only the other has.
+    private string Policy(string name, string spec) =>
+        Named(
+            name,
+            Merged(
+                """
+                reinvocationPolicy: Never
+                matchConstraints: {resourceRules: [{apiGroups: [apps], apiVersions: [v1], operations: [CREATE], resources: [deployments]}]}
+                """,
+                spec
+            )
+        );
+
+    private string Binding(string name, string spec) =>
+        Named(
+            name,
+            Merged(
+                $$"""
+                policyName: {{name}}
+                validationActions: [Deny]
+                matchResources: {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS} } }
+                """,
+                spec
+            )
+        );
+
+    private static string Named(string name, JsonObject spec) => $"{{metadata: {{name: {name}}}, spec: {spec.ToJsonString()}}}";
+
+    /// <summary>A policy for new Deployments in the test's namespace. It is in force once one that was created after it is.</summary>
+    private async Task PolicyAsync(string kind, string spec, string binding = "{}")
+    {
+        var marker = $"m{Guid.NewGuid():N}";
+        await CreateAsync($"{Admission}{kind}admissionpolicies", Policy("$NS", spec));
+        await CreateAsync($"{Admission}{kind}admissionpolicybindings", Binding("$NS", binding));
+        await CreateAsync(
+            $"{Admission}{kind}admissionpolicies",
+            Policy(
+                marker,
+                $$"""
+                paramKind: {apiVersion: v1, kind: Unknown}
+                matchConstraints: {resourceRules: {{Rules("podtemplates")}}, {{SelectorOf(marker)}} }
+                validations: [{expression: 'true'}]
+                mutations: [{patchType: JSONPatch, jsonPatch: {expression: '[]'} }]
+                """
+            )
+        );
+        await CreateAsync($"{Admission}{kind}admissionpolicybindings", Binding(marker, "matchResources: null"));
+        await InForceAsync(marker);
+    }
+}
