@@ -2,7 +2,9 @@ using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests;
 
-/// <summary>The outage that a webhook causes upstream: it matches everything, fails closed, and runs in the cluster that it blocks.</summary>
+/// <summary>
+/// The outage that a webhook causes upstream: it matches everything, fails closed, and runs in the cluster that it blocks.
+/// </summary>
 [Trait("Category", "Long")]
 public sealed class DeadWebhookTests
 {

@@ -49,7 +49,9 @@ public static class OpenApiV2
         };
     }
 
-    /// <summary>Adds to <paramref name="document"/> what another server's document says about a group version. Its own definitions stay.</summary>
+    /// <summary>
+    /// Adds to <paramref name="document"/> what another server's document says about a group version. Its own definitions stay.
+    /// </summary>
     public static JsonObject Merge(JsonObject document, JsonObject other, GroupVersion version)
     {
         foreach (var (path, item) in other["paths"] as JsonObject ?? [])

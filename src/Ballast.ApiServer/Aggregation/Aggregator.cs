@@ -13,7 +13,9 @@ using Prometheus;
 
 namespace Ballast.ApiServer.Aggregation;
 
-/// <summary>Follows the APIServices that name a Service: routes their group versions, and keeps their <c>Available</c> conditions.</summary>
+/// <summary>
+/// Follows the APIServices that name a Service: routes their group versions, and keeps their <c>Available</c> conditions.
+/// </summary>
 internal sealed class Aggregator(
     IResourceCatalog catalog,
     BackendConnections connections,
@@ -98,7 +100,9 @@ internal sealed class Aggregator(
             Unavailable.RemoveLabelled(remote.Document.Name);
     }
 
-    /// <summary>Another message alone is not written: servers that word one failure differently would overwrite each other for ever.</summary>
+    /// <summary>
+    /// Another message alone is not written: servers that word one failure differently would overwrite each other for ever.
+    /// </summary>
     private async Task<bool> TryReportAsync(RemoteApiService remote, string reason, string message, CancellationToken cancel)
     {
         var (document, status) = (remote.Document.DeepClone().AsObject(), remote.IsAvailable ? "True" : "False");

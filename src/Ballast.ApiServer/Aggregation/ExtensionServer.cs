@@ -75,7 +75,9 @@ internal sealed class ExtensionServer(JsonObject spec, BackendConnections connec
 
     private IdentityHandler As(UserInfo user) => new(user, proxy.Headers, _connections.Value);
 
-    /// <summary>Every segment is escaped, so the server gets the path that was authorized. An endpoint takes the place of the host.</summary>
+    /// <summary>
+    /// Every segment is escaped, so the server gets the path that was authorized. An endpoint takes the place of the host.
+    /// </summary>
     private static Uri Url(string path, string? query) =>
         new UriBuilder(Uri.UriSchemeHttps, "service.invalid")
         {

@@ -53,7 +53,8 @@ internal sealed class RemoteApiService(JsonObject apiService, ExtensionServer se
                 ? (none.Reason, $"{none.Message} in \"{service.Namespace}\"")
                 : (
                     "FailedDiscoveryCheck",
-                    $"failing or missing response from https://{service.Host}:{service.Port}/apis/{Api.Version}: {failure.GetBaseException().Message}"
+                    $"failing or missing response from https://{service.Host}:{service.Port}/apis/{Api.Version}: "
+                        + failure.GetBaseException().Message
                 );
         }
     }

@@ -8,7 +8,9 @@ using Ballast.ComponentBase.Serving;
 
 namespace Ballast.ApiServer.Backends;
 
-/// <summary>Connects to what API objects name as their backend: admission webhooks, conversion webhooks and extension API servers.</summary>
+/// <summary>
+/// Connects to what API objects name as their backend: admission webhooks, conversion webhooks and extension API servers.
+/// </summary>
 /// <param name="resolver">Finds the endpoints of Services.</param>
 /// <param name="connect">Opens a connection to an endpoint, if this server may go there.</param>
 internal sealed class BackendConnections(

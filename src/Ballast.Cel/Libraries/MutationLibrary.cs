@@ -2,7 +2,9 @@ using Ballast.Cel.Costs;
 
 namespace Ballast.Cel.Libraries;
 
-/// <summary>What mutating admission policies write their patches with (KEP-3962). When an expression runs, these objects are maps.</summary>
+/// <summary>
+/// What mutating admission policies write their patches with (KEP-3962). When an expression runs, these objects are maps.
+/// </summary>
 internal static class MutationLibrary
 {
     private static readonly CelType JsonPatch = CelType.Object(

@@ -8,7 +8,9 @@ using Ballast.Cel;
 
 namespace Ballast.ApiServer.Admission.Expressions;
 
-/// <summary>The variables that all expressions of one request share. They are made again only if the object or its version changes.</summary>
+/// <summary>
+/// The variables that all expressions of one request share. They are made again only if the object or its version changes.
+/// </summary>
 internal sealed class ExpressionInputs(IAuthorizer authorizer)
 {
     private (VersionedRequest Request, Dictionary<string, CelValue> Values)? _last;

@@ -5,7 +5,9 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Policies;
 
-/// <summary>A policy can show its parameters in a message. So only somebody who may read an object can make it a parameter. Always on.</summary>
+/// <summary>
+/// A policy can show its parameters in a message. So only somebody who may read an object can make it a parameter. Always on.
+/// </summary>
 internal sealed class ParameterAccess(IResourceCatalog catalog, IAuthorizer authorizer) : IValidatingAdmission
 {
     private const string Group = "admissionregistration.k8s.io";

@@ -7,7 +7,9 @@ using Prometheus;
 
 namespace Ballast.ApiServer.Admission.Policies;
 
-/// <summary>Enforces ValidatingAdmissionPolicies (KEP-3488). All are evaluated, so a denied request still gets its warnings and audit.</summary>
+/// <summary>
+/// Enforces ValidatingAdmissionPolicies (KEP-3488). All are evaluated, so a denied request still gets its warnings and audit.
+/// </summary>
 internal sealed class ValidatingAdmissionPolicy(BoundPolicies policies, IResourceCatalog catalog) : IValidatingAdmission
 {
     private const int MaxAnnotationLength = 10 * 1024;

@@ -51,7 +51,9 @@ internal sealed class ConversionCache(IVersionConversion conversion, GroupVersio
         return results;
     }
 
-    /// <summary>Other requests may wait for these too, so it does not end with the request that began it. The webhook has a timeout.</summary>
+    /// <summary>
+    /// Other requests may wait for these too, so it does not end with the request that began it. The webhook has a timeout.
+    /// </summary>
     private async Task FillAsync(List<Slot> slots)
     {
         using var work = LongWork.EndWith(CancellationToken.None);

@@ -20,7 +20,9 @@ internal sealed record AdmissionExpression(string Text, CelProgram? Program, str
     }
 }
 
-/// <summary>Compiles the expressions of one policy or webhook. Says which variables each kind of expression sees, and what it returns.</summary>
+/// <summary>
+/// Compiles the expressions of one policy or webhook. Says which variables each kind of expression sees, and what it returns.
+/// </summary>
 internal sealed class ExpressionCompiler
 {
     public const string CompilationFailed = "compilation failed: ";

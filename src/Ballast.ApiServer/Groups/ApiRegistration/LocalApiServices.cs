@@ -32,7 +32,9 @@ public static class LocalApiServices
         ("flowcontrol.apiserver.k8s.io", "v1", 16100, 21),
     ];
 
-    /// <summary>Where a group of this server stands among those of extension servers. Its own versions are ordered by their names.</summary>
+    /// <summary>
+    /// Where a group of this server stands among those of extension servers. Its own versions are ordered by their names.
+    /// </summary>
     public static (int Group, int Version) PriorityOf(string group) =>
         group == "apiregistration.k8s.io"
             ? (18000, 15)

@@ -20,6 +20,9 @@ internal sealed class NamespaceStrategy : ResourceStrategy
             document.Metadata.ObjectAt("labels")[NameLabel] = document.Name;
     }
 
+    /// <summary>Selectors of webhooks and policies rely on the label with the name, also if that is generated.</summary>
+    public override void PrepareForName(JsonObject document) => Default(document);
+
     public override void PrepareForCreate(JsonObject document)
     {
         document["status"] = new JsonObject { ["phase"] = "Active" };

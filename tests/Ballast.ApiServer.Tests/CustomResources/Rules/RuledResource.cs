@@ -11,7 +11,9 @@ namespace Ballast.ApiServer.Tests.CustomResources.Rules;
 /// <param name="schema">Its <c>openAPIV3Schema</c> in YAML.</param>
 internal sealed class RuledResource(string schema)
 {
-    private readonly ResourceDefinition _definition = CustomResourceKind.Definitions(Crd(schema)).Single();
+    private readonly ResourceDefinition _definition = CustomResourceKind
+        .Definitions(Crd(schema), webhooks: null!, TimeProvider.System)
+        .Single();
 
     /// <summary>What the API server says to the definition.</summary>
     public static string[] Define(string schema)
