@@ -5,7 +5,6 @@ using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Backends;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Handlers.Connect;
-using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Aggregation;
 
