@@ -360,7 +360,9 @@ public sealed partial class ResourceStore(
     }
 
     private async Task<bool> IsNewestAsync(ResourceRequest request, StoredObject? cached, CancellationToken cancel) =>
-        (await ReadAsync(request, ReadConsistency.Linearizable, cancel))?.Version == cached?.Version;
+        cached is not null
+        && await ReadAsync(request, ReadConsistency.Linearizable, cancel) is { } newest
+        && newest.Json.Span.SequenceEqual(cached.Json.Span);
 
     /// <summary>A patch of a few bytes may be for a large object.</summary>
     private static Task TakeTurnAsync(ResourceRequest request, StoredObject? current, CancellationToken cancel) =>

@@ -13,6 +13,7 @@ public sealed class AdmissionPluginTests : AdmissionTests
         Assert.Equal(
             [
                 "RBACEscalation",
+                "PolicyParameterAccess",
                 "NamespaceLifecycle",
                 "LimitRanger",
                 "ServiceAccount",
