@@ -15,6 +15,7 @@ using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Handlers.Connect;
+using Ballast.ApiServer.Handlers.ResourceMetrics;
 using Ballast.ApiServer.OpenApi;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
@@ -99,7 +100,7 @@ public sealed class ApiServer : IAsyncDisposable
                 _catalog,
                 _authorization,
                 context.Time,
-                _extensions.Admission.Plugins
+configuration: new(options.AdmissionControlConfigFile, context), _extensions.Admission.Plugins
             )
         );
         // The others of the control plane are on this host, and listen where this server does where that is a loopback address.
@@ -122,6 +123,7 @@ public sealed class ApiServer : IAsyncDisposable
                 )
         );
         var builtIn = BuiltInResources.All(_catalog, handlers, builtInOptions, _storage.Raw, context.Time);
+        builtIn = [.. builtIn, .. MetricsApi.Definitions(_catalog, _connections.Kubelets, context)];
         _catalog.Serve(builtIn);
         _customResources = new CustomResourceController(
             builtIn,
