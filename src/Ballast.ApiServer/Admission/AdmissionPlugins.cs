@@ -95,7 +95,8 @@ public static class AdmissionPlugins
         IResourceCatalog catalog,
         ServerAuthorization authorization,
         TimeProvider time,
-        AdmissionConfiguration? configuration = null, IReadOnlyList<IAdmissionPlugin>? dynamic = null
+        AdmissionConfiguration? configuration = null,
+        IReadOnlyList<IAdmissionPlugin>? dynamic = null
     )
     {
         CheckKnown("enable-admission-plugins", enable);
@@ -107,7 +108,7 @@ public static class AdmissionPlugins
         IAdmissionPlugin[] plugins =
         [
             new RbacEscalation(authorization.Authorizer, authorization.Rules, new RoleRules(catalog)),
-new Policies.ParameterAccess(catalog, authorization.Authorizer),
+            new Policies.ParameterAccess(catalog, authorization.Authorizer),
             .. Ordered
                 .Where(e => (e.OnByDefault || enable.Contains(e.Name)) && !disable.Contains(e.Name))
                 .Select(e => e.Make?.Invoke(parts))
@@ -131,7 +132,8 @@ new Policies.ParameterAccess(catalog, authorization.Authorizer),
         AdmissionObjects Objects,
         ServerAuthorization Authorization,
         TimeProvider Time,
-        AdmissionConfiguration Configuration, IReadOnlyList<IAdmissionPlugin> Dynamic
+        AdmissionConfiguration Configuration,
+        IReadOnlyList<IAdmissionPlugin> Dynamic
     );
 
     /// <param name="Name">Upstream's.</param>

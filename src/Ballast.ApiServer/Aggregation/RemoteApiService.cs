@@ -5,7 +5,6 @@ using Ballast.ApiServer.Backends;
 using Ballast.ApiServer.Discovery;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
-using Ballast.ApiServer.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Aggregation;
@@ -45,7 +44,7 @@ internal sealed class RemoteApiService(JsonObject apiService, ExtensionServer se
             Update(found != Api || time.GetElapsedTime(_openApiRead) >= OpenApiInterval ? await WithOpenApiAsync(found, cancel) : found);
             return ("Passed", "all checks passed");
         }
-        catch (Exception failure) when (failure is HttpRequestException or StorageException)
+        catch (Exception failure) when (!cancel.IsCancellationRequested)
         {
             Update(Api with { Resources = null });
             var service = ServiceReference.Read(Document.Object("spec", "service")!);

@@ -17,7 +17,9 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
 
     private const int MaxAnswerBytes = 32 * 1024 * 1024;
 
-    private readonly Lazy<HttpClient> _http = new(() => new(connections.Open(config)) { MaxResponseContentBufferSize = MaxAnswerBytes });
+    private static readonly TimeSpan SuspiciousSilence = TimeSpan.FromSeconds(2);
+
+    private HttpClient? _http;
 
     /// <summary>Null if the webhook has a URL.</summary>
     public ServiceReference? Service { get; } = config.Object("service") is { } service ? ServiceReference.Read(service) : null;
@@ -66,14 +68,21 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
         using var connecting = new CancellationTokenSource(connectWithin, time);
         using var any = CancellationTokenSource.CreateLinkedTokenSource(cancel, answering.Token, connecting.Token);
         using var content = new ReviewContent(review, connecting) { Headers = { ContentType = new("application/json") } };
+        var started = time.GetTimestamp();
         try
         {
-            using var answer = await _http.Value.PostAsync(new Uri(Url), content, any.Token);
+            var http = LazyInitializer.EnsureInitialized(ref _http, () =>
+                new HttpClient(connections.Open(config)) { MaxResponseContentBufferSize = MaxAnswerBytes }
+            );
+            using var answer = await http.PostAsync(new Uri(Url), content, any.Token);
             var body = await answer.Content.ReadAsByteArrayAsync(any.Token);
             return answer.IsSuccessStatusCode ? JsonText.Parse(body) as JsonObject : throw Refusal(answer.StatusCode, body);
         }
         catch (Exception failure) when (failure is HttpRequestException or UriFormatException or OperationCanceledException)
         {
+            // If the host is gone, each idle connection to it would swallow one more request.
+            if (content.WasSent && time.GetElapsedTime(started) >= SuspiciousSilence)
+                _http = null;
             cancel.ThrowIfCancellationRequested();
             var isTimeout = failure is OperationCanceledException;
             var why = isTimeout ? "context deadline exceeded" : failure.GetBaseException().Message;

@@ -100,7 +100,8 @@ public sealed class ApiServer : IAsyncDisposable
                 _catalog,
                 _authorization,
                 context.Time,
-configuration: new(options.AdmissionControlConfigFile, context), _extensions.Admission.Plugins
+                configuration: new(options.AdmissionControlConfigFile, context),
+                _extensions.Admission.Plugins
             )
         );
         // The others of the control plane are on this host, and listen where this server does where that is a loopback address.

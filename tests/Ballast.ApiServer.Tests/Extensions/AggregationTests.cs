@@ -3,6 +3,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
 using Ballast.Testing;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Ballast.ApiServer.Tests.Extensions;
 
@@ -51,6 +52,42 @@ public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(f
         await RegisterAsync();
         using var watch = new StreamReader(await Fixture.Server.Admin.GetStreamAsync(Flunders + "?watch=true", Cancel));
         Assert.Contains("watch=true", await watch.ReadLineAsync(Cancel), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_upgraded_connection_is_passed_on()
+    {
+        await RegisterAsync();
+        using var request = new HttpRequestMessage(HttpMethod.Get, Flunders + "/one/exec");
+        request.Headers.Add("Connection", "Upgrade");
+        request.Headers.Add("Upgrade", "SPDY/3.1");
+        using var answer = await Fixture.Server.Admin.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancel);
+        await using var stream = await answer.Content.ReadAsStreamAsync(Cancel);
+        using var reader = new StreamReader(stream);
+
+        await stream.WriteAsync("ping\n"u8.ToArray(), Cancel);
+        Assert.Equal("ping", await reader.ReadLineAsync(Cancel).AsTask().WaitAsync(TimeSpan.FromMinutes(1), Cancel));
+    }
+
+    [Fact]
+    public async Task A_metrics_server_takes_precedence_over_the_built_in_metrics()
+    {
+        await RegisterAsync();
+        await CreateAsync(
+            "/apis/apiregistration.k8s.io/v1/apiservices",
+            """
+            metadata: {name: v1beta1.metrics.k8s.io}
+            spec:
+              group: metrics.k8s.io
+              version: v1beta1
+              groupPriorityMinimum: 100
+              versionPriority: 100
+              insecureSkipTLSVerify: true
+              service: {namespace: hooks, name: backend}
+            """
+        );
+        foreach (var path in (string[])["/apis/metrics.k8s.io/v1beta1", "/apis/metrics.k8s.io/v1beta1/nodes"])
+            await Eventually.TrueAsync(async () => await SendAsync("GET", path) is { Code: 200 } reply && reply.Body.Text("url") == path);
     }
 
     [Fact]
@@ -171,6 +208,13 @@ public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(f
 
     private static async Task EchoAsync(HttpContext http)
     {
+        if (http.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true } upgrade)
+        {
+            http.Response.Headers.Upgrade = http.Request.Headers.Upgrade;
+            var connection = await upgrade.UpgradeAsync();
+            await connection.CopyToAsync(connection, http.RequestAborted);
+            return;
+        }
         using var body = new StreamReader(http.Request.Body);
         var seen = new JsonObject
         {

@@ -41,6 +41,7 @@ public sealed class PolicyTests(ExtensionFixture fixture) : ExtensionTest(fixtur
 
     [Theory]
     [InlineData("validations: [{expression: 1 > 2}]", "failed expression: 1 > 2")]
+    [InlineData("validations: [{expression: namespaceObject == null, messageExpression: namespaceObject.metadata.name}]", "request: test-")]
     [InlineData("validations: [{expression: object.nope > 2}]", "expression 'object.nope > 2' resulted in error: no such key: nope")]
     [InlineData("{failurePolicy: Ignore, validations: [{expression: object.nope > 2}]}", null)]
     [InlineData(

@@ -196,6 +196,22 @@ public sealed class WebhookTests(ExtensionFixture fixture) : ExtensionTest(fixtu
     }
 
     [Fact]
+    public async Task Attaching_to_a_pod_can_be_denied()
+    {
+        await CreateAsync(Pods, Pod);
+        Serve("deny", Denied);
+        await WebhooksAsync("validating", Hook("deny", "pods/attach"));
+
+        (await SendAsync("POST", Pods + "/web/attach?container=web&stdin=true")).Refused(403, Denial);
+
+        var review = Reviews.Single();
+        Assert.Equal(
+            ("CONNECT", "PodAttachOptions", "web"),
+            (review.Text("operation"), review.Text("kind", "kind"), review.Text("object", "container"))
+        );
+    }
+
+    [Fact]
     public async Task A_new_object_cannot_claim_that_it_is_being_deleted()
     {
         Serve("see", Allowed);

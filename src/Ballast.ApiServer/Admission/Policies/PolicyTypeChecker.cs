@@ -3,7 +3,6 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Groups.AdmissionRegistration;
 using Ballast.ApiServer.Registry;
-using Ballast.ApiServer.Storage;
 using Ballast.Cel;
 using Microsoft.Extensions.Logging;
 
@@ -32,7 +31,7 @@ internal sealed class PolicyTypeChecker(WatchedObjects<Policy> policies, IResour
                 {
                     await new AdmissionObjects(catalog).TryUpdateStatusAsync(Resource, Checked(policy), cancel);
                 }
-                catch (Exception failure) when (failure is StatusException or StorageException)
+                catch (Exception failure) when (!cancel.IsCancellationRequested)
                 {
                     log.LogWarning("Unable to write the status of ValidatingAdmissionPolicy {Name}: {Error}", policy.Name, failure.Message);
                     next = Task.Delay(RetryDelay, time, cancel);

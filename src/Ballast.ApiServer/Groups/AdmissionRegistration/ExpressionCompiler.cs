@@ -28,6 +28,7 @@ internal sealed class ExpressionCompiler
     public const string CompilationFailed = "compilation failed: ";
 
     private static readonly CelType Request = RequestType();
+    private static readonly CelType Namespace = NamespaceType();
 
     private readonly CelEnvironment _common;
     private readonly Dictionary<string, CelType> _variableTypes = [];
@@ -41,7 +42,7 @@ internal sealed class ExpressionCompiler
         _common = (spec.Has("mutations") ? CelEnvironment.Mutations : CelEnvironment.Kubernetes)
             .With("object", objectType ?? CelType.Dyn)
             .With("oldObject", objectType ?? CelType.Dyn)
-            .With("namespaceObject", CelType.Dyn)
+            .With("namespaceObject", Namespace)
             .With("request", Request);
         if (spec.Has("paramKind"))
             _common = _common.With("params", paramsType ?? CelType.Dyn);
@@ -113,8 +114,25 @@ internal sealed class ExpressionCompiler
             ("dryRun", CelType.Bool),
             ("options", CelType.Dyn)
         );
-
-        static CelType Object(string name, string[] texts, params (string, CelType)[] others) =>
-            CelType.Object($"kubernetes.{name}", texts.Select(text => (text, CelType.String)).Concat(others).ToDictionary());
     }
+
+    private static CelType NamespaceType()
+    {
+        var (strings, map) = (CelType.List(CelType.String), CelType.Map(CelType.String, CelType.String));
+        var metadata = Object(
+            "NamespaceMetadata",
+            ["name", "generateName", "namespace", "uid", "resourceVersion"],
+            ("labels", map),
+            ("annotations", map),
+            ("finalizers", strings),
+            ("generation", CelType.Int),
+            ("creationTimestamp", CelType.Dyn),
+            ("deletionTimestamp", CelType.Dyn),
+            ("deletionGracePeriodSeconds", CelType.Int)
+        );
+        return Object("Namespace", [], ("metadata", metadata), ("spec", CelType.Dyn), ("status", CelType.Dyn));
+    }
+
+    private static CelType Object(string name, string[] texts, params (string, CelType)[] others) =>
+        CelType.Object($"kubernetes.{name}", texts.Select(text => (text, CelType.String)).Concat(others).ToDictionary());
 }
