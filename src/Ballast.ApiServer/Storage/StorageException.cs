@@ -32,6 +32,9 @@ public enum StorageError
 
     /// <summary>The object cannot be encoded or encrypted: nothing was written.</summary>
     NotEncoded,
+
+    /// <summary>A conversion webhook failed. In a write, that may have been on the way back, after the object was stored.</summary>
+    NotConverted,
 }
 
 /// <summary>A storage operation's failure. <see cref="Current"/> is the object that a Conflict was lost to.</summary>
