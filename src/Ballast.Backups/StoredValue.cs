@@ -10,12 +10,11 @@ namespace Ballast.Backups;
 internal static class StoredValue
 {
     /// <summary>The object, from JSON or protobuf. Null if the value is encrypted, or is something else.</summary>
-    public static JsonObject? Parse(ReadOnlySpan<byte> value)
+    public static JsonObject? Parse(ReadOnlyMemory<byte> value)
     {
         try
         {
-            var json = value.StartsWith(ProtobufObject.Magic) ? ProtobufObject.ToJson(value).Span : value;
-            return JsonNode.Parse(json, null, JsonText.Stored) as JsonObject;
+            return JsonNode.Parse(StoredJson.Of(value).Span, null, JsonText.Stored) as JsonObject;
         }
         catch (Exception other) when (other is JsonException or FormatException)
         {

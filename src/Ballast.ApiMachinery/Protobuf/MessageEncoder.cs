@@ -151,7 +151,7 @@ internal ref struct MessageEncoder
             case (FieldType.Json, not JsonTokenType.Null):
                 var from = (int)_json.TokenStartIndex;
                 _json.Skip();
-                _wire.Bytes(1, _text[from..(int)_json.BytesConsumed]);
+                _wire.Bytes(1, GoEscapes.Apply(_text[from..(int)_json.BytesConsumed]));
                 break;
             default:
                 _json.Skip();

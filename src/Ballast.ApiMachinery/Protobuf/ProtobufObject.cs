@@ -18,13 +18,17 @@ public static class ProtobufObject
 
     /// <summary>The document without its empty fields; <see cref="TypedForm"/> adds those that upstream's JSON shows.</summary>
     /// <exception cref="FormatException">Not in this form, or not of a built-in kind.</exception>
-    public static JsonObject Decode(ReadOnlySpan<byte> bytes)
+    public static JsonObject Decode(ReadOnlySpan<byte> bytes) => Decode(bytes, static (apiVersion, _) => apiVersion);
+
+    /// <summary>Decodes it as the version that <paramref name="readAs"/> gives for its apiVersion and kind.</summary>
+    internal static JsonObject Decode(ReadOnlySpan<byte> bytes, Func<string, string, string> readAs)
     {
         if (!bytes.StartsWith(Magic))
             throw new FormatException("provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]");
         var envelope = bytes[Magic.Length..];
         var typeMeta = WireReader.BytesAt(envelope, 1);
-        var (apiVersion, kind) = (WireReader.TextAt(typeMeta, 1), WireReader.TextAt(typeMeta, 2));
+        var kind = WireReader.TextAt(typeMeta, 2);
+        var apiVersion = readAs(WireReader.TextAt(typeMeta, 1), kind);
         // DeleteOptions come with the apiVersion of whatever is deleted.
         var type =
             kind == "DeleteOptions"
@@ -33,16 +37,6 @@ public static class ProtobufObject
         return type is null
             ? throw new FormatException($"no kind \"{kind}\" is registered for version \"{apiVersion}\" in protobuf")
             : MessageDecoder.Decode(WireReader.BytesAt(envelope, 2), type, new() { ["kind"] = kind, ["apiVersion"] = apiVersion });
-    }
-
-    /// <summary>The JSON that upstream serves for this object.</summary>
-    /// <exception cref="FormatException">Not in this form, or not of a built-in kind.</exception>
-    public static ReadOnlyMemory<byte> ToJson(ReadOnlySpan<byte> bytes)
-    {
-        var output = new ArrayBufferWriter<byte>(2 * bytes.Length + 1);
-        using (var writer = new Utf8JsonWriter(output, JsonText.StoredWriter))
-            TypedForm.Apply(Decode(bytes)).WriteTo(writer);
-        return output.WrittenMemory;
     }
 
     /// <summary>Encodes a JSON object as the kind that it names. Null if that kind is not built in.</summary>

@@ -29,7 +29,7 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
         try
         {
             var plain = (format.Protobuf ? ProtobufObject.Encode(json.Span) : null) ?? json;
-            return (Providers.Writer.Encrypt(WriteMark.Append(plain.Span), root + key), ToJson(plain));
+            return (Providers.Writer.Encrypt(WriteMark.Append(plain.Span), root + key), StoredJson.Of(plain));
         }
         catch (Exception failure) when (failure is FormatException or CryptographicException)
         {
@@ -66,7 +66,7 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
         try
         {
             var (plain, keyId) = Providers.ReaderOf(stored.Value.Span).Decrypt(stored.Value, stored.Key);
-            return StoredObject.FromStored(key, stored.ModRevision, ToJson(plain).Span, keyId);
+            return StoredObject.FromStored(key, stored.ModRevision, StoredJson.Of(plain).Span, keyId);
         }
         catch (Exception failure) when (failure is FormatException or CryptographicException or StatusException)
         {
@@ -76,9 +76,6 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
 
     /// <summary>Whether a write would now use another encryption key than the one the object was read with.</summary>
     public bool IsStale(StoredObject stored) => stored.KeyId != Providers.Writer.KeyId;
-
-    private static ReadOnlyMemory<byte> ToJson(ReadOnlyMemory<byte> plain) =>
-        plain.Span.StartsWith(ProtobufObject.Magic) ? ProtobufObject.ToJson(plain.Span) : plain;
 
     private static StorageException Unreadable(EtcdKeyValue stored, Exception failure) =>
         new(StorageError.Corrupt, $"the value stored at {stored.Key} cannot be read: {failure.Message}", failure);

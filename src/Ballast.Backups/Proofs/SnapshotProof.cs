@@ -189,7 +189,7 @@ public sealed class SnapshotProof(
         [
             .. contents
                 .ValuesOf(names)
-                .Values.Select(v => (StoredValue.Parse(v.Value.Span), v.ModRevision))
+                .Values.Select(v => (StoredValue.Parse(v.Value), v.ModRevision))
                 .Where(v => v.Item1?["kind"] is not null)
                 .Select(v => (v.Item1!, v.ModRevision)),
         ];

@@ -29,7 +29,7 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
         );
 
         async Task<JsonNode?> DocumentAsync(string key) =>
-            await keys.GetAsync(key, cancel, serializable: true) is { } found ? StoredValue.Parse(found.Value.Span) : null;
+            await keys.GetAsync(key, cancel, serializable: true) is { } found ? StoredValue.Parse(found.Value) : null;
     }
 
     /// <summary>Why this snapshot must not be given to that cluster; null where it may.</summary>

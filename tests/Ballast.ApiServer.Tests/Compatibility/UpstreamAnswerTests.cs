@@ -14,7 +14,7 @@ namespace Ballast.ApiServer.Tests.Compatibility;
 /// Compares with what upstream's kube-apiserver 1.34 answered to the documents of <c>documents.yaml</c>. Line N of <c>answers.jsonl</c>
 /// belongs to document N: the path that it was posted to with the user agent <c>test</c>, the warnings, and the answer in both forms.
 /// </summary>
-public sealed partial class UpstreamAnswerTests(ApiServerFixture fixture)
+public sealed partial class UpstreamAnswerTests(ApiServerFixture fixture) : IClassFixture<ApiServerFixture>
 {
     private static readonly Dictionary<string, (JsonObject Sent, JsonObject Upstream)> Cases = Load();
 
@@ -46,17 +46,24 @@ public sealed partial class UpstreamAnswerTests(ApiServerFixture fixture)
         var theirs = Convert.FromBase64String(upstream.Text("protobuf"));
         var ours = ProtobufObject.Encode(Documents.Encode(upstream["json"]!))!.Value;
 
-        Assert.Equal(expected, Comparable(JsonNode.Parse(ProtobufObject.ToJson(theirs).Span)!));
-        Assert.Equal(expected, Comparable(JsonNode.Parse(ProtobufObject.ToJson(ours.Span).Span)!));
+        Assert.Equal(expected, Comparable(JsonNode.Parse(StoredJson.Of(theirs).Span)!));
+        Assert.Equal(expected, Comparable(JsonNode.Parse(StoredJson.Of(ours).Span)!));
     }
+
+    /// <summary>Each line of <c>stored.jsonl</c> has a value that upstream wrote to etcd, and what it served for it.</summary>
+    [Fact]
+    public void What_upstream_stored_reads_as_upstream_serves_it() =>
+        Assert.All(File.ReadLines(PathOf("stored.jsonl")).Select(line => JsonNode.Parse(line)!.AsObject()), upstream =>
+            Assert.Equal(Comparable(upstream["served"]!), Comparable(JsonNode.Parse(StoredJson.Of(Convert.FromBase64String(upstream.Text("value"))).Span)!)));
+
+    private static string PathOf(string file, [CallerFilePath] string source = "") => Path.Combine(Path.GetDirectoryName(source)!, file);
 
     private static string Comparable(JsonNode answer) => Varying().Replace(answer.ToJsonString(), "");
 
-    private static Dictionary<string, (JsonObject, JsonObject)> Load([CallerFilePath] string source = "")
+    private static Dictionary<string, (JsonObject, JsonObject)> Load()
     {
-        var folder = Path.GetDirectoryName(source)!;
-        var documents = File.ReadAllText(Path.Combine(folder, "documents.yaml")).Split("---\n").Select(BuiltIns.Yaml);
-        var answers = File.ReadAllLines(Path.Combine(folder, "answers.jsonl"));
+        var documents = File.ReadAllText(PathOf("documents.yaml")).Split("---\n").Select(BuiltIns.Yaml);
+        var answers = File.ReadAllLines(PathOf("answers.jsonl"));
         return documents
             .Select((sent, i) => (sent, JsonNode.Parse(answers[i])!.AsObject()))
             .ToDictionary(c => $"{c.sent.Kind} {c.sent.Name}");

@@ -77,6 +77,14 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
     }
 
     [Fact]
+    public void Embedded_json_is_escaped_as_go_does()
+    {
+        var revision = """{"apiVersion":"apps/v1","kind":"ControllerRevision","data":{"a":"b && \u001B \uD83D\uDE00 \\u0041"}}"""u8;
+        var envelope = ProtobufObject.Encode(revision)!.Value[4..].ToArray();
+        Assert.Equal(["""{"a":"b \u0026\u0026 \u001b 😀 \\u0041"}"""], Texts(envelope, 2, 2, 1));
+    }
+
+    [Fact]
     public async Task A_table_falls_back_to_json()
     {
         const string Table = ";as=Table;g=meta.k8s.io;v=v1";

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiServer.Registry;
 
@@ -113,7 +114,7 @@ internal sealed class VersionedRequest
             mutated = _served.ToStorage?.Invoke(mutated) ?? mutated;
         }
         mutated["apiVersion"] = Attributes.Document!.ApiVersion;
-        definition.Strategy.Default(mutated);
+        definition.Strategy.Default(TypedForm.Apply(mutated));
         return mutated;
     }
 }

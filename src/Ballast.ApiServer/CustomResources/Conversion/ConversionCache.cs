@@ -67,7 +67,7 @@ internal sealed class ConversionCache(IVersionConversion conversion, GroupVersio
                     others.Add((slot, document));
             var converted = await conversion.ConvertAsync([.. others.Select(o => o.Document)], version.Version, CancellationToken.None);
             foreach (var ((slot, _), document) in others.Zip(converted))
-                slot.SetResult(new(slot.Stored.Key, slot.Stored.Version, Documents.Encode(document)));
+                slot.SetResult(slot.Stored with { Json = Documents.Encode(document) });
         }
         catch (Exception failure)
         {

@@ -24,6 +24,8 @@ internal sealed class ConvertingStore : ConvertingWriter, IObjectStore
     public static IObjectStore Wrap(IObjectStore stored, ResourceDefinition definition) =>
         definition.Conversion is WebhookConversion ? new ConvertingStore(stored, definition) : stored;
 
+    public bool IsStale(StoredObject stored) => _stored.IsStale(stored);
+
     public IObjectWriter While(IReadOnlyList<WriteCondition> conditions) =>
         new ConvertingWriter(_stored.While(conditions), Definition, Served);
 

@@ -1,0 +1,90 @@
+using System.Buffers;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
+
+namespace Ballast.ApiMachinery.Protobuf;
+
+/// <summary>
+/// Turns a value in etcd into the JSON that is served. Upstream does not store quite what it serves: it keeps CustomResourceDefinitions
+/// as <c>v1beta1</c>, and sets a few defaults only when it reads.
+/// </summary>
+public static class StoredJson
+{
+    // What v1beta1 states once if all versions agree, and its name in a version.
+    private static readonly (string Shared, string Own)[] VersionFields =
+    [
+        ("validation", "schema"),
+        ("subresources", "subresources"),
+        ("additionalPrinterColumns", "additionalPrinterColumns"),
+        ("selectableFields", "selectableFields"),
+    ];
+
+    /// <summary>JSON that this server wrote is returned as it is.</summary>
+    /// <param name="value">JSON or protobuf, not encrypted.</param>
+    /// <exception cref="FormatException">It is damaged, or it is protobuf of a kind that is not built in.</exception>
+    public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> value)
+    {
+        var bytes = value.Span;
+        var isProtobuf = bytes.StartsWith(ProtobufObject.Magic);
+        // Upstream starts built-in kinds like this, and ends them with one line break where we put a write mark.
+        if (!isProtobuf && !(bytes.EndsWith("}\n"u8) && bytes.StartsWith("{\"kind\""u8)))
+            return value;
+        var document = isProtobuf ? ProtobufObject.Decode(bytes, ServedVersion) : JsonText.Parse(bytes)!.AsObject();
+        document["apiVersion"] = ServedVersion(document.ApiVersion, document.Kind);
+        Complete(document);
+        var output = new ArrayBufferWriter<byte>(2 * bytes.Length);
+        using (var writer = new Utf8JsonWriter(output, JsonText.StoredWriter))
+            TypedForm.Apply(document).WriteTo(writer);
+        return output.WrittenMemory;
+    }
+
+    // For one release after a kind becomes stable, upstream still stores its last beta. These betas have the same fields as v1.
+    private static string ServedVersion(string apiVersion, string kind) =>
+        (apiVersion, kind)
+            is ("resource.k8s.io/v1beta2", _)
+                or ("apiregistration.k8s.io/v1beta1", _)
+                or ("flowcontrol.apiserver.k8s.io/v1beta3", _)
+                or ("networking.k8s.io/v1beta1", "IPAddress" or "ServiceCIDR")
+                or ("storage.k8s.io/v1beta1", "VolumeAttributesClass")
+                or ("admissionregistration.k8s.io/v1beta1", not ("MutatingWebhookConfiguration" or "ValidatingWebhookConfiguration"))
+            ? GroupVersion.Parse(apiVersion).Group + "/v1"
+            : apiVersion;
+
+    private static void Complete(JsonObject document)
+    {
+        switch (document.ApiVersion, document.Kind)
+        {
+            case ("v1", "PersistentVolumeClaim" or "PersistentVolume"):
+                document.ObjectAt("status").SetDefault("phase", "Pending");
+                break;
+            case ("batch/v1", "Job") when document.ObjectAt("spec").ObjectAt("template").Labels is { } labels:
+                document.Metadata.SetDefault("labels", labels.DeepClone());
+                break;
+            case ("apiextensions.k8s.io/v1beta1", "CustomResourceDefinition"):
+                document["apiVersion"] = "apiextensions.k8s.io/v1";
+                ConvertDefinition(document.ObjectAt("spec"));
+                break;
+        }
+    }
+
+    // This only adds the fields of v1. TypedForm drops those of v1beta1.
+    private static void ConvertDefinition(JsonObject spec)
+    {
+        foreach (var version in ObjectsIn(spec["versions"]))
+        {
+            foreach (var (shared, own) in VersionFields)
+                version[own] ??= spec[shared]?.DeepClone();
+            foreach (var column in ObjectsIn(version["additionalPrinterColumns"]))
+                column["jsonPath"] = column.StringAt("JSONPath");
+        }
+        if (spec["conversion"] is JsonObject conversion && conversion["webhookClientConfig"] is { } client)
+        {
+            var webhook = conversion.ObjectAt("webhook");
+            webhook["clientConfig"] = client.DeepClone();
+            webhook["conversionReviewVersions"] = conversion["conversionReviewVersions"]?.DeepClone();
+        }
+    }
+
+    private static IEnumerable<JsonObject> ObjectsIn(JsonNode? list) => (list as JsonArray ?? []).OfType<JsonObject>();
+}
