@@ -10,6 +10,7 @@ using Ballast.ControllerManager;
 using Ballast.Kubelet;
 using Ballast.Kubelet.Containerd;
 using Ballast.LoadBalancer;
+using Ballast.Proxy;
 using Ballast.Scheduler;
 
 var root = new RootCommand("Ballast: a highly available Kubernetes control plane.")
@@ -36,6 +37,7 @@ var root = new RootCommand("Ballast: a highly available Kubernetes control plane
     KubeSchedulerCommand.Create(),
     KubeControllerManagerCommand.Create(),
     KubeletCommand.Create(),
+    KubeProxyCommand.Create(),
     ContainerdCommand.Create(),
     LoadBalancerCommand.Create(),
     KubeApiServerCommand.Create(),

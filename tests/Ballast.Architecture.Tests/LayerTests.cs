@@ -15,6 +15,7 @@ public sealed class LayerTests
         "Ballast.Scheduler",
         "Ballast.Kubelet",
         "Ballast.LoadBalancer",
+        "Ballast.Proxy",
         "Ballast.Admin",
     ];
 

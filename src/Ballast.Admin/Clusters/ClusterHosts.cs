@@ -15,6 +15,7 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
         "kube-apiserver",
         "kube-controller-manager",
         "kube-scheduler",
+        "kube-proxy",
         "backup-controller",
         "kubelet",
         "load-balancer",

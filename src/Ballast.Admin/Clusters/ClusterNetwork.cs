@@ -101,6 +101,8 @@ public sealed class ClusterNetwork(ClusterSpec spec)
             address add $2/24 dev eth0
             link set eth0 up
             link set lo up
+            # Without a default route, a connection to a Service would fail before kube-proxy's rules see it.
+            route add {{spec.Configuration.ServiceSubnet}} dev eth0
             END
               fi
               ip -n {{Switch}} link set $1 master switch up

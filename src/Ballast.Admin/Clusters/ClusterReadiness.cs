@@ -1,5 +1,6 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Setup;
 using Ballast.Client;
 using k8s;
 using k8s.Autorest;
@@ -77,20 +78,21 @@ public sealed class ClusterReadiness : IDisposable
         return $"{wanted.Length} Ready";
     }
 
-    /// <summary>Every static pod of every control plane is Ready.</summary>
+    /// <summary>Every static pod of every control plane is Ready, and so is every kube-proxy.</summary>
     public async Task<string> ControlPlanePodsAsync(CancellationToken cancel)
     {
         string[] components =
             Spec.Topology == Topology.Stacked
                 ? ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"]
                 : ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-        var wanted = Spec.ControlPlaneHosts.SelectMany(h => components.Select(c => $"{c}-{h.Name}")).ToArray();
+        var proxies = Spec.Hosts.Where(h => Spec.SettingsOf(h).RunsContainers).Select(h => $"{HostProxy.Component}-{h.Name}");
+        var wanted = Spec.ControlPlaneHosts.SelectMany(h => components.Select(c => $"{c}-{h.Name}")).Concat(proxies).ToArray();
         await PollAsync(
             async () =>
             {
                 var pods = await _client.Value.CoreV1.ListNamespacedPodAsync(
                     "kube-system",
-                    labelSelector: "tier=control-plane",
+                    labelSelector: "tier in (control-plane, node)",
                     cancellationToken: cancel
                 );
                 var ready = pods.Items.Where(p => p.IsReady).Select(p => p.Metadata.Name).ToHashSet();

@@ -24,9 +24,16 @@ public sealed record ClusterConfiguration
 
     public string DnsDomain { get; init; } = "cluster.local";
 
+    /// <summary>One range or, for dual-stack, two with a comma between them. So is <see cref="PodSubnet"/>.</summary>
     public string ServiceSubnet { get; init; } = DefaultServiceSubnet;
 
     public string PodSubnet { get; init; } = DefaultPodSubnet;
+
+    /// <summary>No host gets a kube-proxy.</summary>
+    public bool ProxyDisabled { get; init; }
+
+    /// <summary>kube-proxy does not answer DNS queries.</summary>
+    public bool DnsDisabled { get; init; }
 
     public KeyAlgorithm KeyAlgorithm { get; init; }
 
@@ -77,15 +84,10 @@ public sealed record ClusterConfiguration
     public string EndpointHost => ControlPlaneEndpoint[..ControlPlaneEndpoint.LastIndexOf(':')].Trim('[', ']');
 
     /// <summary>The address of the Service <c>kubernetes</c>: the first of the range.</summary>
-    public IPAddress FirstServiceAddress
-    {
-        get
-        {
-            var bytes = IPNetwork.Parse(ServiceSubnet).BaseAddress.GetAddressBytes();
-            bytes[^1]++;
-            return new IPAddress(bytes);
-        }
-    }
+    public IPAddress FirstServiceAddress => ServiceAddress(1);
+
+    /// <summary>Where pods ask for names: the tenth address of the range, as with kubeadm.</summary>
+    public IPAddress DnsAddress => ServiceAddress(10);
 
     /// <summary>The names of the endpoint, and the further ones.</summary>
     public IEnumerable<string> NamesInCertificates => [EndpointHost, .. CertSans];
@@ -95,8 +97,11 @@ public sealed record ClusterConfiguration
     {
         foreach (var (field, range) in new[] { ("networking.serviceSubnet", ServiceSubnet), ("networking.podSubnet", PodSubnet) })
         {
-            if (!IPNetwork.TryParse(range, out _))
+            var parts = range.Split(',');
+            if (!parts.All(part => IPNetwork.TryParse(part, out _)))
                 throw new ClusterException($"{field} is \"{range}\", but should be a range like 10.96.0.0/12", 2);
+            if (parts.CountBy(part => IPNetwork.Parse(part).BaseAddress.AddressFamily).Any(family => family.Value > 1))
+                throw new ClusterException($"{field} is \"{range}\", but may have only one IPv4 and one IPv6 range", 2);
         }
         return this;
     }
@@ -125,6 +130,8 @@ public sealed record ClusterConfiguration
         text.AppendLine($"clusterName: {Quote(ClusterName)}");
         text.AppendLine($"controlPlaneEndpoint: {Quote(ControlPlaneEndpoint)}");
         Component("controllerManager", ControllerManagerArguments, []);
+        if (DnsDisabled)
+            text.AppendLine("dns:\n  disabled: true");
         text.AppendLine($"encryptionAlgorithm: {KeyAlgorithm.Name()}");
         text.AppendLine("etcd:");
         Etcd();
@@ -134,6 +141,8 @@ public sealed record ClusterConfiguration
         text.AppendLine($"  dnsDomain: {Quote(DnsDomain)}");
         text.AppendLine($"  podSubnet: {PodSubnet}");
         text.AppendLine($"  serviceSubnet: {ServiceSubnet}");
+        if (ProxyDisabled)
+            text.AppendLine("proxy:\n  disabled: true");
         Component("scheduler", SchedulerArguments, []);
         return text.ToString();
 
@@ -200,8 +209,8 @@ public sealed record ClusterConfiguration
             throw node.Wrong("kubernetesVersion", $"is \"{version}\", but this program is {Version}");
         node.OneOf("caCertificateValidityPeriod", "87600h0m0s", "87600h");
         node.OneOf("certificateValidityPeriod", "8760h0m0s", "8760h");
-        node.Child("dns").Ignore("imageRepository", "imageTag", "disabled");
-        node.Child("proxy").Ignore("disabled");
+        var dns = node.Child("dns");
+        dns.Ignore("imageRepository", "imageTag");
         var networking = node.Child("networking");
         var apiServer = node.Child("apiServer");
         var etcd = node.Child("etcd");
@@ -221,6 +230,8 @@ public sealed record ClusterConfiguration
             DnsDomain = networking.Text("dnsDomain", defaults.DnsDomain),
             ServiceSubnet = networking.Text("serviceSubnet", defaults.ServiceSubnet),
             PodSubnet = networking.Text("podSubnet", defaults.PodSubnet),
+            DnsDisabled = dns.Flag("disabled"),
+            ProxyDisabled = node.Child("proxy").Flag("disabled"),
             CertSans = apiServer.Texts("certSANs"),
             ApiServerArguments = apiServer.Arguments("extraArgs"),
             ControllerManagerArguments = node.Child("controllerManager").Arguments("extraArgs"),
@@ -228,6 +239,13 @@ public sealed record ClusterConfiguration
             EtcdArguments = local.Arguments("extraArgs"),
             ExternalEtcd = external,
         };
+    }
+
+    private IPAddress ServiceAddress(byte number)
+    {
+        var bytes = IPNetwork.Parse(ServiceSubnet.Split(',')[0]).BaseAddress.GetAddressBytes();
+        bytes[^1] += number;
+        return new IPAddress(bytes);
     }
 
     /// <summary>A double-quoted YAML scalar.</summary>

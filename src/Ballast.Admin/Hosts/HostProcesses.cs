@@ -26,7 +26,7 @@ public sealed partial class HostProcesses(HostPaths paths)
         ["supervisor"],
         ["kubelet"],
         ["backup-controller", "kube-scheduler", "kube-controller-manager"],
-        ["virtual-address"],
+        ["virtual-address", "kube-proxy"],
         ["load-balancer"],
         ["kube-apiserver"],
         ["etcd"],

@@ -1,29 +1,63 @@
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Setup;
+
 namespace Ballast.Admin.Phases;
 
-/// <summary>kubeadm installs kube-proxy and CoreDNS here. Ballast brings neither; the phase says so, and leaves to the operator what is to
-/// be installed.</summary>
+/// <summary>kubeadm installs kube-proxy and CoreDNS here. Ballast's kube-proxy does the work of both.</summary>
 public sealed class AddonPhase : IPhase
 {
+    private static readonly Proxy KubeProxy = new();
+    private static readonly PhasePart Dns = new("coredns", "Leave DNS to each node's kube-proxy", _ => [], _ => { });
+
     public string Name => "addon";
 
-    public string Title => "Addons";
+    public string Title => KubeProxy.Title;
 
-    public IReadOnlyList<IPhase> Parts { get; } = [new Absent("coredns", "CoreDNS"), new Absent("kube-proxy", "kube-proxy")];
+    public IReadOnlyList<IPhase> Parts { get; } = [Dns, KubeProxy];
 
-    public IEnumerable<string> Writes(PhaseContext context) => [];
+    public IEnumerable<string> Writes(PhaseContext context) => KubeProxy.Writes(context);
 
-    public Task<string> RunAsync(PhaseContext context, CancellationToken cancel) =>
-        Task.FromResult("none: Ballast includes neither kube-proxy nor CoreDNS; install what you need with kubectl apply");
+    public Task<string> RunAsync(PhaseContext context, CancellationToken cancel) => KubeProxy.RunAsync(context, cancel);
 
-    private sealed class Absent(string name, string addon) : IPhase
+    /// <summary>As with kubeadm, an add-on that <c>init</c> skips is disabled for the hosts that join, too.</summary>
+    public static ClusterConfiguration Without(IEnumerable<string> skipped, ClusterConfiguration cluster)
     {
-        public string Name => name;
+        var phases = skipped.Select(name => HostPhases.Find(HostPhases.Init, name)).SelectMany(p => p.Parts.Append(p)).ToList();
+        return cluster with
+        {
+            DnsDisabled = cluster.DnsDisabled || phases.Contains(Dns),
+            ProxyDisabled = cluster.ProxyDisabled || phases.Contains(KubeProxy),
+        };
+    }
 
-        public string Title => $"Addon {addon}";
+    /// <summary>What every node's kube-proxy may read, and the first host's own.</summary>
+    private sealed class Proxy : IPhase
+    {
+        private readonly KubeProxyPhase _own = new();
 
-        public IEnumerable<string> Writes(PhaseContext context) => [];
+        public string Name => _own.Name;
 
-        public Task<string> RunAsync(PhaseContext context, CancellationToken cancel) =>
-            Task.FromResult("not installed: it is not part of Ballast; if you need it, install it with kubectl apply");
+        public string Title => _own.Title;
+
+        public IEnumerable<string> Writes(PhaseContext context) =>
+            IsNeeded(context)
+                ?
+                [
+                    $"ClusterRoleBinding {HostProxy.ServicesBinding}",
+                    $"ClusterRole and ClusterRoleBinding {HostProxy.PoliciesBinding}",
+                    .. _own.Writes(context),
+                ]
+                : [];
+
+        public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
+        {
+            if (IsNeeded(context))
+                await HostProxy.AllowNodesAsync(context.Admin, cancel);
+            return await _own.RunAsync(context, cancel);
+        }
+
+        /// <summary>The hosts of <c>up</c> are all alike. Elsewhere, a host that runs containers may join one that does not.</summary>
+        private static bool IsNeeded(PhaseContext context) =>
+            !context.Cluster.ProxyDisabled && (context.Settings.RunsContainers || context.Neighbours is null);
     }
 }

@@ -39,10 +39,12 @@ public static class HostPhases
         new ControlPlanePhase(),
         new WaitControlPlanePhase(),
         new MarkControlPlanePhase(),
+        new KubeProxyPhase(),
         new BackupControllerPhase(),
     ];
 
-    public static IReadOnlyList<IPhase> JoinWorker { get; } = [new PreflightPhase(), new LoadBalancerPhase(), new KubeletStartPhase()];
+    public static IReadOnlyList<IPhase> JoinWorker { get; } =
+    [new PreflightPhase(), new LoadBalancerPhase(), new KubeletStartPhase(), new KubeProxyPhase()];
 
     /// <summary>A host with an etcd member and nothing else.</summary>
     public static IReadOnlyList<IPhase> Etcd { get; } =

@@ -2,6 +2,7 @@ using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.Etcd;
 using k8s;
@@ -74,6 +75,8 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
             },
             cancel
         );
+        if (HostProxy.CleanUp(paths) is { } failure)
+            steps.Warn($"{failure}; try again with: ballast kube-proxy --cleanup");
         await steps.RunAsync("Remove the node", token => RemoveNodeAsync(api, token), cancel);
         await steps.RunAsync("Delete the files", _ => Task.FromResult(DeleteFiles()), cancel);
         return true;

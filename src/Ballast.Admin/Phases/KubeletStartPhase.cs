@@ -33,7 +33,7 @@ public sealed class KubeletStartPhase : IPhase
             context.Files.KubeletConfigurationWithoutApiServer();
         else if (!File.Exists(context.Paths.KubeletConfig))
             context.Files.KubeletConfiguration(
-                context.Discovered is null ? SharedKubeletConfiguration.Default : await SharedAsync(context, cancel)
+                context.Discovered is null ? SharedKubeletConfiguration.Default(context.Cluster) : await SharedAsync(context, cancel)
             );
         var kubelet = Daemon(context);
         KubeletDaemon.KeepFlags(kubelet, context.Paths);
@@ -61,7 +61,7 @@ public sealed class KubeletStartPhase : IPhase
     private static async Task<string> SharedAsync(PhaseContext context, CancellationToken cancel)
     {
         using var api = TokenClient.Create(context.Discovered!, context.JoinToken!);
-        return await SharedKubeletConfiguration.FindAsync(api, cancel) ?? SharedKubeletConfiguration.Default;
+        return await SharedKubeletConfiguration.FindAsync(api, cancel) ?? SharedKubeletConfiguration.Default(context.Cluster);
     }
 
     private static Daemon Daemon(PhaseContext context) =>

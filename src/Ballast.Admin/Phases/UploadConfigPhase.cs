@@ -28,7 +28,7 @@ public sealed class UploadConfigPhase : IPhase
             "kubelet",
             "Store the settings that kubelets share",
             _ => [$"ConfigMap kube-system/{SharedKubeletConfiguration.MapName}", "Role and RoleBinding kube-system/kubeadm:kubelet-config"],
-            (context, cancel) => ClusterObjects.EnsureKubeletConfigurationAsync(context.Admin, cancel)
+            (context, cancel) => ClusterObjects.EnsureKubeletConfigurationAsync(context.Admin, context.Cluster, cancel)
         ),
     ];
 

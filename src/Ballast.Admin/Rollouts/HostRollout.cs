@@ -4,6 +4,7 @@ using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.Etcd;
 using Grpc.Core;
@@ -40,7 +41,15 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
 
     /// <summary>In the order they are taken.</summary>
     public static IReadOnlyList<string> Components { get; } =
-    ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", BackupSettings.Component, HostBalancer.Component];
+    [
+        "etcd",
+        "kube-apiserver",
+        "kube-controller-manager",
+        "kube-scheduler",
+        BackupSettings.Component,
+        HostBalancer.Component,
+        HostProxy.Component,
+    ];
 
     /// <param name="manifest">The new manifest of a component, given the one that is there.</param>
     /// <param name="cancel">Stops it after the component that is under way.</param>
@@ -151,7 +160,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
         {
             "etcd" => await EtcdTroubleAsync(_ => true, cancel),
             "kube-apiserver" => await ReadyzTroubleAsync(host.Address, cancel),
-            HostBalancer.Component => await PodTroubleAsync(component, cancel),
+            HostBalancer.Component or HostProxy.Component => await PodTroubleAsync(component, cancel),
             _ => await PodTroubleAsync(component, cancel) ?? await LeaseTroubleAsync(component, cancel),
         };
 

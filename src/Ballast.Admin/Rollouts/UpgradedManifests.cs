@@ -40,6 +40,7 @@ internal sealed class UpgradedManifests(
                 _files.LoadBalancerPod((ManifestDifference.FlagOf(old, "backends") ?? "").Split(',')),
                 old
             ),
+            HostProxy.Component => WithProgram(HostProxy.Pod(cluster, host), old),
             _ => WithProgram(ControlPlane(component, old), old),
         };
         pod = pod with { Annotations = Together(pod.Annotations, old.Metadata.Annotations) };

@@ -21,9 +21,9 @@ public static class ClusterObjects
     public const string ConfigurationKey = "ClusterConfiguration";
 
     /// <summary>What all kubelets have in common, and that nodes and those who join may read it.</summary>
-    public static async Task EnsureKubeletConfigurationAsync(ApiClient client, CancellationToken cancel)
+    public static async Task EnsureKubeletConfigurationAsync(ApiClient client, ClusterConfiguration cluster, CancellationToken cancel)
     {
-        var map = SharedKubeletConfiguration.NewMap();
+        var map = SharedKubeletConfiguration.NewMap(cluster);
         map.Metadata.NamespaceProperty = "kube-system";
         await new ClusterAccess(client).EnsureAsync(map, cancel);
         await JoinAccess.EnsureKubeletConfigurationAsync(client, cancel);

@@ -115,6 +115,8 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     /// <summary>What <see cref="LoadBalancer"/> writes.</summary>
     public StaticPod LoadBalancerPod(IReadOnlyList<string> seeds) => Balancer.Pod(seeds);
 
+    public void KubeProxy() => Manifest(HostProxy.Pod(cluster, host));
+
     /// <param name="members">Every member's name and peer URL, this one's included.</param>
     /// <param name="state">Do they start together, or does this one join the others?</param>
     public void Etcd(IReadOnlyList<(string Name, string PeerUrl)> members, InitialClusterState state = InitialClusterState.New)
@@ -159,7 +161,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
         );
 
     /// <param name="shared">What all hosts of the cluster have in common, where there is an API server to register with.</param>
-    public void KubeletConfiguration(string shared = SharedKubeletConfiguration.Default)
+    public void KubeletConfiguration(string shared)
     {
         AtomicFile.Folder(_paths.Manifests);
         if (!File.Exists(_paths.KubeletConfig))

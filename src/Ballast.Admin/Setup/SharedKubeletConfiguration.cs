@@ -1,3 +1,4 @@
+using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Client;
 using k8s.Models;
@@ -15,25 +16,29 @@ public static class SharedKubeletConfiguration
     private const string Key = "kubelet";
 
     /// <summary>As a new cluster has it.</summary>
-    public const string Default = """
-        apiVersion: kubelet.config.k8s.io/v1beta1
-        kind: KubeletConfiguration
-        authentication:
-          anonymous:
-            enabled: false
-          x509:
-            clientCAFile: /etc/kubernetes/pki/ca.crt
-        port: 10250
-        rotateCertificates: true
-        staticPodPath: /etc/kubernetes/manifests
+    public static string Default(ClusterConfiguration cluster) =>
+        $"""
+            apiVersion: kubelet.config.k8s.io/v1beta1
+            kind: KubeletConfiguration
+            authentication:
+              anonymous:
+                enabled: false
+              x509:
+                clientCAFile: /etc/kubernetes/pki/ca.crt
+            clusterDNS:
+            - {cluster.DnsAddress}
+            clusterDomain: {cluster.DnsDomain}
+            port: 10250
+            rotateCertificates: true
+            staticPodPath: /etc/kubernetes/manifests
 
-        """;
+            """;
 
-    internal static V1ConfigMap NewMap() =>
+    internal static V1ConfigMap NewMap(ClusterConfiguration cluster) =>
         new()
         {
             Metadata = new() { Name = MapName, NamespaceProperty = "kube-system" },
-            Data = new Dictionary<string, string> { [Key] = Default },
+            Data = new Dictionary<string, string> { [Key] = Default(cluster) },
         };
 
     /// <summary>Null where the cluster has none.</summary>

@@ -1,6 +1,7 @@
 using Ballast.Admin.Clusters;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
+using Ballast.Admin.Setup;
 using Ballast.Client;
 using k8s.Models;
 
@@ -60,6 +61,8 @@ public sealed class ReachedHosts(ClusterDirectory directory, TimeProvider time) 
             yield return $"{component.Name}@{host.Name} is paused";
         if (host.Role != "etcd" && host.Components.All(c => c.Name != HostBalancer.Component))
             yield return $"{HostBalancer.Component}@{host.Name} is not running";
+        if (_spec.RunsContainers && host.Role is "control-plane" or "worker" && host.Components.All(c => c.Name != HostProxy.Component))
+            yield return $"{HostProxy.Component}@{host.Name} is not running";
         if (host.Role == "load-balancer" && _spec.VirtualAddress is not null && !host.Runs(HostDaemons.VirtualAddressHolder))
             yield return $"{HostDaemons.VirtualAddressHolder}@{host.Name} is not running";
     }

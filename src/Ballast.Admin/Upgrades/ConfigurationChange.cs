@@ -35,6 +35,8 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                 ("networking.dnsDomain", c => c.DnsDomain),
                 ("networking.serviceSubnet", c => c.ServiceSubnet),
                 ("networking.podSubnet", c => c.PodSubnet),
+                ("dns.disabled", c => c.DnsDisabled ? "true" : "false"),
+                ("proxy.disabled", c => c.ProxyDisabled ? "true" : "false"),
                 ("encryptionAlgorithm", c => c.KeyAlgorithm.ToString()),
                 ("etcd.external.endpoints", c => string.Join(", ", c.ExternalEtcd?.Endpoints ?? [])),
                 ("apiServer.certSANs", c => string.Join(", ", c.CertSans)),

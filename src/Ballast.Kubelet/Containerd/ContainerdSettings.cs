@@ -68,7 +68,7 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
 
     /// <summary>
     /// The reference plugins. containerd writes this into <see cref="NetworkFolder"/> as soon as the kubelet has told it the node's range,
-    /// unless another configuration is there.
+    /// unless another configuration is there. kube-proxy masquerades: the plugin would also do it to traffic for other nodes' pods.
     /// </summary>
     private string Network() =>
         $$$"""
@@ -77,7 +77,7 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
               "name": "ballast",
               "plugins": [
                 {
-                  "type": "bridge", "bridge": "{{{Bridge}}}", "isGateway": true, "ipMasq": true, "hairpinMode": true,
+                  "type": "bridge", "bridge": "{{{Bridge}}}", "isGateway": true, "ipMasq": false, "hairpinMode": true,
                   "ipam": {
                     "type": "host-local", "dataDir": "{{{Root}}}/addresses",
                     "ranges": [{{range $i, $range := .PodCIDRRanges}}{{if $i}}, {{end}}[{"subnet": "{{$range}}"}]{{end}}],

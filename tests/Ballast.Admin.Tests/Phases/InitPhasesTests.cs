@@ -98,14 +98,38 @@ public sealed class InitPhasesTests : IDisposable
             HostPhases.Init.Select(p => p.Name).Except(["load-balancer"])
         );
 
+    [Theory]
+    [InlineData("preflight", false, false)]
+    [InlineData("addon/coredns", true, false)]
+    [InlineData("addon/kube-proxy", false, true)]
+    [InlineData("addon", true, true)]
+    public void Hosts_that_join_learn_which_addons_were_skipped(string skipped, bool noDns, bool noProxy)
+    {
+        var stored = ClusterConfiguration.Parse(AddonPhase.Without([skipped], Init.Cluster).Render(), "kubeadm-config");
+        Assert.Equal((noDns, noProxy), (stored.DnsDisabled, stored.ProxyDisabled));
+        Assert.Equal(!noDns, HostProxy.Pod(stored, Host).Command.Contains("--cluster-dns=10.96.0.10"));
+    }
+
+    [Fact]
+    public void A_cluster_may_have_one_range_of_each_family()
+    {
+        var dual = Init.Cluster with { PodSubnet = "fd01::/56,10.244.0.0/16", ServiceSubnet = "fd02::/112,10.96.0.0/16" };
+        var command = HostProxy.Pod(ClusterConfiguration.Parse(dual.Render(), "kubeadm-config"), Host).Command;
+        Assert.Contains("--cluster-cidr=fd01::/56,10.244.0.0/16", command);
+        Assert.Contains("--cluster-dns=fd02::a", command);
+        Assert.Throws<ClusterException>((dual with { PodSubnet = "10.1.0.0/16,10.2.0.0/16" }).Check);
+    }
+
     [Fact]
     public void A_host_takes_what_kubelets_have_in_common_and_adds_its_own()
     {
-        var text = SharedKubeletConfiguration.On(Host, SharedKubeletConfiguration.Default + "maxPods: 42\n");
+        var text = SharedKubeletConfiguration.On(Host, SharedKubeletConfiguration.Default(new()) + "maxPods: 42\n");
         foreach (
             var line in (string[])
                 [
                     "maxPods: 42",
+                    "- 10.96.0.10",
+                    "clusterDomain: cluster.local",
                     "address: 127.0.9.77",
                     $"staticPodPath: {Host.Paths.Manifests}",
                     $"    clientCAFile: {Host.Paths.Pki("ca.crt")}",

@@ -5,6 +5,7 @@ using Ballast.Admin.Kubeconfigs;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
 using k8s;
 using k8s.Models;
 
@@ -55,12 +56,15 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
     }
 
     /// <summary>Restarts the static pods of a control plane, as <c>kubectl rollout restart</c> does it: the kubelet restarts a pod whose
-    /// manifest has changed. The host's load balancer follows its files.</summary>
+    /// manifest has changed. The host's load balancer and kube-proxy follow their files.</summary>
     /// <param name="rollout">Of the host.</param>
     /// <param name="at">Which restart it is: what has been restarted in it is left alone.</param>
     /// <param name="cancel">Stops it after the component that is under way.</param>
     public static Task<IReadOnlyList<string>> RestartAsync(HostRollout rollout, string at, CancellationToken cancel) =>
-        rollout.RunAsync((component, current) => component == HostBalancer.Component ? current : Restarted(current, at), cancel);
+        rollout.RunAsync(
+            (component, current) => component is HostBalancer.Component or HostProxy.Component ? current : Restarted(current, at),
+            cancel
+        );
 
     private void DistributeAuthority(string authority, RotationStage stage)
     {

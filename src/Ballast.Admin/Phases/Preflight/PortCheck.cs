@@ -2,6 +2,7 @@ using System.Net;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Setup;
 
 namespace Ballast.Admin.Phases.Preflight;
 
@@ -24,9 +25,13 @@ internal sealed class PortCheck : IPreflightCheck
                         context.Host.Loopback,
                         [HostBalancer.StatusPort, .. context.HasEtcd ? [ControlPlaneManifests.EtcdMetricsPort] : Array.Empty<int>()]
                     ),
+                    .. KubeProxyPhase.IsFor(context) ? OfProxy(context.Host) : [],
                 ];
         return Task.FromResult(findings);
     }
+
+    private static IEnumerable<PreflightFinding> OfProxy(Host host) =>
+        [.. Taken(host.Address, [HostProxy.HealthPort, HostProxy.DnsPort]), .. Taken(host.Loopback, [HostProxy.MetricsPort])];
 
     private static IEnumerable<PreflightFinding> Taken(IPAddress address, IEnumerable<int> ports) =>
         ports

@@ -12,6 +12,7 @@ internal static class CommandLine
         "kube-controller-manager",
         "kube-scheduler",
         "backup-controller",
+        "kube-proxy",
         "load-balancer",
     ];
     private const string OwnName = "ballast";

@@ -1,0 +1,85 @@
+using System.Net;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Manifests;
+using Ballast.Admin.Prerequisites;
+using Ballast.Client;
+
+namespace Ballast.Admin.Setup;
+
+/// <summary>The kube-proxy of a host that runs containers. Like the host's load balancer, it acts under the kubelet's name.</summary>
+internal static class HostProxy
+{
+    public const string Component = "kube-proxy";
+    public const int HealthPort = 10256;
+    public const int MetricsPort = 10249;
+    public const int DnsPort = 10053;
+    public const string ServicesBinding = "ballast:node-proxier";
+    public const string PoliciesBinding = "ballast:network-policies";
+
+    public static StaticPod Pod(ClusterConfiguration cluster, Host host)
+    {
+        var (kubeconfig, address) = (host.Paths.Kubeconfig("kubelet.conf"), host.Address.ToString());
+        List<string> command =
+        [
+            Component,
+            $"--bind-address={address}",
+            $"--cluster-cidr={cluster.PodSubnet}",
+            $"--healthz-bind-address={new IPEndPoint(host.Address, HealthPort)}",
+            $"--hostname-override={host.Name}",
+            $"--kubeconfig={kubeconfig}",
+            $"--metrics-bind-address={new IPEndPoint(host.Loopback, MetricsPort)}",
+            "--network-policies=true",
+            "--pod-routes=true",
+            "--probe-nodes=true",
+        ];
+        if (!cluster.DnsDisabled)
+            command.AddRange($"--cluster-dns={cluster.DnsAddress}", $"--cluster-domain={cluster.DnsDomain}");
+        // Nothing leads from a host of "up" to the machine's resolvers.
+        if (HasOwnNamespace(host.Paths))
+            command.Add("--resolv-conf=/dev/null");
+        return new(Component, $"ballast/{Component}:{BallastVersion.Text}", command, "10m")
+        {
+            Tier = "node",
+            Liveness = StaticPod.HttpProbe("HTTP", address, HealthPort, "/livez", 10, 8),
+            Readiness = StaticPod.HttpProbe("HTTP", address, HealthPort, "/readyz", 1, 3),
+            Startup = StaticPod.HttpProbe("HTTP", address, HealthPort, "/livez", 1, 240),
+            HostPaths = new Dictionary<string, string> { ["kubeconfig"] = kubeconfig, ["kubelet-certs"] = host.Paths.KubeletCertificates },
+        };
+    }
+
+    /// <summary>Two bindings, so that a cluster without network policies can do without the one that reads all pods.</summary>
+    public static async Task AllowNodesAsync(ApiClient admin, CancellationToken cancel)
+    {
+        var (access, nodes) = (new ClusterAccess(admin), ClusterAccess.Group("system:nodes"));
+        await access.BindAsync(ServicesBinding, "system:node-proxier", nodes, cancel);
+        await access.AllowAsync(
+            PoliciesBinding,
+            [
+                new()
+                {
+                    ApiGroups = ["networking.k8s.io"],
+                    Resources = ["networkpolicies"],
+                    Verbs = ["list", "watch"],
+                },
+                new()
+                {
+                    ApiGroups = [""],
+                    Resources = ["namespaces", "pods"],
+                    Verbs = ["list", "watch"],
+                },
+            ],
+            nodes,
+            cancel
+        );
+    }
+
+    /// <summary>Removes the rules and routes of a kube-proxy that has stopped. Those in a host's own namespace go with that.</summary>
+    /// <returns>Null, or why they are still there.</returns>
+    public static string? CleanUp(HostPaths paths) =>
+        File.Exists(paths.Manifest(Component)) && !HasOwnNamespace(paths)
+            ? ShellScript.Run("\"$@\"", Environment.ProcessPath!, Component, "--cleanup")
+            : null;
+
+    private static bool HasOwnNamespace(HostPaths paths) => new FileInfo(paths.NetworkNamespace).LinkTarget is not null;
+}

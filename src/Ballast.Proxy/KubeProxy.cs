@@ -1,0 +1,69 @@
+using System.Net;
+using Ballast.Client;
+using Ballast.Client.Controllers;
+using Ballast.Client.Informers;
+using Ballast.ComponentBase.Commands;
+using Ballast.Proxy.Dns;
+using Ballast.Proxy.Kernel;
+using Ballast.Proxy.Nodes;
+using Ballast.Proxy.Policies;
+using Ballast.Proxy.Services;
+using Ballast.Proxy.Serving;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Proxy;
+
+/// <summary>
+/// Puts the parts of a node's network together. None of them touches the kernel before it has heard from the API, and none cleans up
+/// when it stops: the last rules go on working without this process and without the control plane.
+/// </summary>
+internal sealed class KubeProxy(
+    ProxyOptions options,
+    ApiClient client,
+    NetworkTools tools,
+    Func<IPAddress, CancellationToken, Task<bool>> ping,
+    ComponentContext context
+)
+{
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        var informers = new SharedInformerFactory(client, context.Time, context.Logs);
+        var catalog = new ServiceCatalog(informers);
+        var nodes = new ClusterNodes(informers.For<V1Node>(), options.NodeName);
+        var prober = new NodeProber(nodes, ping, context);
+        var services = new ServiceProxy(options, catalog, nodes, prober, tools, context);
+        var status = new StatusEndpoints(services.Loop, nodes, context.Time);
+        await using var healthz = options.Healthz is null
+            ? null
+            : await PlainServer.StartAsync(options.Healthz, status.HealthAsync, context.Logs);
+        await using var metrics = options.Metrics is null
+            ? null
+            : await PlainServer.StartAsync(options.Metrics, StatusEndpoints.MetricsAsync, context.Logs);
+        using var dns = options.Dns is null ? null : DnsServer.For(options.Dns, catalog, context);
+
+        List<(string, Func<CancellationToken, Task>)> parts = [("Services", services.RunAsync)];
+        if (dns is not null)
+            parts.Add(("DNS", dns.RunAsync));
+        if (options.ProbeNodes)
+            parts.Add(("Node probes", prober.RunAsync));
+        if (options.PodRoutes)
+            parts.Add(("Pod routes", new PodRoutes(options, nodes, tools, context).RunAsync));
+        // Rules that nobody keeps up to date any more would block the wrong pods.
+        parts.Add(
+            (
+                "Network policies",
+                options.NetworkPolicies
+                    ? new PolicyEnforcer(options, informers, nodes, tools, context).RunAsync
+                    : new NftTable(PolicyRules.Table, tools).DeleteAsync
+            )
+        );
+        await Parts.RunAsync([("Informers", WatchAsync), .. parts], context.Logs.CreateLogger<KubeProxy>(), cancel);
+
+        Task WatchAsync(CancellationToken stop)
+        {
+            informers.Start(stop);
+            return informers.Completion;
+        }
+    }
+}

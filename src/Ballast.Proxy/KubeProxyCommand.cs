@@ -1,0 +1,63 @@
+using System.CommandLine;
+using Ballast.Client;
+using Ballast.ComponentBase.Commands;
+using Ballast.Proxy.Kernel;
+using Ballast.Proxy.Nodes;
+using Ballast.Proxy.Policies;
+using Ballast.Proxy.Services;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Proxy;
+
+/// <summary><c>ballast kube-proxy</c>.</summary>
+public static class KubeProxyCommand
+{
+    public static Command Create() =>
+        ComponentCommand.Create("kube-proxy", "Runs a node's network: Services, routes to pods, network policies and DNS.", set =>
+        {
+            var flags = new ProxyFlags(set);
+            return async (context, cancel) =>
+            {
+                var tools = new NetworkTools(context.Time);
+                await (flags.Cleanup.Value ? CleanUpAsync(tools, cancel) : RunAsync(flags, tools, context, cancel));
+                return 0;
+            };
+        });
+
+    private static async Task RunAsync(ProxyFlags flags, NetworkTools tools, ComponentContext context, CancellationToken cancel)
+    {
+        var options = flags.Options();
+        var log = context.Logs.CreateLogger<KubeProxy>();
+        using var client = Connect(flags.Kubeconfig.Value);
+        await KernelSetup.RunAsync(tools, options.ClusterCidrs.Select(range => IPFamily.Of(range.BaseAddress)), log, cancel);
+        await new KubeProxy(options, client, tools, NodeProber.PingAsync, context).RunAsync(cancel);
+    }
+
+    private static ApiClient Connect(string kubeconfig)
+    {
+        if (kubeconfig.Length == 0)
+            throw new UsageException("--kubeconfig is required, for example --kubeconfig=/etc/kubernetes/kubelet.conf");
+        try
+        {
+            return ClientFactory.Create(kubeconfig, "kube-proxy");
+        }
+        catch (Exception wrong) when (wrong is k8s.Exceptions.KubeConfigException or IOException or UnauthorizedAccessException)
+        {
+            throw new UsageException($"--kubeconfig={kubeconfig}: {wrong.Message}");
+        }
+    }
+
+    internal static async Task CleanUpAsync(NetworkTools tools, CancellationToken cancel)
+    {
+        try
+        {
+            await new NftTable(ServiceRules.Table, tools).DeleteAsync(cancel);
+            await new NftTable(PolicyRules.Table, tools).DeleteAsync(cancel);
+            await PodRoutes.SetAsync(tools, [], cancel);
+        }
+        catch (KernelException failure)
+        {
+            throw new UsageException($"the rules and routes cannot be removed: {failure.Message}");
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using System.Net;
+using Ballast.Client.Informers;
+using Ballast.Proxy.Kernel;
+using k8s.Models;
+
+namespace Ballast.Proxy.Nodes;
+
+/// <summary>The cluster's nodes as last seen, and which of them is this one.</summary>
+internal sealed class ClusterNodes(Informer<V1Node> informer, string ownName)
+{
+    /// <summary>Null until its kubelet has registered it.</summary>
+    public V1Node? Own => informer.Store.Get("", ownName);
+
+    public IEnumerable<V1Node> Others => informer.Store.List().Where(node => node.Name() != ownName);
+
+    public Task WaitForSyncAsync(CancellationToken cancel) => informer.WaitForSyncAsync(cancel);
+
+    /// <summary>Calls back when a node comes or goes, or when its addresses, pod ranges or zone change. Heartbeats do not count.</summary>
+    public void OnChange(Action changed) =>
+        informer.AddHandler(
+            _ => changed(),
+            (was, now) =>
+            {
+                if (
+                    !AddressesOf(was).SequenceEqual(AddressesOf(now))
+                    || !PodRangesOf(was).SequenceEqual(PodRangesOf(now))
+                    || ZoneOf(was) != ZoneOf(now)
+                )
+                    changed();
+            },
+            _ => changed()
+        );
+
+    /// <summary>Its primary address in each IP family: the first internal one, or else the first external one.</summary>
+    public static IEnumerable<IPAddress> AddressesOf(V1Node? node) =>
+        Parsed
+            .Addresses(
+                node?.Status?.Addresses?.Where(a => a.Type is "InternalIP" or "ExternalIP")
+                    .OrderBy(a => a.Type != "InternalIP")
+                    .Select(a => a.Address)
+            )
+            .DistinctBy(address => address.AddressFamily);
+
+    public static IEnumerable<IPNetwork> PodRangesOf(V1Node? node) => Parsed.Networks(node?.Spec?.PodCIDRs ?? [node?.Spec?.PodCIDR ?? ""]);
+
+    public static string? ZoneOf(V1Node? node) => node?.GetLabel("topology.kubernetes.io/zone");
+}

@@ -1,0 +1,91 @@
+using Ballast.Client;
+using Ballast.Client.Informers;
+using Ballast.ComponentBase.Commands;
+using Ballast.Proxy.Kernel;
+using Ballast.Proxy.Nodes;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Proxy.Policies;
+
+/// <summary>Keeps the kernel's policy rules in step with the API. Pods and namespaces are not watched until there is a policy.</summary>
+internal sealed class PolicyEnforcer
+{
+    private readonly string _node;
+    private readonly SharedInformerFactory _informers;
+    private readonly Informer<V1NetworkPolicy> _policies;
+    private readonly ClusterNodes _nodes;
+    private readonly NftTable _table;
+    private readonly SyncLoop _loop;
+    private readonly ILogger _log;
+    private bool _watchesPods;
+    private HashSet<ObjectKey> _tooLarge = [];
+
+    public PolicyEnforcer(
+        ProxyOptions options,
+        SharedInformerFactory informers,
+        ClusterNodes nodes,
+        NetworkTools tools,
+        ComponentContext context
+    )
+    {
+        (_node, _informers, _nodes, _log) = (options.NodeName, informers, nodes, context.Logs.CreateLogger<PolicyEnforcer>());
+        _table = new(PolicyRules.Table, tools);
+        _loop = new("network policies", TimeSpan.FromMilliseconds(50), options.SyncPeriod, context);
+        _policies = informers.For<V1NetworkPolicy>();
+        _policies.AddHandler(changed: _ => _loop.Request());
+        nodes.OnChange(_loop.Request);
+    }
+
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        await Task.WhenAll(_policies.WaitForSyncAsync(cancel), _nodes.WaitForSyncAsync(cancel));
+        await _loop.RunAsync(SyncAsync, cancel);
+    }
+
+    private async Task SyncAsync(bool verify, CancellationToken cancel)
+    {
+        var policies = _policies.Store.List();
+        _table.Declare(this, policies.Count == 0 ? [] : Rules(policies, await PodsAsync(cancel)));
+        await ProxyMetrics.CountFailureAsync(_table.CommitAsync(verify && policies.Count > 0, cancel));
+    }
+
+    private List<NftObject> Rules(IReadOnlyList<V1NetworkPolicy> policies, PolicyPods pods)
+    {
+        var ranges = ClusterNodes.PodRangesOf(_nodes.Own).ToList();
+        List<PolicyRules> parts =
+        [
+            .. from direction in Direction.Both from ip in IPFamily.Both select new PolicyRules(direction, ip, pods, ranges),
+        ];
+        var objects = parts.SelectMany(part => part.Of(policies)).ToList();
+        var tooLarge = parts.SelectMany(part => part.TooLarge).ToHashSet();
+        foreach (var policy in tooLarge.Except(_tooLarge))
+            _log.LogWarning(
+                "NetworkPolicy {Policy} allows nothing: its namespace has more than {Limit} rules, peers and ports",
+                policy,
+                PolicyRules.MostEntries
+            );
+        _tooLarge = tooLarge;
+        return objects;
+    }
+
+    private async Task<PolicyPods> PodsAsync(CancellationToken cancel)
+    {
+        var (pods, namespaces) = (_informers.For<V1Pod>(), _informers.For<V1Namespace>());
+        if (!_watchesPods)
+        {
+            _watchesPods = true;
+            pods.AddHandler(_ => _loop.Request(), PodUpdated, _ => _loop.Request());
+            namespaces.AddHandler(changed: _ => _loop.Request());
+            _informers.Start(cancel);
+            await Task.WhenAll(pods.WaitForSyncAsync(cancel), namespaces.WaitForSyncAsync(cancel));
+        }
+        return new(pods.Store.List(), namespaces.Store.List(), _node);
+    }
+
+    private void PodUpdated(V1Pod was, V1Pod now)
+    {
+        if (PolicyPods.Differ(was, now))
+            _loop.Request();
+    }
+}

@@ -1,0 +1,155 @@
+using System.Globalization;
+using System.Net;
+using Ballast.Client;
+using Ballast.Proxy.Kernel;
+using k8s.Models;
+
+namespace Ballast.Proxy.Policies;
+
+/// <summary>Network policies as nftables objects, for one direction and one IP family.</summary>
+/// <remarks>
+/// A map leads from the address of each isolated pod to its chain. That jumps to the chain of each of its policies, and drops what none
+/// of them accepts. Each direction has its own base chain, so a connection has to be accepted by both.
+/// </remarks>
+internal sealed class PolicyRules(Direction direction, IPFamily ip, PolicyPods pods, IReadOnlyList<IPNetwork> localRanges)
+{
+    public const string Table = "kube-proxy-policies";
+
+    /// <summary>Rules, peers and ports that the policies of a namespace may have on one node, in one direction.</summary>
+    public const int MostEntries = 5_000;
+
+    private readonly List<NftObject> _objects = [];
+    private readonly string _map = $"{direction.Name}-pods";
+
+    /// <summary>The policies beyond <see cref="MostEntries"/>. They isolate their pods, but allow nothing.</summary>
+    public List<ObjectKey> TooLarge { get; } = [];
+
+    public IReadOnlyList<NftObject> Of(IEnumerable<V1NetworkPolicy> policies)
+    {
+        var isolated = new Dictionary<V1Pod, List<string>>(ReferenceEqualityComparer.Instance);
+        var entries = new Dictionary<string, int>();
+        foreach (var policy in policies.Where(direction.IsRestrictedBy).OrderBy(p => (p.CreationTimestamp(), p.Name())))
+        {
+            var subjects = pods.Subjects(policy).ToList();
+            if (subjects.Count == 0)
+                continue;
+            subjects.ForEach(pod => isolated.TryAdd(pod, []));
+            if ((entries[policy.Namespace()] = entries.GetValueOrDefault(policy.Namespace()) + SizeOf(policy)) > MostEntries)
+            {
+                TooLarge.Add(ObjectKey.Of(policy));
+                continue;
+            }
+            var chain = AddPolicy(policy, subjects);
+            subjects.ForEach(pod => isolated[pod].Add($"jump {chain}"));
+        }
+        if (isolated.Count == 0)
+            return [];
+        foreach (var pod in pods.Local.SelectMany(inNamespace => inNamespace))
+            AddPod(pod, isolated.GetValueOrDefault(pod));
+        AddBase(awaitsAddress: isolated.Keys.Any(pod => !pods.AddressesOf(pod).Any()));
+        return _objects;
+    }
+
+    private int SizeOf(V1NetworkPolicy policy) =>
+        1 + direction.RulesOf(policy).Sum(rule => 1 + rule.Ports.Count + rule.Peers.Sum(peer => 1 + (peer?.IpBlock?.Except?.Count ?? 0)));
+
+    private void AddBase(bool awaitsAddress)
+    {
+        List<string> rules = ["ct state established,related accept"];
+        // Pods on one bridge must find each other, but their link-local addresses must not be a way around the policies.
+        if (ip == IPFamily.V6)
+            rules.AddRange("icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept", $"ip6 {direction.Subject} fe80::/10 drop");
+        rules.Add($"{ip} {direction.Subject} vmap @{_map}");
+        // A pod runs before the API has its address. Any address here that is still unknown may be the isolated pod's.
+        if (awaitsAddress)
+            rules.AddRange(localRanges.Where(ip.Has).Select(range => $"{ip} {direction.Subject} {range.InRule} drop"));
+        _objects.Add(new NftSet(ip, _map, $"type {ip.AddressType} : verdict"));
+        _objects.Add(new NftChain(ip, direction.Name, rules) { Hook = "filter hook forward priority -5" });
+    }
+
+    private void AddPod(V1Pod pod, List<string>? policies)
+    {
+        if (pods.AddressesOf(pod).FirstOrDefault(ip.Has) is not { } address)
+            return;
+        var chain = NftObject.NameFor($"{direction.Name}-pod", ObjectKey.Of(pod).ToString());
+        _objects.Add(new NftElement(ip, _map, address.InRule, policies is null ? "accept" : $"goto {chain}"));
+        // A pod may always reach itself, also through a Service.
+        if (policies is not null)
+            _objects.Add(new NftChain(ip, chain, [$"{ip} {direction.Peer} {address.InRule} accept", .. policies, "drop"]));
+    }
+
+    private string AddPolicy(V1NetworkPolicy policy, IReadOnlyList<V1Pod> subjects)
+    {
+        var chain = NftObject.NameFor($"{direction.Name}-policy", ObjectKey.Of(policy).ToString());
+        var rules = new List<string>();
+        foreach (var (i, rule) in direction.RulesOf(policy).Index())
+        {
+            var peers = PeerMatches($"{chain}-peers-{i}", policy.Namespace(), rule.Peers);
+            var ports = PortMatches($"{chain}-ports-{i}", rule.Ports, direction == Direction.Ingress ? subjects : pods.All);
+            rules.AddRange(from peer in peers from port in ports select $"{peer} {port} accept");
+        }
+        _objects.Add(new NftChain(ip, chain, rules));
+        return chain;
+    }
+
+    /// <summary>Alternatives, one of which a packet must match.</summary>
+    private List<string> PeerMatches(string set, string ns, IList<V1NetworkPolicyPeer> peers)
+    {
+        if (peers.Count == 0)
+            return [""];
+        var selected = peers.SelectMany(peer => pods.Peers(ns, peer)).SelectMany(pods.AddressesOf).Where(ip.Has);
+        var blocks = Interval.Merge(
+            from peer in peers
+            from block in Parsed.Networks([peer?.IpBlock?.Cidr]).Where(ip.Has)
+            from part in Interval.Of(block).Without(Parsed.Networks(peer.IpBlock.Except).Where(ip.Has).Select(Interval.Of))
+            select part
+        );
+        var matches = InSet($"{ip} {direction.Peer}", new(ip, set, $"type {ip.AddressType}"), selected.Select(address => address.InRule));
+        if (blocks.Count > 0)
+            matches.Add($"{ip} {direction.Peer} {{ {string.Join(", ", blocks.Select(block => block.AsAddresses(ip)))} }}");
+        return matches;
+    }
+
+    /// <summary>Alternatives too. The name of a port can mean another number on each of the <paramref name="servers"/>.</summary>
+    private List<string> PortMatches(string set, IList<V1NetworkPolicyPort> ports, IReadOnlyList<V1Pod> servers)
+    {
+        if (ports.Count == 0)
+            return [""];
+        var names = ports
+            .Where(port => NumbersOf(port) is null)
+            .Select(port => (port.Port.Value, Parsed.Protocol(port.Protocol)))
+            .ToHashSet();
+        var named =
+            from pod in names.Count == 0 ? [] : servers
+            from container in (pod.Spec.Containers ?? []).Concat(pod.Spec.InitContainers?.Where(c => c.RestartPolicy == "Always") ?? [])
+            from port in container.Ports ?? []
+            where names.Contains((port.Name, Parsed.Protocol(port.Protocol))) && Parsed.Port(port.ContainerPort) is not null
+            from address in pods.AddressesOf(pod).Where(ip.Has)
+            select $"{address.InRule} . {Parsed.Protocol(port.Protocol)} . {port.ContainerPort}";
+        return
+        [
+            .. InSet($"{ip} daddr . meta l4proto . th dport", new(ip, set, $"type {ip.AddressType} . inet_proto . inet_service"), named),
+            .. from port in ports
+            let numbers = NumbersOf(port)
+            where numbers is not null
+            group numbers.Value by Parsed.Protocol(port?.Protocol) into protocol
+            select $"{protocol.Key} dport {{ {string.Join(", ", Interval.Merge(protocol).Select(range => range.AsPorts()))} }}",
+        ];
+    }
+
+    /// <summary>Null for a named port.</summary>
+    private static Interval? NumbersOf(V1NetworkPolicyPort? port) =>
+        port?.Port?.Value is not { } text ? new(0, IPEndPoint.MaxPort)
+        : ushort.TryParse(text, CultureInfo.InvariantCulture, out var first) ? new(first, Math.Max(first, Parsed.Port(port.EndPort) ?? 0))
+        : null;
+
+    /// <summary>The match for these members, or none if there are none.</summary>
+    private List<string> InSet(string field, NftSet set, IEnumerable<string> members)
+    {
+        var elements = members.Distinct().Select(member => new NftElement(ip, set.Name, member)).ToList();
+        if (elements.Count == 0)
+            return [];
+        _objects.AddRange([set, .. elements]);
+        return [$"{field} @{set.Name}"];
+    }
+}

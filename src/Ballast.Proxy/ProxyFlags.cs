@@ -1,0 +1,145 @@
+using System.Net;
+using Ballast.ApiMachinery.Validation;
+using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Flags;
+using Ballast.Proxy.Dns;
+using Ballast.Proxy.Kernel;
+
+namespace Ballast.Proxy;
+
+/// <summary>Upstream's flags, and those for what upstream leaves to add-ons. The latter are off unless given.</summary>
+internal sealed class ProxyFlags(FlagSet flags)
+{
+    private readonly Flag<string> _node = flags.String(
+        "hostname-override",
+        "",
+        "The name of this node; the machine's host name by default."
+    );
+    private readonly Flag<string> _address = flags.String(
+        "bind-address",
+        "0.0.0.0",
+        "This node's primary IP address. --cluster-dns needs it."
+    );
+    private readonly Flag<string> _mode = flags.String("proxy-mode", "nftables", "Only nftables is supported.");
+    private readonly Flag<IReadOnlyList<string>> _pods = flags.StringSlice(
+        "cluster-cidr",
+        [],
+        "The range of all pods, one for each IP family. Traffic to a cluster IP from outside it is masqueraded."
+    );
+    private readonly Flag<IReadOnlyList<string>> _nodePorts = flags.StringSlice(
+        "nodeport-addresses",
+        ["primary"],
+        "Node ports are served on this node's addresses within these CIDRs, or on its primary addresses."
+    );
+    private readonly Flag<bool> _masqueradeAll = flags.Bool("masquerade-all", false, "Masquerade all traffic to cluster IPs.");
+    private readonly Flag<int> _bit = flags.Int(
+        "iptables-masquerade-bit",
+        14,
+        "The bit of the packet mark that asks for masquerading, 0 to 31."
+    );
+    private readonly Flag<TimeSpan> _period = flags.Duration(
+        "iptables-sync-period",
+        TimeSpan.FromSeconds(30),
+        "How often to check that the tables and routes are still there."
+    );
+    private readonly Flag<TimeSpan> _pause = flags.Duration(
+        "iptables-min-sync-period",
+        TimeSpan.Zero,
+        "The least time between two updates of the Service rules."
+    );
+    private readonly Flag<string> _healthz = flags.String(
+        "healthz-bind-address",
+        "0.0.0.0:10256",
+        "ip:port for /healthz, /livez and /readyz; empty for none."
+    );
+    private readonly Flag<string> _metrics = flags.String(
+        "metrics-bind-address",
+        "127.0.0.1:10249",
+        "ip:port for /metrics; empty for none."
+    );
+    private readonly Flag<bool> _routes = flags.Bool(
+        "pod-routes",
+        false,
+        "Route each node's pod range to that node, and masquerade traffic that leaves --cluster-cidr."
+    );
+    private readonly Flag<bool> _policies = flags.Bool("network-policies", false, "Enforce NetworkPolicies for the pods of this node.");
+    private readonly Flag<bool> _probe = flags.Bool(
+        "probe-nodes",
+        false,
+        "Ping the other nodes, and avoid the endpoints on a node that stops answering."
+    );
+    private readonly Flag<string> _dns = flags.String(
+        "cluster-dns",
+        "",
+        "Answer DNS queries to this IP address on this node, unless a Service in kube-system has it."
+    );
+    private readonly Flag<string> _domain = flags.String("cluster-domain", "cluster.local", "The DNS domain of the cluster.");
+    private readonly Flag<string> _resolvers = flags.String(
+        "resolv-conf",
+        "/etc/resolv.conf",
+        "The file that lists the resolvers for all other names."
+    );
+
+    public Flag<string> Kubeconfig { get; } = flags.String("kubeconfig", "", "Where the API server is, and the credentials for it.");
+
+    public Flag<bool> Cleanup { get; } = flags.Bool("cleanup", false, "Remove the rules and routes, and exit.");
+
+    /// <exception cref="UsageException">A flag is wrong.</exception>
+    public ProxyOptions Options()
+    {
+        var pods = Networks(_pods);
+        Require(_mode.Value is "nftables" or "", $"--proxy-mode: \"{_mode.Value}\" is not supported: use nftables");
+        Require(IPFamily.Both.All(family => pods.Count(family.Has) <= 1), "--cluster-cidr: give at most one range for each IP family");
+        Require(!_routes.Value || pods.Length > 0, "--pod-routes needs --cluster-cidr");
+        Require(_bit.Value is >= 0 and <= 31, $"--{_bit.Name}: {_bit.Value} is not between 0 and 31");
+        Require(_period.Value.TotalSeconds is >= 1 and <= 86400, $"--{_period.Name}: must be between 1s and 24h");
+        Require(_pause.Value >= TimeSpan.Zero && _pause.Value <= _period.Value, $"--{_pause.Name}: must be between 0 and --{_period.Name}");
+        return new((_node.Value.Length > 0 ? _node.Value : System.Net.Dns.GetHostName()).ToLowerInvariant())
+        {
+            ClusterCidrs = pods,
+            NodePortAddresses = _nodePorts.Value is ["primary"] ? [] : Networks(_nodePorts),
+            MasqueradeAll = _masqueradeAll.Value,
+            MasqueradeBit = _bit.Value,
+            SyncPeriod = _period.Value,
+            MinSyncPeriod = _pause.Value,
+            Healthz = EndPoint(_healthz, 10256),
+            Metrics = EndPoint(_metrics, 10249),
+            PodRoutes = _routes.Value,
+            NetworkPolicies = _policies.Value,
+            ProbeNodes = _probe.Value,
+            Dns = _dns.Value.Length == 0 ? null : DnsOptions(),
+        };
+    }
+
+    private DnsOptions DnsOptions()
+    {
+        var (address, node, domain) = (Address(_dns), Address(_address), _domain.Value.TrimEnd('.'));
+        Require(
+            node.AddressFamily == address.AddressFamily && node.GetAddressBytes().Any(b => b != 0),
+            "--cluster-dns needs this node's address of the same IP family in --bind-address"
+        );
+        Require(domain.Split('.').All(label => !NameRules.DnsLabel(label).Any()), $"--cluster-domain: \"{domain}\" is not a DNS name");
+        return new(address, new(node, DnsServer.Port), domain, _resolvers.Value);
+    }
+
+    private static void Require(bool condition, string otherwise)
+    {
+        if (!condition)
+            throw new UsageException(otherwise);
+    }
+
+    private static IPAddress Address(Flag<string> flag) =>
+        Parsed.Address(flag.Value) ?? throw new UsageException($"--{flag.Name}: \"{flag.Value}\" is not an IP address");
+
+    private static IPNetwork[] Networks(Flag<IReadOnlyList<string>> flag) =>
+        [
+            .. flag.Value.Select(text =>
+                Parsed.Network(text) ?? throw new UsageException($"--{flag.Name}: \"{text}\" is not a CIDR like 10.244.0.0/16")
+            ),
+        ];
+
+    private static IPEndPoint? EndPoint(Flag<string> flag, int defaultPort) =>
+        flag.Value.Length == 0 ? null
+        : IPEndPoint.TryParse(flag.Value, out var given) ? new(given.Address, given.Port == 0 ? defaultPort : given.Port)
+        : throw new UsageException($"--{flag.Name}: \"{flag.Value}\" is not ip:port");
+}

@@ -1,0 +1,85 @@
+using Ballast.Proxy.Kernel;
+using Prometheus;
+
+namespace Ballast.Proxy;
+
+/// <summary>Upstream's metrics. One transaction writes both IP families here, so each sync is recorded for both.</summary>
+internal static class ProxyMetrics
+{
+    private const string Rules = "kubeproxy_sync_proxy_rules";
+    private const string Family = "ip_family";
+    private static readonly string[] Families = ["IPv4", "IPv6"];
+
+    private static readonly Histogram AnySync = Seconds(Rules, "How long a sync of the rules takes.", 15);
+    private static readonly Histogram FullSync = Seconds("kubeproxy_sync_full_proxy_rules", "How long writing all rules takes.", 15);
+    private static readonly Histogram PartialSync = Seconds("kubeproxy_sync_partial_proxy_rules", "How long writing a change takes.", 15);
+    private static readonly Histogram Programming = Seconds("kubeproxy_network_programming", "From a pod's change to the rules.", 19);
+    private static readonly Gauge LastSync = Metrics.CreateGauge(
+        $"{Rules}_last_timestamp_seconds",
+        "When the rules were last synced.",
+        Family
+    );
+    private static readonly Gauge LastQueued = Metrics.CreateGauge(
+        $"{Rules}_last_queued_timestamp_seconds",
+        "When a sync was last asked for.",
+        Family
+    );
+    private static readonly Counter Failures = Metrics.CreateCounter(
+        $"{Rules}_nftables_sync_failures_total",
+        "Transactions that failed.",
+        Family
+    );
+
+    public static Counter ServiceChanges { get; } = Metrics.CreateCounter($"{Rules}_service_changes_total", "Changes of Services.");
+
+    public static Counter EndpointChanges { get; } = Metrics.CreateCounter($"{Rules}_endpoint_changes_total", "Changes of EndpointSlices.");
+
+    public static Counter DeletedFlows { get; } =
+        Metrics.CreateCounter("kubeproxy_conntrack_reconciler_deleted_entries_total", "Stale conntrack entries deleted.", Family);
+
+    public static Counter Healthz { get; } = Metrics.CreateCounter("kubeproxy_proxy_healthz_total", "Answers of /healthz.", "code");
+
+    public static Counter Livez { get; } = Metrics.CreateCounter("kubeproxy_proxy_livez_total", "Answers of /livez.", "code");
+
+    public static Counter DnsResponses { get; } = Metrics.CreateCounter("kubeproxy_dns_responses_total", "DNS responses.", "rcode");
+
+    public static void Queued(DateTimeOffset now)
+    {
+        foreach (var family in Families)
+            LastQueued.WithLabels(family).SetToTimeUtc(now);
+    }
+
+    public static void Synced(bool full, TimeSpan took, DateTimeOffset now, IReadOnlyList<DateTimeOffset> causes)
+    {
+        foreach (var family in Families)
+        {
+            AnySync.WithLabels(family).Observe(took.TotalSeconds);
+            (full ? FullSync : PartialSync).WithLabels(family).Observe(took.TotalSeconds);
+            LastSync.WithLabels(family).SetToTimeUtc(now);
+            foreach (var cause in causes)
+                Programming.WithLabels(family).Observe(Math.Max(0, (now - cause).TotalSeconds));
+        }
+    }
+
+    public static async Task CountFailureAsync(Task commit)
+    {
+        try
+        {
+            await commit;
+        }
+        catch (KernelException)
+        {
+            foreach (var family in Families)
+                Failures.WithLabels(family).Inc();
+            throw;
+        }
+    }
+
+    private static Histogram Seconds(string name, string help, int buckets) =>
+        Metrics.CreateHistogram(
+            $"{name}_duration_seconds",
+            help,
+            [Family],
+            new() { Buckets = Histogram.ExponentialBuckets(0.001, 2, buckets) }
+        );
+}

@@ -1,0 +1,34 @@
+using System.Net;
+using Ballast.Proxy.Dns;
+
+namespace Ballast.Proxy;
+
+/// <summary>What the flags say; <see cref="ProxyFlags"/> describes each.</summary>
+internal sealed record ProxyOptions(string NodeName)
+{
+    /// <summary>At most one for each IP family.</summary>
+    public IReadOnlyList<IPNetwork> ClusterCidrs { get; init; } = [];
+
+    /// <summary>Empty for the node's primary addresses.</summary>
+    public IReadOnlyList<IPNetwork> NodePortAddresses { get; init; } = [];
+
+    public bool MasqueradeAll { get; init; }
+
+    public int MasqueradeBit { get; init; } = 14;
+
+    public TimeSpan SyncPeriod { get; init; } = TimeSpan.FromSeconds(30);
+
+    public TimeSpan MinSyncPeriod { get; init; }
+
+    public IPEndPoint? Healthz { get; init; }
+
+    public IPEndPoint? Metrics { get; init; }
+
+    public bool PodRoutes { get; init; }
+
+    public bool NetworkPolicies { get; init; }
+
+    public bool ProbeNodes { get; init; }
+
+    public DnsOptions? Dns { get; init; }
+}

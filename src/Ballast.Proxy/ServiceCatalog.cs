@@ -1,0 +1,41 @@
+using System.Net;
+using Ballast.Client;
+using Ballast.Client.Informers;
+using Ballast.Proxy.Kernel;
+using k8s.Models;
+
+namespace Ballast.Proxy;
+
+/// <summary>The cluster's Services and their endpoints as last seen, for both the rules and DNS.</summary>
+internal sealed class ServiceCatalog
+{
+    private readonly IIndex<V1EndpointSlice> _byService;
+
+    public ServiceCatalog(SharedInformerFactory informers)
+    {
+        (Services, Slices, Ranges) = (informers.For<V1Service>(), informers.For<V1EndpointSlice>(), informers.For<V1ServiceCIDR>());
+        _byService = Slices.Store.AddIndex("service", slice => [ServiceOf(slice).ToString()]);
+    }
+
+    public Informer<V1Service> Services { get; }
+
+    public Informer<V1EndpointSlice> Slices { get; }
+
+    public Informer<V1ServiceCIDR> Ranges { get; }
+
+    public Task WaitForSyncAsync(CancellationToken cancel) =>
+        Task.WhenAll(Services.WaitForSyncAsync(cancel), Slices.WaitForSyncAsync(cancel));
+
+    /// <summary>Its slices of IP addresses, in a stable order.</summary>
+    public IEnumerable<V1EndpointSlice> SlicesOf(V1Service service) =>
+        _byService[ObjectKey.Of(service).ToString()].Where(s => s.AddressType != "FQDN").OrderBy(s => s.Name(), StringComparer.Ordinal);
+
+    public static ObjectKey ServiceOf(V1EndpointSlice slice) => new(slice.Namespace(), slice.GetLabel("kubernetes.io/service-name") ?? "");
+
+    /// <summary>None for a headless Service or an ExternalName.</summary>
+    public static IEnumerable<IPAddress> ClusterIPsOf(V1Service service) =>
+        Parsed.Addresses(service.Spec.ClusterIPs ?? [service.Spec.ClusterIP]);
+
+    /// <summary>The API gives a meaning only to the first address of an endpoint.</summary>
+    public static IPAddress? AddressOf(V1Endpoint endpoint) => Parsed.Address(endpoint.Addresses?.FirstOrDefault());
+}

@@ -1,0 +1,144 @@
+using System.Net;
+using Ballast.Client;
+using Ballast.Proxy.Dns;
+using Ballast.Proxy.Kernel;
+using k8s.Models;
+
+namespace Ballast.Proxy.Services;
+
+/// <summary>Works out the frontends of one Service on this node.</summary>
+internal sealed class ServiceFrontends(V1Service service, IReadOnlyList<V1EndpointSlice> slices, NodeView node)
+{
+    // Addresses, ports and endpoints multiply, and the API limits none of them.
+    private const int MostFrontends = 20_000;
+    private const int MostTargets = 200_000;
+    private const int MostTargetsWithAffinity = 5_000;
+    private const int DefaultAffinitySeconds = 10_800;
+
+    /// <summary>
+    /// Whoever may create a Service may name any external IP (CVE-2020-8554). With one of these ports they would cut off etcd, the API
+    /// servers or the kubelets, and then nobody could delete that Service.
+    /// </summary>
+    private static readonly int[] ControlPlanePorts = [2379, 2380, 2381, 6443, 6444, 8404, DnsServer.Port, 10250, 10256, 10257, 10259];
+
+    private readonly V1ServiceSpec _spec = service.Spec;
+
+    /// <summary>What <see cref="List"/> left out, and why; null if nothing.</summary>
+    public string? Warning { get; private set; }
+
+    /// <summary>How many ready endpoints this node has: what a load balancer's health check is told.</summary>
+    public int LocalEndpoints =>
+        slices
+            .SelectMany(slice => slice.Endpoints ?? [])
+            .Where(endpoint => endpoint.NodeName == node.Name && PortEndpoints.IsReady(endpoint))
+            .Select(ServiceCatalog.AddressOf)
+            .OfType<IPAddress>()
+            .Distinct()
+            .CountBy(address => address.AddressFamily)
+            .Select(family => family.Value)
+            .DefaultIfEmpty()
+            .Max();
+
+    private int? AffinitySeconds =>
+        _spec.SessionAffinity == "ClientIP"
+            ? Math.Clamp(_spec.SessionAffinityConfig?.ClientIP?.TimeoutSeconds ?? DefaultAffinitySeconds, 1, 86_400)
+            : null;
+
+    public IReadOnlyList<Frontend> List()
+    {
+        var budget = AffinitySeconds is null ? MostTargets : MostTargetsWithAffinity;
+        var entrances = AtMost(Math.Min(MostFrontends, budget), Entrances(), "addresses and ports");
+        var targets = (from slice in slices from port in slice.Ports ?? [] select (slice, port)).ToLookup(t =>
+            (t.port.Name ?? "", Parsed.Protocol(t.port.Protocol))
+        );
+        var sources = _spec.LoadBalancerSourceRanges is { Count: > 0 } given
+            ? AtMost(MostFrontends / Math.Max(entrances.Count, 1), Parsed.Networks(given), "source ranges")
+            : null;
+        return
+        [
+            .. from entrance in entrances
+            group entrance by (entrance.PortName, entrance.Destination.Protocol, entrance.Destination.Family) into port
+            let candidates = targets[(port.Key.PortName, port.Key.Protocol)].SelectMany(t => Candidates(t.slice, t.port, port.Key.Family))
+            let endpoints = new PortEndpoints(AtMost(budget / entrances.Count, candidates, "endpoints of a port"), node)
+            from entrance in port
+            select Frontend(entrance, endpoints, sources),
+        ];
+    }
+
+    private Frontend Frontend(Entrance entrance, PortEndpoints endpoints, List<IPNetwork>? sources)
+    {
+        var frontend = new Frontend(ObjectKey.Of(service), entrance.Kind, entrance.Destination, endpoints.Cluster)
+        {
+            Created = service.CreationTimestamp(),
+            Serving = endpoints.Serving,
+            Hairpins = endpoints.Hairpins,
+            AffinitySeconds = AffinitySeconds,
+            SourceRanges = entrance.Kind == FrontendKind.LoadBalancer ? sources : null,
+        };
+        return frontend.IsExternal switch
+        {
+            true when _spec.ExternalTrafficPolicy == "Local" => frontend with { ExternalEndpoints = endpoints.Local },
+            false when _spec.InternalTrafficPolicy == "Local" => frontend with { Endpoints = endpoints.Local },
+            _ => frontend,
+        };
+    }
+
+    private IEnumerable<Entrance> Entrances()
+    {
+        foreach (var (kind, address) in Addresses())
+        {
+            foreach (var port in _spec.Ports ?? [])
+            {
+                if (Parsed.Port(kind == FrontendKind.NodePort ? port.NodePort : port.Port) is not { } number)
+                    continue;
+                if (kind == FrontendKind.ExternalIP && ControlPlanePorts.Contains(number))
+                    Warning = $"its external IPs are not served on port {number}, which the control plane uses";
+                else
+                    yield return new(kind, new(address, Parsed.Protocol(port.Protocol), number), port.Name ?? "");
+            }
+        }
+    }
+
+    private IEnumerable<(FrontendKind Kind, IPAddress Address)> Addresses()
+    {
+        var clusterIPs = ServiceCatalog.ClusterIPsOf(service).ToList();
+        var clusterKind = service.Namespace() == "kube-system" ? FrontendKind.SystemClusterIP : FrontendKind.ClusterIP;
+        // In the mode Proxy, traffic must really pass through the load balancer (KEP-1860).
+        var balancers = service.Status?.LoadBalancer?.Ingress?.Where(ingress => ingress.IpMode != "Proxy").Select(ingress => ingress.Ip);
+        (FrontendKind Kind, IEnumerable<IPAddress> Addresses)[] all =
+        [
+            (clusterKind, clusterIPs),
+            (FrontendKind.NodePort, node.NodePortAddresses),
+            (FrontendKind.LoadBalancer, Parsed.Addresses(balancers)),
+            (FrontendKind.ExternalIP, Parsed.Addresses(_spec.ExternalIPs)),
+        ];
+        return from some in all
+            from address in some.Addresses
+            where clusterIPs.Any(IPFamily.Of(address).Has) && !IPAddress.IsLoopback(address)
+            select (some.Kind, address);
+    }
+
+    private static IEnumerable<PortEndpoints.Candidate> Candidates(V1EndpointSlice slice, Discoveryv1EndpointPort port, IPFamily family)
+    {
+        if (Parsed.Port(port.Port) is not { } number)
+            yield break;
+        foreach (var endpoint in (slice.Endpoints ?? []).Where(PortEndpoints.IsServing))
+        {
+            if (ServiceCatalog.AddressOf(endpoint) is { } address && family.Has(address))
+                yield return new(new(address, number), endpoint);
+        }
+    }
+
+    private List<T> AtMost<T>(int limit, IEnumerable<T> items, string what)
+    {
+        var some = items.Take(limit + 1).ToList();
+        if (some.Count > limit)
+        {
+            some.RemoveAt(limit);
+            Warning = $"it is too large, so only the first {limit} {what} are used";
+        }
+        return some;
+    }
+
+    private sealed record Entrance(FrontendKind Kind, Destination Destination, string PortName);
+}

@@ -1,0 +1,196 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Net;
+using System.Net.NetworkInformation;
+using Ballast.Client;
+using Ballast.Client.Controllers;
+using Ballast.ComponentBase.Commands;
+using Ballast.Proxy.Kernel;
+using Ballast.Proxy.Nodes;
+using Ballast.Proxy.Serving;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Proxy.Services;
+
+/// <summary>Keeps the kernel's Service rules in step with the API. A sync costs as much as the Services that have changed.</summary>
+internal sealed class ServiceProxy
+{
+    /// <summary>The Services to look at again, with the time of the pod change that is the cause, if known.</summary>
+    private readonly ConcurrentDictionary<ObjectKey, DateTimeOffset?> _changed = [];
+    private readonly FrontendClaims _claims = new();
+    private readonly HashSet<Destination> _mayHaveStaleFlows = [];
+    private readonly ProxyOptions _options;
+    private readonly ServiceCatalog _catalog;
+    private readonly ClusterNodes _nodes;
+    private readonly NodeProber _prober;
+    private readonly ServiceRules _rules;
+    private readonly NftTable _table;
+    private readonly StaleFlows _flows;
+    private readonly HealthCheckPorts _healthChecks;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private NodeView _view;
+
+    public ServiceProxy(
+        ProxyOptions options,
+        ServiceCatalog catalog,
+        ClusterNodes nodes,
+        NodeProber prober,
+        NetworkTools tools,
+        ComponentContext context
+    )
+    {
+        (_options, _catalog, _nodes, _prober) = (options, catalog, nodes, prober);
+        (_time, _log) = (context.Time, context.Logs.CreateLogger<ServiceProxy>());
+        Loop = new("Service rules", options.MinSyncPeriod, options.SyncPeriod, context);
+        _rules = new(options);
+        _table = new(ServiceRules.Table, tools);
+        _flows = new(options, tools, context);
+        _healthChecks = new(() => !Loop.IsStuck, context.Logs);
+        _view = CurrentView();
+
+        catalog.Services.AddHandler(service => Queue(ObjectKey.Of(service), ProxyMetrics.ServiceChanges));
+        catalog.Slices.AddHandler(SliceChanged, SliceUpdated, SliceChanged);
+        catalog.Ranges.AddHandler(changed: _ => Loop.Request());
+        nodes.OnChange(Loop.Request);
+        prober.Changed += Loop.Request;
+    }
+
+    public SyncLoop Loop { get; }
+
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        await Task.WhenAll(_catalog.WaitForSyncAsync(cancel), _nodes.WaitForSyncAsync(cancel));
+        if (_options.Dns is { } dns)
+        {
+            var nobody = new ObjectKey("", "");
+            Claim(
+                nobody,
+                [
+                    .. new[] { "udp", "tcp" }.Select(protocol => new Frontend(
+                        nobody,
+                        FrontendKind.NodeDns,
+                        new(dns.Address, protocol, 53),
+                        [dns.Listen]
+                    )),
+                ]
+            );
+        }
+        try
+        {
+            await Parts.RunAsync([("Service rules", stop => Loop.RunAsync(SyncAsync, stop)), ("Conntrack", _flows.RunAsync)], _log, cancel);
+        }
+        finally
+        {
+            await _healthChecks.ListenAsync([]);
+        }
+    }
+
+    private async Task SyncAsync(bool verify, CancellationToken cancel)
+    {
+        var (started, full) = (_time.GetTimestamp(), !_table.IsInSync);
+        RefreshView();
+        var causes = new List<DateTimeOffset>();
+        foreach (var key in _changed.Keys)
+        {
+            if (_changed.TryRemove(key, out var cause) && cause is not null)
+                causes.Add(cause.Value);
+            Update(key);
+        }
+        var ranges = _catalog.Ranges.Store.List().SelectMany(range => Parsed.Networks(range.Spec?.Cidrs));
+        _table.Declare(this, IPFamily.Both.SelectMany(family => _rules.Base(family, ranges)));
+
+        await ProxyMetrics.CountFailureAsync(_table.CommitAsync(verify, cancel));
+        ProxyMetrics.Synced(full, _time.GetElapsedTime(started), _time.GetUtcNow(), causes);
+        if (full)
+            _log.LogInformation("Wrote the rules of {Count} Services", _catalog.Services.Store.Count);
+
+        foreach (var destination in _mayHaveStaleFlows)
+            _flows.KeepOnly(destination, [.. _claims.Winner(destination)?.Serving ?? []]);
+        _mayHaveStaleFlows.Clear();
+        await _healthChecks.ListenAsync(_view.NodePortAddresses);
+    }
+
+    private void Update(ObjectKey key)
+    {
+        if (_catalog.Services.Store.Get(key) is not { } service || service.GetLabel("service.kubernetes.io/service-proxy-name") is not null)
+        {
+            Claim(key, []);
+            _healthChecks.Remove(key);
+            return;
+        }
+        var frontends = new ServiceFrontends(service, [.. _catalog.SlicesOf(service)], _view);
+        Claim(key, frontends.List());
+        if (frontends.Warning is { } warning)
+            _log.LogWarning("Service {Service}: {Warning}", key, warning);
+        if (Parsed.Port(service.Spec.HealthCheckNodePort) is { } port)
+            _healthChecks.Set(key, port, frontends.LocalEndpoints);
+        else
+            _healthChecks.Remove(key);
+    }
+
+    private void Claim(ObjectKey service, IReadOnlyList<Frontend> frontends)
+    {
+        foreach (var destination in _claims.Replace(service, frontends).Distinct())
+        {
+            _table.Declare(destination, _claims.Winner(destination) is { } winner ? _rules.Of(winner) : []);
+            // A node that is up refuses a SYN for a pod that is gone. Only a lost node leaves TCP clients waiting.
+            if (destination.Protocol == "udp" || (destination.Protocol == "tcp" && _view.Unreachable.Count > 0))
+                _mayHaveStaleFlows.Add(destination);
+        }
+    }
+
+    /// <summary>Marks the Services that look different from this node now.</summary>
+    private void RefreshView()
+    {
+        (var before, _view) = (_view, CurrentView());
+        IEnumerable<ObjectKey> affected = [];
+        if (before.Zone != _view.Zone || !before.NodePortAddresses.SequenceEqual(_view.NodePortAddresses))
+            affected = _catalog.Services.Store.List().Select(ObjectKey.Of);
+        else if (before.Unreachable != _view.Unreachable)
+            affected =
+                from slice in _catalog.Slices.Store.List()
+                where (slice.Endpoints ?? []).Any(endpoint => before.Reaches(endpoint) != _view.Reaches(endpoint))
+                select ServiceCatalog.ServiceOf(slice);
+        foreach (var service in affected)
+            _changed.TryAdd(service, null);
+    }
+
+    private NodeView CurrentView()
+    {
+        var addresses =
+            _options.NodePortAddresses.Count == 0
+                ? ClusterNodes.AddressesOf(_nodes.Own)
+                : from local in IPGlobalProperties.GetIPGlobalProperties().GetUnicastAddresses()
+                where !local.Address.IsIPv6LinkLocal && _options.NodePortAddresses.Any(range => range.Contains(local.Address))
+                select new IPAddress(local.Address.GetAddressBytes());
+        return new(_options.NodeName, ClusterNodes.ZoneOf(_nodes.Own), [.. addresses], _prober.Unreachable);
+    }
+
+    private void SliceChanged(V1EndpointSlice slice) => Queue(ServiceCatalog.ServiceOf(slice), ProxyMetrics.EndpointChanges);
+
+    private void SliceUpdated(V1EndpointSlice was, V1EndpointSlice now)
+    {
+        if (ServiceCatalog.ServiceOf(was) != ServiceCatalog.ServiceOf(now))
+            SliceChanged(was);
+        Queue(ServiceCatalog.ServiceOf(now), ProxyMetrics.EndpointChanges, CauseOf(now) == CauseOf(was) ? null : CauseOf(now));
+    }
+
+    private static DateTimeOffset? CauseOf(V1EndpointSlice slice) =>
+        DateTimeOffset.TryParse(
+            slice.GetAnnotation("endpoints.kubernetes.io/last-change-trigger-time"),
+            CultureInfo.InvariantCulture,
+            out var time
+        )
+            ? time
+            : null;
+
+    private void Queue(ObjectKey service, Prometheus.Counter changes, DateTimeOffset? cause = null)
+    {
+        changes.Inc();
+        ProxyMetrics.Queued(_time.GetUtcNow());
+        _changed.TryAdd(service, cause);
+        Loop.Request();
+    }
+}

@@ -1,0 +1,64 @@
+using Ballast.Integration.Tests.Clusters;
+
+namespace Ballast.Integration.Tests.Applications;
+
+[Trait("Category", "Long")]
+public sealed class ApplicationFailoverTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task An_application_outlives_a_worker_and_then_all_control_planes()
+    {
+        await using var cluster = await TestCluster.UpAsync("--network", "namespaces", "--runtime", "containerd");
+        var archive = Path.Combine(cluster.DataDirectory, "busybox.tar");
+        await ContainerCluster.WriteBusyboxAsync(archive, ContainerCluster.Image);
+        (await cluster.BallastAsync("image", "load", archive)).MustSucceed();
+        using var web = new WebApplication(cluster, "default");
+        await web.RollOutAsync(4, "one");
+        Assert.Equal(2, await ReadyOnAsync(cluster, "worker-1"));
+
+        var answers = await web.LoadDuringAsync(LoseWorkerAsync(cluster));
+        var failed = answers.Where(answer => answer != "one").ToList();
+        output.WriteLine($"worker-1 killed: {failed.Count} of {answers.Length} requests failed. {string.Join("; ", failed.Distinct())}");
+        // Only what was in flight may fail.
+        Assert.InRange(failed.Count, 0, 2);
+
+        answers = await web.LoadDuringAsync(LoseControlPlanesAsync(cluster, web));
+        output.WriteLine($"control planes killed: {answers.Count(answer => answer != "one")} of {answers.Length} requests failed");
+        Assert.Equal(["one"], answers.Distinct());
+    }
+
+    private static async Task LoseWorkerAsync(TestCluster cluster)
+    {
+        (await cluster.BallastAsync("node", "kill", "worker-1")).MustSucceed();
+        await TestCluster.EventuallyAsync(
+            async () => await ReadyOnAsync(cluster, "worker-2") == 4,
+            TimeSpan.FromMinutes(5),
+            "4 replicas are back"
+        );
+    }
+
+    private static async Task LoseControlPlanesAsync(TestCluster cluster, WebApplication web)
+    {
+        for (var i = 1; i <= 3; i++)
+            (await cluster.BallastAsync("node", "kill", $"control-plane-{i}")).MustSucceed();
+        // Longer than any lease, TTL or liveness probe.
+        for (var second = 0; second < 150; second++)
+        {
+            Assert.Equal("one", await web.ByNameAsync());
+            await Task.Delay(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    private static async Task<int> ReadyOnAsync(TestCluster cluster, string node) =>
+        (
+            await cluster.KubectlAsync(
+                "get",
+                "pods",
+                $"--field-selector=spec.nodeName={node}",
+                "-o",
+                "jsonpath={.items[*].status.containerStatuses[0].ready}"
+            )
+        )
+            .Split(' ')
+            .Count(ready => ready == "true");
+}

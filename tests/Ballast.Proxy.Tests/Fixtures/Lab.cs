@@ -1,0 +1,166 @@
+using System.Collections.Concurrent;
+using System.ComponentModel;
+using System.Net;
+using Ballast.Proxy.Kernel;
+using Ballast.Testing;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Proxy.Tests.Fixtures;
+
+/// <summary>
+/// Two dual-stack nodes on the real kernel, each with a kube-proxy. Node N is 192.168.0.N and fd00::N, and its pods are in 10.244.N.0/24
+/// and fd01:N::/64. Pods a (.2) and b (.3) are on node-1, and c (.2) is on node-2. A machine outside the cluster is 192.168.0.100.
+/// </summary>
+public sealed class Lab : IAsyncLifetime, ILoggerProvider, ILogger
+{
+    private readonly Dictionary<string, NetworkNamespace> _namespaces = [];
+    private CancellationTokenSource _stop = new();
+    private Task _proxies = Task.CompletedTask;
+
+    internal TestApi Api { get; } = new();
+
+    /// <summary>Why this machine cannot have a lab; null if it can.</summary>
+    internal string? Obstacle { get; private set; }
+
+    /// <summary>A transaction that fails is repaired by rewriting the table, so only the log shows it.</summary>
+    internal ConcurrentQueue<string> Errors { get; } = [];
+
+    /// <summary>The addresses that do not answer pings.</summary>
+    internal IReadOnlyList<string> Silent { get; set; } = [];
+
+    internal ConcurrentDictionary<string, bool> Pinged { get; } = [];
+
+    internal NetworkNamespace this[string name] => _namespaces[name];
+
+    public async ValueTask InitializeAsync()
+    {
+        try
+        {
+            Add("outside").Set("0", "bridge/bridge-nf-call-iptables");
+            await this["outside"].RunAsync("nft", "list", "tables");
+            await this["outside"].RunAsync("conntrack", "--count");
+        }
+        catch (Exception missing) when (missing is Win32Exception or IOException or UnauthorizedAccessException or KernelException)
+        {
+            Obstacle = $"This needs root, IPv6, br_netfilter, nftables and conntrack: {missing.Message}";
+            return;
+        }
+        await AddBridgeAsync(this["outside"], "192.168.0.100", "fd00::100");
+        await this["outside"].IpAsync("route add 203.0.113.0/24 via 192.168.0.1");
+        await AddNodeAsync(1, "a", "b");
+        await AddNodeAsync(2, "c");
+        await Api.PutAsync<V1ServiceCIDR>("kubernetes", "spec: {cidrs: [10.96.0.0/16, 'fd02::/112']}", ns: null);
+        Start();
+        foreach (var pod in new[] { "10.244.2.2:8080", "[fd01:2::2]:8080" })
+            await Eventually.TrueAsync(
+                async () => (await this["a"].AskAsync(pod, 0.3)).StartsWith('c'),
+                $"a route to {pod}",
+                TimeSpan.FromMinutes(2)
+            );
+    }
+
+    internal void Start(int nodes = 2)
+    {
+        _stop = new();
+        _proxies = Task.WhenAll(Enumerable.Range(1, nodes).Select(n => Task.Run(() => RunProxyAsync($"node-{n}"))));
+    }
+
+    internal async Task StopAsync()
+    {
+        await _stop.CancelAsync();
+        await _proxies;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        _stop.Dispose();
+        Api.Dispose();
+        foreach (var space in _namespaces.Values)
+            space.Dispose();
+    }
+
+    private async Task RunProxyAsync(string node)
+    {
+        var options = new ProxyOptions(node)
+        {
+            ClusterCidrs = [IPNetwork.Parse("10.244.0.0/16"), IPNetwork.Parse("fd01::/16")],
+            SyncPeriod = TimeSpan.FromSeconds(2),
+            PodRoutes = true,
+            NetworkPolicies = true,
+            ProbeNodes = true,
+        };
+        using var logs = new LoggerFactory([this]);
+        await new KubeProxy(options, Api.Client, this[node].Tools, PingAsync, new(logs, TimeProvider.System)).RunAsync(_stop.Token);
+    }
+
+    private Task<bool> PingAsync(IPAddress address, CancellationToken cancel) =>
+        Task.FromResult(Pinged[address.ToString()] = !Silent.Contains(address.ToString()));
+
+    private NetworkNamespace Add(string name)
+    {
+        var added = _namespaces[name] = new(name);
+        added.Set("0", "ipv6/conf/default/accept_dad");
+        added.Serve(8080);
+        added.Serve(9090);
+        return added;
+    }
+
+    private async Task AddNodeAsync(int n, params string[] pods)
+    {
+        var node = Add($"node-{n}");
+        node.Set("1", "ipv4/ip_forward", "ipv6/conf/all/forwarding", "bridge/bridge-nf-call-iptables", "bridge/bridge-nf-call-ip6tables");
+        await PlugAsync(node, this["outside"], "192.168.0.", "fd00::", n, gateway: 100);
+        await AddBridgeAsync(node, $"10.244.{n}.1", $"fd01:{n}::1");
+        foreach (var (i, pod) in pods.Index())
+        {
+            await PlugAsync(Add(pod), node, $"10.244.{n}.", $"fd01:{n}::", i + 2, gateway: 1);
+            await node.IpAsync($"link set to-{pod} type bridge_slave hairpin on");
+        }
+        await Api.PutAsync<V1Node>(
+            node.Name,
+            $$"""
+            spec: {podCIDRs: [10.244.{{n}}.0/24, 'fd01:{{n}}::/64']},
+            status: {addresses: [{type: InternalIP, address: 192.168.0.{{n}}}, {type: InternalIP, address: 'fd00::{{n}}'}]}
+            """,
+            ns: null
+        );
+    }
+
+    private static Task AddBridgeAsync(NetworkNamespace on, string v4, string v6) =>
+        on.IpAsync("link add br0 up type bridge mcast_snooping 0", $"address add {v4}/24 dev br0", $"address add {v6}/64 dev br0");
+
+    private static async Task PlugAsync(NetworkNamespace guest, NetworkNamespace into, string v4, string v6, int number, int gateway)
+    {
+        await into.IpAsync($"link add to-{guest.Name} up master br0 type veth peer name eth0 netns {guest.Path}");
+        await guest.IpAsync(
+            "link set lo up",
+            "link set eth0 up",
+            $"address add {v4}{number}/24 dev eth0",
+            $"address add {v6}{number}/64 dev eth0",
+            $"route add 0.0.0.0/0 via {v4}{gateway}",
+            $"route add ::/0 via {v6}{gateway}"
+        );
+    }
+
+    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
+
+    void IDisposable.Dispose() { }
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
+
+    void ILogger.Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        if (logLevel >= LogLevel.Error)
+            Errors.Enqueue($"{formatter(state, exception)} {exception}");
+    }
+}

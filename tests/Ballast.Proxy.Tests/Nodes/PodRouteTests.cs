@@ -1,0 +1,60 @@
+using Ballast.Proxy.Tests.Fixtures;
+using Ballast.Testing;
+using k8s.Models;
+
+namespace Ballast.Proxy.Tests.Nodes;
+
+public sealed class PodRouteTests(Lab lab) : LabTest(lab)
+{
+    [Theory]
+    [InlineData("a", "10.244.2.2:8080", "c sees 10.244.1.2")]
+    [InlineData("a", "[fd01:2::2]:8080", "c sees fd01:1::2")]
+    [InlineData("node-1", "10.244.2.2:8080", "c sees 192.168.0.1")]
+    [InlineData("a", "192.168.0.100:8080", "outside sees 192.168.0.1")]
+    [InlineData("a", "[fd00::100]:8080", "outside sees fd00::1")]
+    public Task A_pod_keeps_its_address_inside_the_cluster_only(string from, string target, string answer) =>
+        Lab[from].GetsAsync(target, answer);
+
+    [Fact]
+    public async Task A_node_gets_a_route_only_to_a_free_part_of_the_pod_range()
+    {
+        const string status = "status: {addresses: [{type: InternalIP, address: 192.168.0.3}, {type: InternalIP, address: 'fd00::3'}]}";
+        await Api.PutAsync<V1Node>("rogue", $"spec: {{podCIDRs: [10.244.2.0/25, '2000::/3']}}, {status}", ns: null);
+        await Api.PutAsync<V1Node>("third", $"spec: {{podCIDRs: [10.244.3.0/24, 'fd01:3::/64']}}, {status}", ns: null);
+        await Eventually.TrueAsync(async () => await RoutesAsync() == "10.244.2.0/24 10.244.3.0/24 fd01:2::/64 fd01:3::/64");
+        await Api.DeleteAsync<V1Node>("third", ns: null);
+        await Eventually.TrueAsync(async () => await RoutesAsync() == "10.244.2.0/24 fd01:2::/64");
+    }
+
+    [Fact]
+    public async Task What_somebody_removes_comes_back()
+    {
+        await Lab["a"].GetsAsync("192.168.0.100:8080", "outside");
+        await Lab["node-1"].RunAsync("nft", "delete table ip kube-proxy");
+        await Lab["node-1"].IpAsync("route delete 10.244.2.0/24");
+        await Lab["a"].GetsAsync("192.168.0.100:8080", "outside");
+        await Lab["a"].GetsAsync("10.244.2.2:8080", "c");
+        Assert.True(Lab.Errors.TryDequeue(out var error));
+        Assert.StartsWith("Syncing Service rules failed", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Cleanup_leaves_nothing()
+    {
+        await Lab.StopAsync();
+        await KubeProxyCommand.CleanUpAsync(Lab["node-1"].Tools, TestContext.Current.CancellationToken);
+        var left = await RoutesAsync() + await Lab["node-1"].RunAsync("nft", "list", "tables");
+        Lab.Start();
+        Assert.Equal("", left);
+        await Lab["a"].GetsAsync("10.244.2.2:8080", "c");
+    }
+
+    private async Task<string> RoutesAsync() =>
+        string.Join(
+                ' ',
+                (await Lab["node-1"].RunAsync("ip", "route", "show", "table", "all", "proto", "178"))
+                    .Split('\n')
+                    .Select(line => line.Split(' ')[0])
+            )
+            .Trim();
+}

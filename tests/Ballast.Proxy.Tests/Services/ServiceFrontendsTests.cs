@@ -1,0 +1,88 @@
+using System.Net;
+using Ballast.Proxy.Services;
+using Ballast.Proxy.Tests.Fixtures;
+using k8s.Models;
+
+namespace Ballast.Proxy.Tests.Services;
+
+public sealed class ServiceFrontendsTests
+{
+    private const string Draining = "conditions: {ready: false, serving: true, terminating: true}";
+    private const string ThisZone = "hints: {forZones: [{name: east}]}";
+    private const string OtherZone = "hints: {forZones: [{name: west}]}";
+    private static readonly NodeView Node = new("here", "east", [], new HashSet<string> { "lost" });
+
+    [Theory]
+    [InlineData("", "conditions: {ready: false}", "1")]
+    [InlineData(Draining, "", "2")]
+    [InlineData(Draining, "conditions: {ready: false, serving: false, terminating: true}", "1")]
+    [InlineData(ThisZone, OtherZone, "1")]
+    [InlineData(ThisZone, "", "12")]
+    [InlineData(OtherZone, OtherZone, "12")]
+    [InlineData("hints: {forNodes: [{name: there}], forZones: [{name: east}]}", "hints: {forNodes: [{name: here}]}", "2")]
+    [InlineData($"nodeName: lost, {ThisZone}", OtherZone, "2")]
+    [InlineData("nodeName: lost", "nodeName: lost", "12")]
+    public void Chooses_among_two_endpoints(string first, string second, string chosen) =>
+        Assert.Equal(chosen, Numbers(Assert.Single(Of("ports: [{port: 80}]", first, second).List()).Endpoints));
+
+    [Fact]
+    public void A_draining_local_endpoint_serves_but_fails_the_health_check()
+    {
+        var service = Of(
+            "ports: [{port: 80}], externalIPs: [203.0.113.1], externalTrafficPolicy: Local",
+            $"nodeName: here, {Draining}",
+            ""
+        );
+        var external = service.List().Single(frontend => frontend.IsExternal);
+        Assert.Equal(("1", "2", 0), (Numbers(external.ExternalEndpoints!), Numbers(external.Endpoints), service.LocalEndpoints));
+        Assert.Equal(1, Of("", "nodeName: here", "").LocalEndpoints);
+    }
+
+    [Fact]
+    public void An_external_IP_cannot_cut_off_the_control_plane()
+    {
+        var service = Of("ports: [{port: 6443}], externalIPs: [192.168.0.1]", "");
+        Assert.Equal(FrontendKind.ClusterIP, Assert.Single(service.List()).Kind);
+        Assert.Contains("port 6443", service.Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_huge_Service_is_cut_short()
+    {
+        var many = Enumerable.Range(1, 200).ToList();
+        var (ports, addresses) = (
+            string.Join(',', many.Select(i => $"{{port: {i}}}")),
+            string.Join(',', many.Select(i => $"203.0.113.{i}"))
+        );
+        var service = Of($"ports: [{ports}], externalIPs: [{addresses}]", [.. many.Select(_ => "")]);
+        Assert.Equal(200_000, service.List().Sum(frontend => frontend.Endpoints.Count));
+        Assert.Contains("too large", service.Warning, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("kube-system", "dns")]
+    [InlineData("tenant", "")]
+    public void Only_kube_system_can_take_over_the_DNS_address(string ns, string winner)
+    {
+        var (claims, address) = (new FrontendClaims(), new Destination(IPAddress.Parse("10.96.0.10"), "tcp", 53));
+        var service = TestApi.Make<V1Service>("dns", "spec: {clusterIP: 10.96.0.10, ports: [{port: 53}]}", ns);
+        claims.Replace(new("", ""), [new(new("", ""), FrontendKind.NodeDns, address, [])]);
+        claims.Replace(new(ns, "dns"), new ServiceFrontends(service, [], Node).List());
+        Assert.Equal(winner, claims.Winner(address)!.Service.Name);
+        claims.Replace(new(ns, "dns"), []);
+        Assert.Equal(FrontendKind.NodeDns, claims.Winner(address)!.Kind);
+    }
+
+    private static ServiceFrontends Of(string spec, params string[] endpoints)
+    {
+        var listed = string.Join(',', endpoints.Select((fields, i) => $"{{addresses: [10.244.0.{i + 1}], {fields}}}"));
+        return new(
+            TestApi.Make<V1Service>("web", $"spec: {{clusterIP: 10.96.0.1, {spec}}}"),
+            [TestApi.Make<V1EndpointSlice>("web", $"ports: [{{port: 8080}}], endpoints: [{listed}]")],
+            Node
+        );
+    }
+
+    private static string Numbers(IEnumerable<IPEndPoint> endpoints) =>
+        string.Concat(endpoints.Select(e => e.Address.GetAddressBytes()[3]));
+}

@@ -1,0 +1,52 @@
+using System.Diagnostics;
+using Ballast.Proxy.Tests.Fixtures;
+using Ballast.Testing;
+using k8s.Models;
+
+namespace Ballast.Proxy.Tests.Services;
+
+[Trait("Category", "Long")]
+public sealed class ServiceScaleTests(Lab lab, ITestOutputHelper output) : LabTest(lab)
+{
+    /// <summary>Prints the time from a write to the API until a connection reaches the new endpoint.</summary>
+    [Fact]
+    public async Task One_change_among_10000_Services_with_100000_endpoints()
+    {
+        const string probe = "10.96.200.1:80";
+        await Lab.StopAsync();
+        for (var i = 0; i < 10_000; i++)
+        {
+            await Api.PutAsync<V1Service>($"s{i}", $"spec: {{clusterIP: 10.96.{i / 256}.{i % 256}, ports: [{{port: 80}}]}}");
+            await Api.EndpointsAsync(
+                $"s{i}",
+                string.Join(',', Enumerable.Range(0, 10).Select(e => $"{{addresses: [10.{e}.{i / 256}.{i % 256}], nodeName: far}}"))
+            );
+        }
+        await Api.PutAsync<V1Service>("probe", "spec: {clusterIP: 10.96.200.1, ports: [{port: 80}]}");
+        await Api.EndpointsAsync("probe", A);
+
+        var (heap, watch) = (GC.GetTotalMemory(forceFullCollection: true), Stopwatch.StartNew());
+        Lab.Start(nodes: 1);
+        await Eventually.TrueAsync(
+            async () => (await Lab["a"].AskAsync(probe, 0.05)).StartsWith('a'),
+            "the first sync",
+            TimeSpan.FromMinutes(5)
+        );
+        var first = watch.Elapsed.TotalMilliseconds;
+        output.WriteLine($"list and first sync: {first:0} ms; heap: {(GC.GetTotalMemory(forceFullCollection: true) - heap) >> 20} MiB");
+
+        var changes = new List<double>();
+        for (var i = 0; i < 100; i++)
+        {
+            // The number of endpoints changes too, which is the expensive case.
+            var (endpoints, servers) = i % 2 == 0 ? ($"{B}, {C}", "bc") : (A, "a");
+            watch.Restart();
+            await Api.EndpointsAsync("probe", endpoints);
+            await Eventually.TrueAsync(async () => servers.Contains((await Lab["a"].AskAsync(probe, 0.05))[0]));
+            changes.Add(watch.Elapsed.TotalMilliseconds);
+        }
+        changes.Sort();
+        output.WriteLine($"one change: p50 {changes[49]:0} ms, p99 {changes[98]:0} ms");
+        Assert.True(changes[49] < first / 20, "a change must cost far less than writing everything");
+    }
+}

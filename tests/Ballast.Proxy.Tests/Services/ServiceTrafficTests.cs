@@ -1,0 +1,171 @@
+using System.Net.Sockets;
+using Ballast.Proxy.Tests.Fixtures;
+using Ballast.Testing;
+using k8s.Models;
+
+namespace Ballast.Proxy.Tests.Services;
+
+public sealed class ServiceTrafficTests(Lab lab) : LabTest(lab)
+{
+    [Fact]
+    public async Task A_cluster_IP_follows_its_endpoints()
+    {
+        const string web = "10.96.0.1:80";
+        await ServiceAsync("web", 1, "");
+        await Lab["a"].GetsAsync(web, Refused);
+        await Lab["node-1"].GetsAsync(web, Refused);
+        await Api.EndpointsAsync("web", $"{B}, {C}");
+        await Lab["a"].GetsAsync(web, "c sees 10.244.1.2");
+        await Lab["a"].GetsAsync(web, "b sees 10.244.1.2");
+        Assert.Equal("b c", await Lab["node-1"].ServersAsync(web));
+        Assert.Equal(Refused, await Lab["a"].AskAsync("10.96.0.1:81"));
+
+        await Api.EndpointsAsync("web", $"{A}, {C}");
+        await Lab["a"].GetsAsync(web, "a sees 10.244.1.1");
+        Assert.Equal("a c", await Lab["a"].ServersAsync(web));
+
+        await Api.DeleteAsync<V1Service>("web");
+        await GoneAsync("10.96.0.1 ");
+        Assert.Equal(Silence, await Lab["a"].AskAsync(web, 0.3));
+    }
+
+    [Fact]
+    public async Task Both_families_are_served()
+    {
+        await ServiceAsync("dual", 2, B, "clusterIPs: [10.96.0.2, 'fd02::2'], externalIPs: ['fd03::5efe:102:304']");
+        await Api.EndpointsAsync("dual", "{addresses: ['fd01:2::2']}", version: 6);
+        await Lab["a"].GetsAsync("10.96.0.2:80", "b sees 10.244.1.2");
+        await Lab["a"].GetsAsync("[fd02::2]:80", "c sees fd01:1::2");
+        await Lab["a"].GetsAsync("[fd03::5efe:102:304]:80", "c");
+        await Lab["outside"].GetsAsync("[fd00::1]:30002", "c sees fd00::1");
+    }
+
+    [Fact]
+    public async Task Node_ports_obey_the_traffic_policies()
+    {
+        await ServiceAsync("ports", 3, C);
+        await Lab["outside"].GetsAsync("192.168.0.1:30003", "c sees 192.168.0.1");
+        await ServiceAsync("ports", 3, C, "externalTrafficPolicy: Local, internalTrafficPolicy: Local");
+        await Lab["outside"].GetsAsync("192.168.0.2:30003", "c sees 192.168.0.100");
+        await Lab["outside"].GetsAsync("192.168.0.1:30003", Silence);
+        await Lab["a"].GetsAsync("10.96.0.3:80", Silence);
+        await Lab["c"].GetsAsync("10.96.0.3:80", "c");
+        // The external policy is not for clients inside the cluster.
+        await Lab["a"].GetsAsync("192.168.0.1:30003", "c sees 10.244.1.2");
+        await Lab["node-1"].GetsAsync("192.168.0.1:30003", "c");
+    }
+
+    [Fact]
+    public async Task A_load_balancer_admits_its_source_ranges()
+    {
+        await ServiceAsync(
+            "balanced",
+            4,
+            B,
+            "loadBalancerSourceRanges: [' 192.168.0.101/30', 'fd00::/8']",
+            "loadBalancer: {ingress: [{ip: 203.0.113.4}]}"
+        );
+        await Lab["outside"].GetsAsync("203.0.113.4:80", "b");
+        Assert.Equal(Silence, await Lab["a"].AskAsync("203.0.113.4:80", 0.3));
+        await Api.DeleteAsync<V1Service>("balanced");
+        await GoneAsync("balanced");
+    }
+
+    [Fact]
+    public async Task An_external_IP_takes_nothing_from_a_cluster_IP()
+    {
+        await ServiceAsync("thief", 5, B, "externalIPs: [10.96.0.6, 203.0.113.5, '1.2.3.4 }; flush ruleset']");
+        await Lab["outside"].GetsAsync("203.0.113.5:80", "b");
+        await ServiceAsync("victim", 6, C);
+        await Lab["a"].GetsAsync("10.96.0.6:80", "c");
+        await Api.EndpointsAsync("thief", A);
+        await Lab["outside"].GetsAsync("203.0.113.5:80", "a");
+        Assert.Equal("c", await Lab["a"].ServersAsync("10.96.0.6:80"));
+    }
+
+    [Fact]
+    public async Task A_client_sticks_to_its_endpoint_until_that_is_removed()
+    {
+        const string sticky = "10.96.0.7:80";
+        await ServiceAsync("sticky", 7, C, "sessionAffinity: ClientIP");
+        await Lab["a"].GetsAsync(sticky, "c");
+        await Api.EndpointsAsync("sticky", $"{A}, {B}, {C}");
+        await Eventually.TrueAsync(async () => (await RulesAsync()).Contains("sticky/tcp/10.244.1.3", StringComparison.Ordinal));
+        Assert.Equal("c", await Lab["a"].ServersAsync(sticky));
+        await Api.EndpointsAsync("sticky", B);
+        await Lab["a"].GetsAsync(sticky, "b");
+        await Api.DeleteAsync<V1Service>("sticky");
+        await GoneAsync("sticky");
+    }
+
+    [Theory]
+    [InlineData(4, "10.96.0.8:53", "10.244.1.3", "10.244.2.2")]
+    [InlineData(6, "[fd02::8]:53", "fd01:1::3", "fd01:2::2")]
+    public async Task A_UDP_flow_leaves_an_endpoint_that_is_removed(int version, string target, string b, string c)
+    {
+        await Api.PutAsync<V1Service>("udp", "spec: {clusterIPs: [10.96.0.8, 'fd02::8'], ports: [{port: 53, protocol: UDP}]}");
+        using var flow = Lab["a"].Socket(SocketType.Dgram);
+        foreach (var (server, address) in new[] { ('b', b), ('c', c) })
+        {
+            await Api.EndpointsAsync("udp", $"{{addresses: ['{address}']}}", version);
+            await Eventually.TrueAsync(
+                async () => (await NetworkNamespace.AskAsync(flow, target, 0.3)).StartsWith(server),
+                $"an answer of {server}"
+            );
+        }
+    }
+
+    [Fact]
+    public async Task No_new_connection_fails_when_a_node_is_lost()
+    {
+        const string lossy = "10.96.0.9:80";
+        await ServiceAsync("lossy", 9, $"{B}, {C}");
+        await Lab["a"].GetsAsync(lossy, "c");
+        await Eventually.TrueAsync(() => Lab.Pinged.ContainsKey("192.168.0.2"));
+        await Lab["node-2"].RunAsync("nft", "table ip dead { chain cable { type filter hook prerouting priority -500; policy drop; }; }");
+        try
+        {
+            // Half of these are on their way to the lost node before anybody knows of it.
+            var connections = Enumerable.Range(0, 20).Select(_ => Lab["a"].AskAsync(lossy, 40)).ToList();
+            Lab.Silent = ["192.168.0.2"];
+            Assert.All(await Task.WhenAll(connections), answer => Assert.Equal("b sees 10.244.1.2", answer));
+        }
+        finally
+        {
+            await Lab["node-2"].RunAsync("nft", "delete table ip dead");
+            Lab.Silent = [];
+        }
+        await Lab["a"].GetsAsync(lossy, "c");
+    }
+
+    [Fact]
+    public async Task Rules_outlive_the_proxy_and_a_start_without_the_API()
+    {
+        await ServiceAsync("lasting", 10, C);
+        await Lab["a"].GetsAsync("10.96.0.10:80", "c");
+        await Lab.StopAsync();
+        await Api.EndpointsAsync("lasting", B);
+        var attempts = 0;
+        Api.Server.Intercept = (_, _) => throw new HttpRequestException($"attempt {Interlocked.Increment(ref attempts)} finds nobody");
+        Lab.Start();
+        await Eventually.TrueAsync(() => attempts > 30);
+        var servers = await Lab["a"].ServersAsync("10.96.0.10:80");
+        Api.Server.Intercept = null;
+        Assert.Equal("c", servers);
+        await Lab["a"].GetsAsync("10.96.0.10:80", "b");
+    }
+
+    private async Task ServiceAsync(string name, int number, string endpoints, string spec = "", string status = "")
+    {
+        await Api.EndpointsAsync(name, endpoints);
+        await Api.PutAsync<V1Service>(
+            name,
+            $"spec: {{clusterIP: 10.96.0.{number}, ports: [{{port: 80, nodePort: {30000 + number}}}], {spec}}}, status: {{{status}}}"
+        );
+    }
+
+    private Task<string> RulesAsync() => Lab["node-1"].RunAsync("nft", "list", "ruleset");
+
+    private Task GoneAsync(string text) =>
+        Eventually.TrueAsync(async () => !(await RulesAsync()).Contains(text, StringComparison.Ordinal), $"rules without {text}");
+}
