@@ -18,6 +18,7 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
         "kube-proxy",
         "backup-controller",
         "kubelet",
+        HostContainerd.Component,
         "load-balancer",
         HostDaemons.VirtualAddressHolder,
     ];

@@ -4,6 +4,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
+using Ballast.ComponentBase.Linux;
 using Ballast.Etcd;
 using k8s;
 using k8s.Autorest;
@@ -69,7 +70,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
             async token =>
             {
                 if (SystemdUnit.IsUsedOn(paths))
-                    SystemdUnit.Remove("kubelet");
+                    SystemdUnit.RemoveAll();
                 await processes.StopAsync(Grace, time, token);
                 return "";
             },
@@ -195,6 +196,8 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
 
     private string DeleteFiles()
     {
+        MountTable.UnmountBelow(paths.KubeletData);
+        new HostContainerd(paths).Delete();
         foreach (
             var folder in new[]
             {
