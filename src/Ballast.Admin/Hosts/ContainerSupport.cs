@@ -6,7 +6,16 @@ namespace Ballast.Admin.Hosts;
 /// <summary>Finds out whether this machine can run containers by trying it, and installs what they need.</summary>
 public sealed class ContainerSupport(ISteps steps)
 {
-    private static readonly string[] Packages = ["containerd", "runc", "containernetworking-plugins", "iptables", "nftables"];
+    private static readonly string[] Packages =
+    [
+        "containerd",
+        "runc",
+        "containernetworking-plugins",
+        "iptables",
+        "nftables",
+        "conntrack",
+        "iproute2",
+    ];
 
     private const string MountAnOverlay = """
         cd "$(mktemp -d -p "$1")"

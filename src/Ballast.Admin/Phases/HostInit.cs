@@ -27,7 +27,7 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
             : [HostPhases.Find(HostPhases.Init, only)];
         var startsKubelet = !dryRun && phases.Any(p => p is KubeletStartPhase);
         var settings = await new MachineRuntime(host.Paths, steps).DecideAsync(init.Host, startsKubelet, cancel);
-        using var context = new PhaseContext(init.Cluster, host, settings, program, steps, time)
+        using var context = new PhaseContext(AddonPhase.Without(init.SkipPhases, init.Cluster), host, settings, program, steps, time)
         {
             Patience = patience,
             Tokens = init.Tokens,

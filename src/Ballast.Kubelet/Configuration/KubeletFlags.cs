@@ -24,7 +24,7 @@ internal sealed class KubeletFlags(FlagSet flags)
         "Used to get a client certificate where --kubeconfig does not exist yet."
     );
     private readonly Flag<string> _hostname = flags.String("hostname-override", "", "The Node's name instead of the host's.");
-    private readonly Flag<string> _nodeIP = flags.String("node-ip", "", "The Node's address.");
+    private readonly Flag<string> _nodeIP = flags.String("node-ip", "", "The Node's address; for dual-stack, two with a comma between.");
     private readonly Flag<string> _root = flags.String("root-dir", DefaultRoot, "Where the kubelet keeps its own files.");
     private readonly Flag<string> _logs = flags.String("log-dir", "/var/log", "The folder below which, in pods, the containers' logs are.");
     private readonly Flag<string> _manifests = flags.String("pod-manifest-path", "", "The folder of static pods' manifests.");
@@ -104,7 +104,7 @@ internal sealed class KubeletFlags(FlagSet flags)
         var runtime = Choose(_runtime, file.ContainerRuntimeEndpoint);
         return new KubeletOptions(
             NodeName: (_hostname.Value.Length > 0 ? _hostname.Value : Dns.GetHostName()).Trim().ToLowerInvariant(),
-            NodeIP: _nodeIP.Value.Length > 0 ? ParseAddress("node-ip", _nodeIP.Value) : FirstAddress(),
+            NodeIP: NodeIPs().FirstOrDefault() ?? FirstAddress(),
             Kubeconfig(),
             Path.GetFullPath(_root.Value),
             Path.GetFullPath(!_logs.IsSet && file.PodLogsDir is { } pods ? pods : Path.Combine(_logs.Value, "pods")),
@@ -143,6 +143,7 @@ internal sealed class KubeletFlags(FlagSet flags)
             CgroupRoot = Path.GetFullPath(Choose(_cgroupRoot, file.CgroupRoot), "/"),
             ImagePullNetns = NullIfEmpty(_pullNetns.Value),
             RotateCertificates = Choose(_rotate, file.RotateCertificates),
+            SecondaryNodeIP = NodeIPs().ElementAtOrDefault(1),
             ClusterDns = _clusterDns.IsSet ? _clusterDns.Value : file.ClusterDns ?? [],
             ClusterDomain = Choose(_clusterDomain, file.ClusterDomain),
         };
@@ -172,6 +173,14 @@ internal sealed class KubeletFlags(FlagSet flags)
         text is null ? null
         : GoDuration.TryParse(text, out var duration) ? duration
         : throw new UsageException($"--config: {field}: \"{text}\" is not a duration like 15s or 1h30m");
+
+    private List<IPAddress> NodeIPs()
+    {
+        var given = _nodeIP.Value.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ip => ParseAddress("node-ip", ip)).ToList();
+        return given.DistinctBy(ip => ip.AddressFamily).Count() == given.Count
+            ? given
+            : throw new UsageException($"--node-ip={_nodeIP.Value} may have only one IPv4 and one IPv6 address");
+    }
 
     private static IPAddress ParseAddress(string flag, string text) =>
         IPAddress.TryParse(text, out var address) ? address : throw new UsageException($"--{flag}: \"{text}\" is not an address");

@@ -41,6 +41,11 @@ internal sealed record KubeletOptions(
 
     /// <summary>What the cluster's names end with.</summary>
     public string ClusterDomain { get; init; } = "";
+
+    /// <summary>The address of the other IP family, on a dual-stack node.</summary>
+    public IPAddress? SecondaryNodeIP { get; init; }
+
+    public IReadOnlyList<IPAddress> NodeIPs => SecondaryNodeIP is null ? [NodeIP] : [NodeIP, SecondaryNodeIP];
 }
 
 /// <summary>What the Node object is made with.</summary>

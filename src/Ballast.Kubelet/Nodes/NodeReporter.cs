@@ -104,7 +104,7 @@ internal sealed class NodeReporter(
             return;
         try
         {
-            await runtime.UsePodCidrAsync(range, cancel);
+            await runtime.UsePodCidrAsync(string.Join(',', _node.Spec.PodCIDRs ?? [range]), cancel);
             _podCidr = range;
         }
         catch (RuntimeException e)

@@ -50,7 +50,7 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
         {
             Addresses =
             [
-                new V1NodeAddress { Type = "InternalIP", Address = options.NodeIP.ToString() },
+                .. options.NodeIPs.Select(ip => new V1NodeAddress { Type = "InternalIP", Address = ip.ToString() }),
                 new V1NodeAddress { Type = "Hostname", Address = options.NodeName },
             ],
             Capacity = capacity,

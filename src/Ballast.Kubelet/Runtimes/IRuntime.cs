@@ -101,7 +101,13 @@ internal sealed record PodSandboxConfig(
     public V1Pod? Pod { get; init; }
 }
 
-internal sealed record PodSandbox(string Id, PodSandboxConfig Config, string PodIP, DateTimeOffset CreatedAt, bool Ready);
+internal sealed record PodSandbox(string Id, PodSandboxConfig Config, string PodIP, DateTimeOffset CreatedAt, bool Ready)
+{
+    /// <summary>Its address of the other IP family, on a dual-stack network.</summary>
+    public string? SecondaryIP { get; init; }
+
+    public IReadOnlyList<string> PodIPs => SecondaryIP is null ? [PodIP] : [PodIP, SecondaryIP];
+}
 
 /// <param name="Attempt">0 for the first container of that name in the pod; what <c>restartCount</c> shows.</param>
 /// <param name="Hash">Of the container's spec: another hash means that the container must be replaced.</param>

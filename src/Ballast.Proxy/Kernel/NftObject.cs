@@ -10,7 +10,8 @@ internal abstract record NftObject(IPFamily Family)
     public static string NameFor(string kind, string identity)
     {
         var hash = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(identity)), 0, 10);
-        return $"{kind}-{hash}-{string.Concat(identity.Take(100).Select(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '-' ? c : '_'))}";
+        var readable = string.Concat(identity.Take(100).Select(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '-' ? c : '_'));
+        return $"{kind}-{hash}-{readable}";
     }
 }
 

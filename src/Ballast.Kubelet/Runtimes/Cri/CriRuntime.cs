@@ -314,6 +314,7 @@ internal sealed class CriRuntime : IRuntime
             && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds)
                 ? TimeSpan.FromSeconds(seconds)
                 : TimeSpan.Zero;
+        var addresses = usesNodeNetwork ? [_settings.NodeIP] : CriAddresses.Of(status.Network, _settings.NodeIP);
         var sandbox = new PodSandbox(
             id,
             new PodSandboxConfig(
@@ -326,10 +327,13 @@ internal sealed class CriRuntime : IRuntime
                 usesNodeNetwork,
                 PreferredIP: null
             ),
-            usesNodeNetwork ? _settings.NodeIP : status.Network?.Ip ?? "",
+            addresses.FirstOrDefault(""),
             Time(status.CreatedAt),
             status.State == Wire.PodSandboxState.SandboxReady
-        );
+        )
+        {
+            SecondaryIP = addresses.ElementAtOrDefault(1),
+        };
         // Two may read at once. A sandbox that has ended stays so, whoever writes last.
         return _sandboxes.AddOrUpdate(id, sandbox, (_, known) => known.Ready ? sandbox : known);
     }
