@@ -48,13 +48,13 @@ public static class Json
     }
 
     /// <summary>Whether an API server would store the same for both statuses of a <typeparamref name="T"/>: it drops most zeros.</summary>
-    public static bool SameStatus<T>(object? left, object? right)
+    public static bool SameStatus<T>(object? left, object right)
         where T : IKubernetesObject, new()
     {
         var kind = new T().Initialize();
-        return JsonNode.DeepEquals(Stored(left), Stored(right));
+        return left is not null && JsonNode.DeepEquals(Stored(left), Stored(right));
 
-        JsonObject Stored(object? status) =>
+        JsonObject Stored(object status) =>
             TypedForm.Apply(
                 new()
                 {

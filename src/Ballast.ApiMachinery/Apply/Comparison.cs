@@ -92,8 +92,11 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
         }
         else if (value is JsonArray list && schema.IsList && !schema.IsAtomic)
         {
-            foreach (var (step, child) in Index(list, schema))
-                children.Add(step, All(child, schema.Items ?? Schema.Any, isMember: true));
+            var index = Index(list, schema);
+            // Items that share a key are owned as a whole.
+            var byKey = index.Count < list.Count ? list.ToLookup(item => FieldStep.Item(schema, item)) : null;
+            foreach (var (step, child) in index)
+                children.Add(step, byKey?[step].Count() > 1 ? FieldSet.Leaf : All(child, schema.Items ?? Schema.Any, isMember: true));
         }
         else
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Apply;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiMachinery.Schemas;
 
 namespace Ballast.ApiMachinery.Tests.Apply;
@@ -106,7 +107,7 @@ public sealed class ManagedFieldsTests
     [Fact]
     public void A_status_write_has_an_entry_of_its_own()
     {
-        var live = Web(3);
+        var live = TypedForm.Apply(Web(3));
         ManagedFields.TrackUpdate(null, live, new("first", "apps/v1", Now) { Ignored = FieldSet.Of("status") }, Deployment);
         var next = live.DeepClone().AsObject();
         next["status"] = new JsonObject { ["replicas"] = 3 };

@@ -94,7 +94,7 @@ spec:
 ---
 apiVersion: v1
 kind: PodTemplate
-metadata: {name: duplicates, managedFields: [{}]}
+metadata: {name: duplicates}
 template:
   spec:
     hostAliases: [{ip: 192.0.2.1}, {ip: 192.0.2.1}]

@@ -27,7 +27,7 @@ internal static class Refusals
         spec: {limits: [{type: Container, min: {cpu: 2}, max: {cpu: 1}}]} => spec.limits[0].min[cpu]: Invalid value: "2": min value 2 is greater than max value 1
 
         # namespaces
-        metadata: {name: a.b} => metadata.name: Invalid value: "a.b": a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')
+        metadata: {name: a.b} => metadata.name: Invalid value: "a.b": must not contain dots
 
         # nodes
         spec: {taints: [{key: a, effect: Never}]} => spec.taints[0].effect: Unsupported value: "Never": supported values: "NoSchedule", "PreferNoSchedule", "NoExecute"
