@@ -21,6 +21,7 @@ public sealed class FailSafeTests(ExtensionFixture fixture) : ExtensionTest(fixt
 
         (await PostAsync(Leases, Lease, scheduler)).Succeeded();
         (await PostAsync("/api/v1/nodes", "metadata: {name: $NS}", node)).Succeeded();
+        (await SendAsync("PATCH", "/api/v1/nodes/$NS", "metadata: {labels: {a: b}}", node)).Succeeded();
         (await SendAsync("PATCH", "/api/v1/nodes/$NS/status", "status: {phase: Running}", node)).Succeeded();
         (await PostAsync("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases", "metadata: {name: $NS}", node)).Succeeded();
         (await PostAsync("/api/v1/nodes", "metadata: {name: another}", node)).Refused(500, Failed);
@@ -68,6 +69,7 @@ public sealed class FailSafeTests(ExtensionFixture fixture) : ExtensionTest(fixt
             var (method, path, body) in ((string, string, string?)[])
                 [
                     ("POST", Leases, Lease),
+                    ("POST", "/api/v1/namespaces/kube-system/configmaps?dryRun=All", "metadata: {name: kubeadm-config}"),
                     ("PATCH", Deployments + "/web/scale", "spec: {replicas: 2}"),
                     ("DELETE", "/api/v1/namespaces/$NS/services/dead", null),
                     ("DELETE", Deployments + "/web", null),

@@ -58,21 +58,25 @@ internal sealed class RecoveryRules(AdmissionObjects objects, IAuthorizer author
             && user.Groups.Contains($"system:serviceaccounts:{backend.Namespace}")
         )
             return true;
-        return (IsHeartbeat(request) || (backend is not null && IsRepair(request))) && await MayDeleteAsync(user, webhook, cancel);
+        return (IsClusterSetup(request) || (backend is not null && IsRepair(request))) && await MayDeleteAsync(user, webhook, cancel);
     }
 
     /// <summary><c>deployments.apps/scale</c></summary>
     public static string ResourceOf(AdmissionRequest request) =>
         $"{request.Attributes.Definition.GroupResource}/{request.Attributes.Request.Subresource}".TrimEnd('/');
 
-    private static bool IsHeartbeat(AdmissionRequest request) =>
-        (ResourceOf(request), request.Namespace) is ("leases.coordination.k8s.io", KubeSystem or NodeLeases) or ("nodes/status", _);
+    /// <summary>What <c>up</c>, <c>init</c> and <c>join</c> write, also when they only start a cluster again.</summary>
+    private static bool IsClusterSetup(AdmissionRequest request) =>
+        request.Attributes.Definition.Namespaced
+            ? request.Namespace is KubeSystem or NodeLeases or "kube-public" && request.Attributes.Definition.Resource != "pods"
+            : ResourceOf(request) is "nodes" or "nodes/status" or "storageclasses.storage.k8s.io"
+                || request.Attributes.Definition.Group == "rbac.authorization.k8s.io";
 
     private static bool IsNeededByNode(AdmissionRequest request, string node) =>
         (ResourceOf(request), request.Operation) switch
         {
-            ("nodes", "CREATE") or ("nodes/status" or "csinodes.storage.k8s.io", _) => request.Attributes.Name == node,
-            ("leases.coordination.k8s.io", _) => IsHeartbeat(request),
+            ("nodes", "CREATE" or "UPDATE") or ("nodes/status" or "csinodes.storage.k8s.io", _) => request.Attributes.Name == node,
+            ("leases.coordination.k8s.io", _) => request.Namespace is KubeSystem or NodeLeases,
             ("pods/status", _) or ("pods", "DELETE") => request.Attributes.Old.Text("spec", "nodeName") == node,
             ("pods", "CREATE") => request.Namespace == KubeSystem
                 && request.Attributes.Document.Has("metadata", "annotations", "kubernetes.io/config.mirror"),
