@@ -124,6 +124,8 @@ internal sealed class NodeReporter(
         )
             return;
         var patch = new JsonObject { ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)) };
+        // Addresses are merged by their type, and a dual-stack node has two of one type.
+        patch["status"]!["addresses"]!.AsArray().Add(new JsonObject { ["$patch"] = "replace" });
         _node = await _nodes.StrategicMergePatchAsync(null, options.NodeName, patch.ToJsonString(), cancel, subresource: "status");
         _reported = time.GetTimestamp();
     }
