@@ -45,6 +45,20 @@ public sealed class ConversionTests(ExtensionFixture fixture) : ExtensionTest(fi
     }
 
     [Fact]
+    public async Task An_empty_patch_moves_an_object_to_the_storage_version()
+    {
+        await DefineAsync();
+        var created = await CreateAsync(V1, "{metadata: {name: one}, address: a}");
+        Assert.Equal(created.ResourceVersion, (await PatchAsync(V2 + "/one", "{}")).ResourceVersion);
+
+        await DefineAsync(storage: "v2");
+        Assert.NotEqual(created.ResourceVersion, (await PatchAsync(V2 + "/one", "{}")).ResourceVersion);
+
+        Serve("convert", "result: {status: Failure}");
+        Assert.Equal("a", (await GetAsync(V2 + "/one")).Text("host"));
+    }
+
+    [Fact]
     public async Task Fields_are_selected_in_the_version_that_is_asked_for()
     {
         await DefineAsync();

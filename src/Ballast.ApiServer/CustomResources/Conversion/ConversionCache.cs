@@ -17,6 +17,10 @@ internal sealed class ConversionCache(IVersionConversion conversion, GroupVersio
 
     private readonly Lock _lock = new(); // makes looking an object up and claiming it one step
     private readonly ConditionalWeakTable<StoredObject, Slot> _slots = [];
+    private readonly ConditionalWeakTable<StoredObject, string> _storedVersions = [];
+
+    /// <summary>The version in which etcd has an object that this cache returned.</summary>
+    public string StoredVersionOf(StoredObject returned) => _storedVersions.TryGetValue(returned, out var other) ? other : version.Version;
 
     public async Task<StoredObject> GetAsync(StoredObject stored, CancellationToken cancel) => (await GetAsync([stored], cancel))[0];
 
@@ -66,8 +70,12 @@ internal sealed class ConversionCache(IVersionConversion conversion, GroupVersio
                 else
                     others.Add((slot, document));
             var converted = await conversion.ConvertAsync([.. others.Select(o => o.Document)], version.Version, CancellationToken.None);
-            foreach (var ((slot, _), document) in others.Zip(converted))
-                slot.SetResult(slot.Stored with { Json = Documents.Encode(document) });
+            foreach (var ((slot, original), document) in others.Zip(converted))
+            {
+                var result = slot.Stored with { Json = Documents.Encode(document) };
+                _storedVersions.Add(result, GroupVersion.Parse(original.ApiVersion).Version);
+                slot.SetResult(result);
+            }
         }
         catch (Exception failure)
         {

@@ -24,7 +24,8 @@ internal sealed class ConvertingStore : ConvertingWriter, IObjectStore
     public static IObjectStore Wrap(IObjectStore stored, ResourceDefinition definition) =>
         definition.Conversion is WebhookConversion ? new ConvertingStore(stored, definition) : stored;
 
-    public bool IsStale(StoredObject stored) => _stored.IsStale(stored);
+    /// <summary>Migrations move objects to a new storage version with updates that change nothing.</summary>
+    public bool IsStale(StoredObject stored) => _stored.IsStale(stored) || Served.StoredVersionOf(stored) != Definition.StorageVersion;
 
     public IObjectWriter While(IReadOnlyList<WriteCondition> conditions) =>
         new ConvertingWriter(_stored.While(conditions), Definition, Served);
