@@ -12,6 +12,8 @@ public sealed class ApiServerTests
         ["Handlers"] = ["Admission", "Authentication", "Groups", "Registry", "Storage"],
         ["CustomResources"] = ["Discovery", "Admission", "Authorization", "Authentication", "Groups", "Registry", "Storage"],
         ["Admission"] = ["Authorization", "Authentication", "Groups", "Registry", "Storage"],
+        ["Audit"] = ["Handlers", "Authentication", "Registry"],
+        ["FlowControl"] = ["Handlers", "Admission", "Bootstrap", "Authorization", "Authentication", "Registry", "Storage"],
         ["Bootstrap"] = ["Authorization", "Authentication", "Groups", "Registry", "Storage"],
         ["Authorization"] = ["Authentication", "Groups", "Registry", "Storage"],
         ["Authentication"] = ["Groups", "Registry", "Storage"],

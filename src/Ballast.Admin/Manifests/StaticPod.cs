@@ -44,10 +44,14 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
             {
                 Command =
                 [
-                    .. Command.Where(c => !arguments.Any(a => c.StartsWith($"--{a.Key}=", StringComparison.Ordinal))),
+                    .. Command.Where(c => !arguments.Any(a => Replaces(a.Key, c))),
                     .. arguments.Select(a => $"--{a.Key}={a.Value}"),
                 ],
             };
+
+    // The API server refuses to start with both a mode and a configuration of authorization.
+    private static bool Replaces(string name, string flag) =>
+        flag.StartsWith($"--{name}=", StringComparison.Ordinal) || (name == "authorization-config" && Replaces("authorization-mode", flag));
 
     /// <summary>The manifest, as YAML.</summary>
     public string Render() =>

@@ -17,6 +17,9 @@ public sealed class AuthenticatorChain(IReadOnlyList<IAuthenticator> authenticat
     // system:anonymous allows it.
     private const string Discovery = "/api/v1/namespaces/kube-public/configmaps/cluster-info";
 
+    /// <summary>Whether a request without credentials goes on as <c>system:anonymous</c>.</summary>
+    public Func<HttpRequest, bool> IsOpen { get; init; } = IsOpenByDefault;
+
     /// <exception cref="StatusException">Unauthorized: no valid credential, and the path is not open to all.</exception>
     public async ValueTask<UserInfo?> AuthenticateAsync(HttpContext context, CancellationToken cancel)
     {
@@ -38,6 +41,6 @@ public sealed class AuthenticatorChain(IReadOnlyList<IAuthenticator> authenticat
         throw refusal ?? StatusException.Unauthorized();
     }
 
-    private static bool IsOpen(HttpRequest request) =>
+    public static bool IsOpenByDefault(HttpRequest request) =>
         AnonymousPaths.Contains(request.Path.Value ?? "") || (HttpMethods.IsGet(request.Method) && request.Path.Value == Discovery);
 }

@@ -62,16 +62,24 @@ public sealed class BearerTokenAuthenticator(ITokenAuthenticator tokens, IReadOn
     }
 }
 
-/// <summary>Several kinds of token; the first that knows it decides.</summary>
+/// <summary>Several kinds of token; the first that accepts it decides. A webhook's token may look like a broken one of ours.</summary>
 public sealed class TokenAuthenticatorChain(IReadOnlyList<ITokenAuthenticator> kinds) : ITokenAuthenticator
 {
     public async ValueTask<TokenIdentity?> AuthenticateAsync(string token, IReadOnlyList<string> audiences, CancellationToken cancel)
     {
+        StatusException? refusal = null;
         foreach (var kind in kinds)
         {
-            if (await kind.AuthenticateAsync(token, audiences, cancel) is { } identity)
-                return identity;
+            try
+            {
+                if (await kind.AuthenticateAsync(token, audiences, cancel) is { } identity)
+                    return identity;
+            }
+            catch (StatusException refused) when (refused.Code == StatusCodes.Status401Unauthorized)
+            {
+                refusal ??= refused;
+            }
         }
-        return null;
+        return refusal is null ? null : throw refusal;
     }
 }

@@ -21,12 +21,18 @@ public sealed record AuthenticationOptions
 
     /// <summary><c>--enable-bootstrap-token-auth</c>.</summary>
     public bool BootstrapTokens { get; init; }
+
+    /// <summary><c>--anonymous-auth</c>.</summary>
+    public bool Anonymous { get; init; } = true;
+
+    public ExternalAuthenticationOptions External { get; init; } = new();
 }
 
 /// <summary>The authentication of a server: every way it knows a client by, in the order they are asked.</summary>
 public sealed class ServerAuthentication
 {
     private readonly AuthenticationOptions _options;
+    private readonly ConfiguredAuthentication _configured;
     private readonly TokenCache _tokens;
     private readonly IResourceCatalog _catalog;
     private readonly TimeProvider _time;
@@ -46,6 +52,10 @@ public sealed class ServerAuthentication
         ];
         if (options.BootstrapTokens)
             kinds.Add(new BootstrapTokenAuthenticator(catalog, time));
+        _configured = new(options, new(logs, time));
+        kinds.Add(_configured);
+        if (options.External.WebhookConfigFile.Length > 0)
+            kinds.Add(new WebhookTokenAuthenticator(options.External, options.ServiceAccounts.ApiAudiences, new(logs, time)));
         _tokens = new TokenCache(new TokenAuthenticatorChain(kinds), time);
 
         List<IAuthenticator> ways = [];
@@ -54,8 +64,11 @@ public sealed class ServerAuthentication
         if (options.ClientCaFile is { } clients)
             ways.Add(new ClientCertificateAuthenticator(new CertificateAuthorities(clients, time, log), time, log));
         ways.Add(new BearerTokenAuthenticator(_tokens, options.ServiceAccounts.ApiAudiences));
-        Authenticator = new AuthenticatorChain(ways);
+        Authenticator = new AuthenticatorChain(ways) { IsOpen = _configured.AllowsAnonymous };
     }
+
+    /// <summary>Follows the configuration file, if there is one.</summary>
+    public Task RunAsync(CancellationToken stop) => _configured.RunAsync(stop);
 
     /// <summary>Never returns null: a client nobody knows is anonymous where that is allowed, and refused elsewhere.</summary>
     public IAuthenticator Authenticator { get; }

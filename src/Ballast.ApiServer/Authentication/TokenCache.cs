@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.ApiServer.Authentication;
@@ -38,14 +39,9 @@ public sealed class TokenCache(ITokenAuthenticator tokens, TimeProvider time) : 
         if (identity is null)
             return null;
 
-        // The same token says the same of its bearer: keeping the object keeps what was decided for it.
-        if (
-            known is not null
-            && known.Identity.User.Name == identity.User.Name
-            && known.Identity.User.Uid == identity.User.Uid
-            && known.Identity.User.Groups.SequenceEqual(identity.User.Groups)
-        )
-            identity = known.Identity;
+        // Keeping the object keeps what was decided for it.
+        if (known is not null && JsonNode.DeepEquals(UserDocument.Of(known.Identity.User), UserDocument.Of(identity.User)))
+            identity = identity with { User = known.Identity.User };
         if (_entries.Count >= MaxEntries)
             _entries.Clear();
         _entries[key] = new Entry(identity, now);

@@ -13,12 +13,14 @@ internal static class UserDocument
             document["uid"] = user.Uid;
         document["groups"] = List(user.Groups);
         if (user.Extra.Count > 0)
-            document["extra"] = new JsonObject(user.Extra.Select(e => new KeyValuePair<string, JsonNode?>(e.Key, List(e.Value))));
+            document["extra"] = Extra(user);
         return document;
     }
 
     public static IReadOnlyDictionary<string, IReadOnlyList<string>> ReadExtra(JsonObject? extra) =>
         (extra ?? []).ToDictionary(e => e.Key, IReadOnlyList<string> (e) => [.. extra!.StringsAt(e.Key)]);
 
-    private static JsonArray List(IReadOnlyList<string> values) => [.. values.Select(v => (JsonNode)v)];
+    public static JsonObject Extra(UserInfo user) => new(user.Extra.Select(e => new KeyValuePair<string, JsonNode?>(e.Key, List(e.Value))));
+
+    public static JsonArray List(IReadOnlyList<string> values) => [.. values.Select(v => (JsonNode)v)];
 }

@@ -10,16 +10,18 @@ public sealed class AuthorizerChain(IReadOnlyList<IAuthorizer> authorizers) : IA
         CancellationToken cancel
     )
     {
-        var reasons = "";
+        var (undecided, reasons) = (AuthorizationDecision.NoOpinion, "");
         foreach (var authorizer in authorizers)
         {
             var (decision, reason) = await authorizer.AuthorizeAsync(attributes, cancel);
-            if (decision != AuthorizationDecision.NoOpinion)
+            if (decision == AuthorizationDecision.Failed)
+                undecided = decision;
+            else if (decision != AuthorizationDecision.NoOpinion)
                 return (decision, reason);
             if (reason.Length > 0)
                 reasons = reasons.Length == 0 ? reason : reasons + "\n" + reason;
         }
-        return (AuthorizationDecision.NoOpinion, reasons);
+        return (undecided, reasons);
     }
 }
 

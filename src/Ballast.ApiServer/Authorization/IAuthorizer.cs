@@ -26,6 +26,9 @@ public sealed record AuthorizationAttributes(UserInfo User, string Verb)
 
     /// <summary>As it came, for the Node authorizer's rules on lists and watches; empty where there is none.</summary>
     public string FieldSelector { get; init; } = "";
+
+    /// <summary>As it came, for webhooks.</summary>
+    public string LabelSelector { get; init; } = "";
 }
 
 public enum AuthorizationDecision
@@ -33,6 +36,12 @@ public enum AuthorizationDecision
     NoOpinion,
     Allow,
     Deny,
+
+    /// <summary>The authorizer could not decide, and the next one is asked. If none decides, the client gets 500.</summary>
+    Failed,
+
+    /// <summary>The authorizer could not decide, and no other is asked.</summary>
+    FailedClosed,
 }
 
 /// <summary>Authorizers are asked in order; the first Allow or Deny decides, and no opinion from all is a refusal.</summary>

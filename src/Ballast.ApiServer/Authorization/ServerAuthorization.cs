@@ -1,77 +1,123 @@
+using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization.Node;
 using Ballast.ApiServer.Authorization.Rbac;
+using Ballast.ApiServer.Authorization.Webhook;
 using Ballast.ApiServer.Bootstrap;
+using Ballast.ApiServer.Configuration;
 using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase.Commands;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Authorization;
 
-/// <summary>The authorization of a server, as <c>--authorization-mode</c> asks for it. Usable once <see cref="RunAsync"/> has read the
-/// objects it decides by.</summary>
-public sealed class ServerAuthorization
+/// <summary>
+/// The authorization of a server, as <c>--authorization-mode</c> or <c>--authorization-config</c> asks for it. Usable once
+/// <see cref="RunAsync"/> has read the objects it decides by.
+/// </summary>
+public sealed class ServerAuthorization : IAuthorizer, IRuleResolver
 {
-    private readonly List<IAuthorizer> _authorizers = [new PrivilegedGroupAuthorizer("system:masters")];
-    private readonly List<IRuleResolver> _resolvers = [];
+    private readonly IResourceCatalog _catalog;
+    private readonly ComponentContext _context;
+    private readonly Func<Chain> _current;
     private readonly List<Func<CancellationToken, Task>> _background = [];
 
-    /// <param name="modes">In order: <c>Node</c>, <c>RBAC</c>, <c>AlwaysAllow</c>, <c>AlwaysDeny</c>.</param>
+    // By type. They follow objects from the start on, so they outlive reloads.
+    private Dictionary<string, Link>? _builtIn;
+
+    /// <param name="modes">In order: <c>Node</c>, <c>RBAC</c>, <c>Webhook</c>, <c>AlwaysAllow</c>, <c>AlwaysDeny</c>.</param>
     /// <param name="catalog">Read once <see cref="RunAsync"/> is called; may still be empty now.</param>
     /// <param name="time">For the pauses between watches.</param>
     /// <param name="logs">For watches that end.</param>
-    /// <exception cref="UsageException">An unknown or repeated mode, or none.</exception>
-    public ServerAuthorization(IReadOnlyList<string> modes, IResourceCatalog catalog, TimeProvider time, ILoggerFactory logs)
+    /// <param name="options">The other flags.</param>
+    /// <exception cref="UsageException">The modes, or a file, are wrong.</exception>
+    public ServerAuthorization(
+        IReadOnlyList<string> modes,
+        IResourceCatalog catalog,
+        TimeProvider time,
+        ILoggerFactory logs,
+        AuthorizationOptions? options = null
+    )
     {
-        if (modes.Count == 0)
-            throw new UsageException("at least one authorization-mode must be passed");
-        if (modes.Distinct().Count() < modes.Count)
-            throw new UsageException($"authorization-mode [{string.Join(' ', modes)}] has mode specified more than once");
-        var log = logs.CreateLogger("Authorization");
-        foreach (var mode in modes)
+        (_catalog, _context) = (catalog, new(logs, time));
+        if (options?.ConfigFile is { Length: > 0 } path)
         {
-            switch (mode)
-            {
-                case "Node":
-                    AddNode(new NodeGraph(catalog, time, log));
-                    break;
-                case "RBAC":
-                    AddRbac(new RbacObjects(catalog, time, log));
-                    break;
-                case "AlwaysAllow":
-                    _authorizers.Add(FixedAuthorizer.AlwaysAllow);
-                    break;
-                case "AlwaysDeny":
-                    _authorizers.Add(FixedAuthorizer.AlwaysDeny);
-                    break;
-                default:
-                    throw new UsageException(
-                        $"authorization-mode \"{mode}\" is not a valid mode (valid modes: Node, RBAC, AlwaysAllow, AlwaysDeny)"
-                    );
-            }
+            var file = new ReloadingConfiguration<Chain>(
+                new("authorization-config", path),
+                "authorization",
+                text => ChainOf(AuthorizationConfiguration.Kind.Parse(text)),
+                _context
+            );
+            _background.Add(file.RunAsync);
+            _current = () => file.Current;
+            return;
         }
-        Authorizer = new AuthorizerChain(_authorizers);
-        Rules = new RuleResolverChain(_resolvers);
+        try
+        {
+            var chain = ChainOf(AuthorizationConfiguration.FromFlags(modes, options?.Webhook));
+            _current = () => chain;
+        }
+        catch (FormatException wrong)
+        {
+            throw new UsageException($"--authorization-webhook-config-file: {wrong.Message}");
+        }
     }
 
-    public IAuthorizer Authorizer { get; }
+    public IAuthorizer Authorizer => this;
 
-    public IRuleResolver Rules { get; }
+    public IRuleResolver Rules => this;
 
-    /// <summary>Follows the objects that decisions are made by, until <paramref name="cancel"/> fires.</summary>
+    /// <summary>Follows the objects and the file that decisions are made by, until <paramref name="cancel"/> fires.</summary>
     public Task RunAsync(CancellationToken cancel) => Task.WhenAll(_background.Select(run => run(cancel)));
 
-    private void AddNode(NodeGraph graph)
+    ValueTask<(AuthorizationDecision Decision, string Reason)> IAuthorizer.AuthorizeAsync(
+        AuthorizationAttributes attributes,
+        CancellationToken cancel
+    ) => _current().Authorizer.AuthorizeAsync(attributes, cancel);
+
+    ValueTask<UserRules> IRuleResolver.RulesForAsync(UserInfo user, string ns, CancellationToken cancel) =>
+        _current().Rules.RulesForAsync(user, ns, cancel);
+
+    private Chain ChainOf(AuthorizationConfiguration configuration)
     {
-        var authorizer = new NodeAuthorizer(graph, DefaultClusterRoles.Roles.Single(r => r.Name == "system:node").Rules);
-        _authorizers.Add(authorizer);
-        _resolvers.Add(authorizer);
-        _background.Add(graph.RunAsync);
+        var types = configuration.Authorizers.Select(a => a.Type).Where(type => type != "Webhook").ToHashSet();
+        _builtIn ??= types.ToDictionary(type => type, BuiltIn);
+        if (!types.SetEquals(_builtIn.Keys))
+            throw new FormatException(
+                $"only webhooks can be added or removed without a restart; the others must stay [{string.Join(' ', _builtIn.Keys)}]"
+            );
+        var links = configuration.Authorizers.Select(a => _builtIn.GetValueOrDefault(a.Type) ?? WebhookOf(a)).ToList();
+        return new(
+            new([new PrivilegedGroupAuthorizer("system:masters"), .. links.Select(link => link.Authorizer)]),
+            new([.. links.Select(link => link.Rules).OfType<IRuleResolver>()])
+        );
     }
 
-    private void AddRbac(RbacObjects objects)
+    private Link WebhookOf(AuthorizerSettings settings)
     {
-        _authorizers.Add(new RbacAuthorizer(objects));
-        _resolvers.Add(objects);
-        _background.Add(objects.RunAsync);
+        var webhook = new WebhookAuthorizer(settings.Name, settings.Webhook!, _context);
+        return new(webhook, webhook);
     }
+
+    private Link BuiltIn(string type)
+    {
+        var log = _context.Logs.CreateLogger("Authorization");
+        switch (type)
+        {
+            case "Node":
+                var graph = new NodeGraph(_catalog, _context.Time, log);
+                var nodes = new NodeAuthorizer(graph, DefaultClusterRoles.Roles.Single(r => r.Name == "system:node").Rules);
+                _background.Add(graph.RunAsync);
+                return new(nodes, nodes);
+            case "RBAC":
+                var objects = new RbacObjects(_catalog, _context.Time, log);
+                _background.Add(objects.RunAsync);
+                return new(new RbacAuthorizer(objects), objects);
+            default:
+                return new(type == "AlwaysAllow" ? FixedAuthorizer.AlwaysAllow : FixedAuthorizer.AlwaysDeny, null);
+        }
+    }
+
+    private sealed record Link(IAuthorizer Authorizer, IRuleResolver? Rules);
+
+    private sealed record Chain(AuthorizerChain Authorizer, RuleResolverChain Rules);
 }

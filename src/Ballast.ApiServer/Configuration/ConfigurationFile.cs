@@ -7,6 +7,10 @@ namespace Ballast.ApiServer.Configuration;
 /// <param name="Path">The flag's value.</param>
 internal sealed record ConfigurationFile(string Flag, string Path)
 {
+    /// <summary>The versions of the authentication and authorization configurations, which all have the same fields.</summary>
+    public static string[] ServerVersions =>
+        ["apiserver.config.k8s.io/v1", "apiserver.config.k8s.io/v1beta1", "apiserver.config.k8s.io/v1alpha1"];
+
     /// <summary>Reads the file at start-up.</summary>
     /// <exception cref="UsageException">It cannot be read, or <paramref name="parse"/> threw a <see cref="FormatException"/>.</exception>
     public T Load<T>(Func<string, T> parse)

@@ -37,11 +37,11 @@ internal sealed class KubeconfigWebhook(WebhookKubeconfig kubeconfig, TimeProvid
         var answer = await PostAsync(JsonSerializer.SerializeToUtf8Bytes(review), cancel);
         try
         {
-            return JsonNode.Parse(answer, null, JsonText.Sent) is JsonObject document
+            return JsonText.Parse(answer) is JsonObject document
                 ? document["status"] as JsonObject ?? []
-                : throw new JsonException();
+                : throw new FormatException("not an object");
         }
-        catch (JsonException wrong)
+        catch (FormatException wrong)
         {
             throw new WebhookUnavailableException(kubeconfig.Url, $"the answer is not a {kind}", wrong);
         }

@@ -64,6 +64,10 @@ internal sealed class WebhookKubeconfig
         }
     }
 
+    /// <exception cref="UsageException">The file, or one that it names, cannot be used.</exception>
+    public static WebhookKubeconfig FromFlag(string flag, string path, ComponentContext context) =>
+        new ConfigurationFile(flag, path).Load(_ => Load(path, context));
+
     public HttpRequestMessage Post(ReadOnlyMemory<byte> json) =>
         new(HttpMethod.Post, Url)
         {

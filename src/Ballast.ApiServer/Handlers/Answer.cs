@@ -47,8 +47,11 @@ internal static class Answer
         await response.BodyWriter.FlushAsync(request.Cancel);
     }
 
-    public static Task DocumentAsync(ApiRequest request, int code, JsonNode document, WireFormat format = WireFormat.Json) =>
-        JsonAsync(request, code, Documents.Encode(document), format);
+    public static Task DocumentAsync(ApiRequest request, int code, JsonNode document, WireFormat format = WireFormat.Json)
+    {
+        request.AuditedBodies?.Answered(document);
+        return JsonAsync(request, code, Documents.Encode(document), format);
+    }
 
     public static Task StatusAsync(ApiRequest request, StatusException failure)
     {

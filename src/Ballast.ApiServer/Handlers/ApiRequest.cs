@@ -32,6 +32,12 @@ public sealed class ApiRequest(HttpContext http)
     /// <summary>The annotations of the request's audit event; null if the request is not audited.</summary>
     public AuditAnnotations? AuditAnnotations { get; set; }
 
+    /// <summary>Null if the request is not audited.</summary>
+    public AuditedBodies? AuditedBodies { get; set; }
+
+    /// <summary>Null without priority and fairness.</summary>
+    public IFlowTicket? Ticket { get; set; }
+
     /// <summary>Fires when the client is gone, the request's time is up, or the server gives up waiting for it on shutdown.</summary>
     public CancellationToken Cancel { get; set; } = http.RequestAborted;
 

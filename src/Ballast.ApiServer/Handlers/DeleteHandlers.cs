@@ -125,6 +125,7 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
             var body =
                 RequestBody.Decode(bytes, MediaTypes.FormatOf(request.Http.Request)).Document as JsonObject
                 ?? throw new FormatException("not an object");
+            request.AuditedBodies?.Received(body);
             // Clients send it under meta.k8s.io, v1 or the resource's own group; the kind is what counts.
             return body.Kind is "" or "DeleteOptions" ? body : throw new FormatException($"no kind \"{body.Kind}\" is expected here");
         }

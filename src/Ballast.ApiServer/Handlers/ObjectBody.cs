@@ -36,6 +36,7 @@ internal static class ObjectBody
                     + $"({Convert.ToHexStringLower(bytes.Span[..Math.Min(20, bytes.Length)])})"
             );
         CheckKind(document, kind);
+        request.AuditedBodies?.Received(document);
         FieldChecks.Apply(document, expected, validation, body.Duplicates, request.Warnings);
         return document;
     }

@@ -14,6 +14,8 @@ internal sealed class ObjectResponder(TimeProvider time)
     /// <summary>Sends one object.</summary>
     public async Task ObjectAsync(ApiRequest request, ResourceScope scope, AcceptedMedia media, int code, StoredObject stored)
     {
+        if (request.AuditedBodies is { WantsResponse: true } audited)
+            audited.Answered(scope.Encode(stored));
         if (media.Shape == ObjectShape.Full)
         {
             await Answer.JsonAsync(request, code, scope.Encode(stored), media.Format);
@@ -33,25 +35,20 @@ internal sealed class ObjectResponder(TimeProvider time)
         ListMeta meta
     )
     {
+        if (request.AuditedBodies is { WantsResponse: true } audited)
+        {
+            audited.IsTruncated = ListCost.BytesOf(objects) > AuditedBodies.MaxList;
+            audited.Answered(audited.IsTruncated ? default : await AssembleAsync(new FullView(scope), objects, meta, request.Cancel));
+        }
         var (http, view) = (request.Http, ViewOf(request, scope, media));
         // Only stored bytes can go out as they are; other shapes and forms are put together first, which tells their size.
         if (!view.IsStoredForm || media.Format == WireFormat.Yaml || Answer.WantsPretty(http.Request))
         {
-            var body = new ArrayBufferWriter<byte>(4096);
-            view.WriteListStart(body, meta);
-            for (var i = 0; i < objects.Count; i++)
-            {
-                request.Cancel.ThrowIfCancellationRequested();
-                view.WriteItem(body, objects[i], i == 0);
-            }
-            view.WriteListEnd(body, meta);
-            await Answer.JsonAsync(request, 200, body.WrittenMemory, media.Format);
+            await Answer.JsonAsync(request, 200, await AssembleAsync(view, objects, meta, request.Cancel), media.Format);
             return;
         }
 
-        long size = 0;
-        for (var i = 0; i < objects.Count; i++)
-            size += objects[i].Json.Length;
+        var size = ListCost.BytesOf(objects);
         Answer.Begin(request, 200, MediaTypes.Json);
         if (Answer.WantsGzip(http.Request, size))
         {
@@ -77,6 +74,29 @@ internal sealed class ObjectResponder(TimeProvider time)
             _ => new FullView(scope),
         };
 
+    private static async Task<ReadOnlyMemory<byte>> AssembleAsync(
+        IObjectView view,
+        IReadOnlyList<StoredObject> objects,
+        ListMeta meta,
+        CancellationToken cancel
+    )
+    {
+        const int BytesPerTurn = 128 * 1024;
+        var body = new ArrayBufferWriter<byte>(4096);
+        view.WriteListStart(body, meta);
+        for (var (i, done) = (0, 0); i < objects.Count; i++)
+        {
+            cancel.ThrowIfCancellationRequested();
+            view.WriteItem(body, objects[i], i == 0);
+            if ((done += objects[i].Json.Length) < BytesPerTurn)
+                continue;
+            done = 0;
+            await Task.Yield();
+        }
+        view.WriteListEnd(body, meta);
+        return body.WrittenMemory;
+    }
+
     private static async Task WriteListAsync(
         PipeWriter output,
         IObjectView view,
@@ -94,7 +114,7 @@ internal sealed class ObjectResponder(TimeProvider time)
             if (pending < FlushEvery)
                 continue;
             pending = 0;
-            await output.FlushAsync(cancel);
+            await output.FlushAndYieldAsync(cancel);
         }
         view.WriteListEnd(output, meta);
         output.Write("\n"u8);

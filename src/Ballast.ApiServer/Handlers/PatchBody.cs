@@ -44,6 +44,7 @@ internal sealed record PatchBody(string Type, JsonNode? Body, IReadOnlyCollectio
         {
             throw StatusException.BadRequest($"error decoding patch: {failure.Message}");
         }
+        request.AuditedBodies?.Received(body.Document);
         switch (type)
         {
             case MediaTypes.JsonPatch:

@@ -23,7 +23,7 @@ internal sealed class ReadHandlers(ObjectResponder responder)
         var options = ListOptions.Parse(request.Http.Request.Query, watch: false);
         var prefix = PrefixOf(scope, request.Info);
         var query = QueryOf(scope, options, prefix);
-        var list = await ListAsync(scope, options, query, request.Cancel);
+        var list = await ListCost.ReadWithinBudgetAsync(request, scope, media, () => ListAsync(scope, options, query, request.Cancel));
         var next = list.NextKey is { } key ? new ContinueToken(list.Version, key[prefix.Length..]).ToString() : "";
         var remaining = query.Predicate is null && next.Length > 0 ? list.Remaining : null;
         await responder.ListAsync(request, scope, media, list.Objects, new ListMeta(list.Version, next, remaining));

@@ -36,6 +36,9 @@ public sealed record RequestInfo
     /// <summary>As it came; only on lists, watches and deletions of collections.</summary>
     public string FieldSelector { get; init; } = "";
 
+    /// <inheritdoc cref="FieldSelector"/>
+    public string LabelSelector { get; init; } = "";
+
     /// <summary>Requests that may stay open: they have no deadline and no place in the in-flight limits.</summary>
     public bool IsLongRunning =>
         IsResourceRequest
@@ -89,11 +92,12 @@ public sealed record RequestInfo
         }
 
         var name = rest.Length > 1 ? rest[1] : "";
-        var fieldSelector = "";
+        var (fieldSelector, labelSelector) = ("", "");
         if (name.Length == 0 || oldStyleWatch)
         {
             var query = request.Query;
             fieldSelector = query["fieldSelector"].ToString();
+            labelSelector = query["labelSelector"].ToString();
             if (verb == "get")
                 verb = query["watch"].ToString() is { Length: > 0 } watch && watch is not ("false" or "0") ? "watch" : "list";
             else if (verb == "delete")
@@ -115,6 +119,7 @@ public sealed record RequestInfo
             Subresource = rest.Length > 2 ? rest[2] : "",
             Rest = rest.Length > 3 ? RestOf(path, rest[2]) : "",
             FieldSelector = fieldSelector,
+            LabelSelector = labelSelector,
         };
     }
 

@@ -40,6 +40,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         };
         var view = responder.ViewOf(request, scope, media);
 
+        await ListCost.ReserveInitialEventsAsync(request, scope.Store.Objects, query);
         using var timeout = new CancellationTokenSource(lasts, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, timeout.Token);
         Answer.Begin(request, 200, MediaTypes.Json);
@@ -48,7 +49,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         await output.FlushAsync(end.Token);
         try
         {
-            await StreamAsync(scope, query, view, output, end.Token);
+            await StreamAsync(request.Ticket, scope, query, view, output, end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested) { }
         catch (StorageException failure) when (failure.Error == StorageError.SlowWatcher)
@@ -61,7 +62,14 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         }
     }
 
-    private async Task StreamAsync(ResourceScope scope, WatchQuery query, IObjectView view, PipeWriter output, CancellationToken cancel)
+    private async Task StreamAsync(
+        IFlowTicket? ticket,
+        ResourceScope scope,
+        WatchQuery query,
+        IObjectView view,
+        PipeWriter output,
+        CancellationToken cancel
+    )
     {
         var sent = EndpointMetrics.WatchEvents.WithLabels(scope.Definition.Group, scope.Version.Name, scope.Definition.Resource);
         await using var events = scope.Store.Objects.WatchAsync(query, cancel).GetAsyncEnumerator(cancel);
@@ -72,6 +80,8 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
             if (!next.IsCompleted && unsent > 0)
             {
                 await FlushAsync(output, next, cancel);
+                ticket?.Dispose(); // it has caught up, so the initial events are out
+                ticket = null;
                 sent.Inc(unsent);
                 (unsent, flushed) = (0, time.GetTimestamp());
             }

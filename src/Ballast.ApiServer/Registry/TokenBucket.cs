@@ -1,20 +1,24 @@
 namespace Ballast.ApiServer.Registry;
 
-/// <summary>Allows <paramref name="burst"/> at once, and <paramref name="perSecond"/> in the long run. Not thread-safe.</summary>
+/// <summary>Allows <paramref name="burst"/> at once, and <paramref name="perSecond"/> in the long run. Thread-safe.</summary>
 internal sealed class TokenBucket(double perSecond, int burst, TimeProvider time)
 {
+    private readonly Lock _lock = new();
     private double _taken;
     private long _updated = time.GetTimestamp();
 
     public bool TryTake()
     {
-        var now = time.GetTimestamp();
-        _taken = Math.Max(0, _taken - (time.GetElapsedTime(_updated, now).TotalSeconds * perSecond));
-        _updated = now;
-        if (_taken + 1 > burst)
-            return false;
-        _taken++;
-        return true;
+        lock (_lock)
+        {
+            var now = time.GetTimestamp();
+            _taken = Math.Max(0, _taken - (time.GetElapsedTime(_updated, now).TotalSeconds * perSecond));
+            _updated = now;
+            if (_taken + 1 > burst)
+                return false;
+            _taken++;
+            return true;
+        }
     }
 
     public async Task TakeAsync(CancellationToken cancel)

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Admission;
+using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authentication.ServiceAccounts;
 using Ballast.ApiServer.Authorization;
@@ -10,6 +11,7 @@ using Ballast.ApiServer.Authorization.Reviews;
 using Ballast.ApiServer.Bootstrap;
 using Ballast.ApiServer.CustomResources;
 using Ballast.ApiServer.Discovery;
+using Ballast.ApiServer.FlowControl;
 using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Handlers;
@@ -46,6 +48,9 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly EtcdClient _etcd;
     private readonly CachedStorage _storage;
     private readonly ResourceCatalog _catalog;
+    private readonly Auditor _auditor;
+    private readonly PriorityAndFairness? _flowControl;
+    private readonly ServerAuthentication _authentication;
     private readonly ServerAuthorization _authorization;
     private readonly Connections _connections;
     private readonly ComponentHealth _componentStatuses;
@@ -88,8 +93,8 @@ public sealed class ApiServer : IAsyncDisposable
         );
         _catalog = new ResourceCatalog(makeStore);
         var security = options.ToAuthentication();
-        var authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
-        _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs);
+        _authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
+        _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs, options.Authorization);
         admission = new AdmissionChain(
             AdmissionPlugins.Create(
                 options.EnableAdmissionPlugins,
@@ -106,7 +111,7 @@ public sealed class ApiServer : IAsyncDisposable
             _storage.ProbeAsync
         );
         _connections = new Connections(_catalog, KubeletConnectionOf(options, context), options.AdvertiseAddress);
-        var handlers = authentication
+        var handlers = _authentication
             .Handlers.Concat(AuthorizationHandlers.Create(_authorization))
             .Concat(_connections.Handlers)
             .Append(new("componentstatuses", _componentStatuses))
@@ -153,12 +158,14 @@ public sealed class ApiServer : IAsyncDisposable
         );
 
         var discovery = new DiscoveryEndpoints(_catalog, $"{options.AdvertiseAddress}:{options.SecurePort}");
+        _auditor = new(options.Audit, context);
+        _flowControl = options.EnablePriorityAndFairness ? new(FlowControlLimitsOf(options), _catalog, context) : null;
         var chain = new HandlerChain(
-            authentication.Authenticator,
+            _authentication.Authenticator,
             new Impersonation(_authorization.Authorizer),
             _authorization.Authorizer,
             new GoAwayChance(options.GoAwayChance, Random.Shared),
-            new InFlightLimits(options.MaxRequestsInFlight, options.MaxMutatingRequestsInFlight),
+            _flowControl is null ? new InFlightLimits(options.MaxRequestsInFlight, options.MaxMutatingRequestsInFlight) : new(0, 0),
             new PathRoutes(
                 Routes(discovery, new IssuerDiscovery(security.ServiceAccounts, $"{options.AdvertiseAddress}:{options.SecurePort}")),
                 () => discovery.Paths
@@ -169,7 +176,11 @@ public sealed class ApiServer : IAsyncDisposable
             options.RequestTimeout,
             context.Time,
             context.Logs.CreateLogger<HandlerChain>()
-        );
+        )
+        {
+            Auditor = _auditor,
+            FlowControl = _flowControl,
+        };
         var certificate = SecureServing.CertificateFrom(
             options.TlsCertFile,
             options.TlsPrivateKeyFile,
@@ -195,6 +206,9 @@ public sealed class ApiServer : IAsyncDisposable
         _log.LogInformation("Serving securely on {Address}:{Port}", _options.BindAddress, _options.SecurePort);
         var stop = _stopBackground.Token;
         _background = Task.WhenAll(
+            Observed("audit", () => _auditor.RunAsync(stop)),
+            Observed("priority and fairness", () => _flowControl?.RunAsync(stop) ?? Task.CompletedTask),
+            Observed("authentication", () => _authentication.RunAsync(stop)),
             Observed("authorization", () => _authorization.RunAsync(stop)),
             Observed("bootstrap", () => _bootstrap.RunAsync(_catalog, stop)),
             Observed("custom resources", () => _customResources.RunAsync(stop)),
@@ -241,6 +255,7 @@ public sealed class ApiServer : IAsyncDisposable
         _lifecycle.Abandon();
         await Task.WhenAll(_background, _registration);
         await _web.DisposeAsync();
+        await _auditor.DisposeAsync();
         _connections.Dispose();
         _componentStatuses.Dispose();
         await _storage.DisposeAsync();
@@ -248,6 +263,13 @@ public sealed class ApiServer : IAsyncDisposable
         _stopBackground.Dispose();
         _lifecycle.Dispose();
     }
+
+    private static FlowControlLimits FlowControlLimitsOf(ApiServerOptions options) =>
+        FlowControlLimits.FromFlags(
+            (long)options.MaxRequestsInFlight + options.MaxMutatingRequestsInFlight,
+            options.ListMemoryBudget,
+            options.RequestTimeout
+        );
 
     private static void ConfigureKestrel(KestrelServerOptions kestrel)
     {
@@ -264,6 +286,8 @@ public sealed class ApiServer : IAsyncDisposable
         foreach (var health in HealthRoutes())
             yield return new(health.Path, request => health.HandleAsync(request.Http), IsPrefix: true);
         yield return new("/metrics", request => MetricsEndpoint.HandleAsync(request.Http));
+        if (_flowControl is not null)
+            yield return new(DebugPages.Path, new DebugPages(_flowControl, _context.Time).ServeAsync, IsPrefix: true);
         yield return new("/version", request => Answer.DocumentAsync(request, 200, KubernetesVersion.Document));
         yield return new(IssuerDiscovery.ConfigurationPath, request => Answer.RawAsync(request, MediaTypes.Json, issuer.Configuration));
         yield return new(IssuerDiscovery.KeysPath, request => Answer.RawAsync(request, "application/jwk-set+json", issuer.Keys));

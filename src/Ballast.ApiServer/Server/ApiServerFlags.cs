@@ -1,6 +1,9 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Ballast.ApiServer.Audit;
+using Ballast.ApiServer.Authentication;
+using Ballast.ApiServer.Authorization;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 
@@ -48,6 +51,11 @@ internal sealed class ApiServerFlags
     private readonly Flag<int> _minRequestTimeout;
     private readonly Flag<int> _maxInFlight;
     private readonly Flag<int> _maxMutatingInFlight;
+    private readonly Flag<bool> _priorityAndFairness;
+    private readonly Flag<int> _listMemoryBudget;
+    private readonly Func<ExternalAuthenticationOptions> _authentication;
+    private readonly Func<AuthorizationOptions> _authorization;
+    private readonly Func<AuditOptions> _audit;
     private readonly Flag<TimeSpan> _shutdownDelay;
     private readonly Flag<double> _goAwayChance;
 
@@ -139,7 +147,7 @@ internal sealed class ApiServerFlags
         _authorizationMode = flags.StringSlice(
             "authorization-mode",
             ["AlwaysAllow"],
-            "Ordered list of plug-ins to do authorization on secure port: AlwaysAllow, AlwaysDeny, RBAC, Node."
+            "Ordered list of plug-ins to do authorization on secure port: AlwaysAllow, AlwaysDeny, RBAC, Node, Webhook."
         );
         _enableAdmission = flags.StringSlice(
             "enable-admission-plugins",
@@ -183,13 +191,26 @@ internal sealed class ApiServerFlags
         _maxInFlight = flags.Int(
             "max-requests-inflight",
             400,
-            "The maximum number of non-mutating requests in flight at a given time; 0 for no limit."
+            "The maximum number of non-mutating requests in flight at a given time. See --enable-priority-and-fairness."
         );
         _maxMutatingInFlight = flags.Int(
             "max-mutating-requests-inflight",
             200,
-            "The maximum number of mutating requests in flight at a given time; 0 for no limit."
+            "The maximum number of mutating requests in flight at a given time. See --enable-priority-and-fairness."
         );
+        _priorityAndFairness = flags.Bool(
+            "enable-priority-and-fairness",
+            true,
+            "Share the sum of the two in-flight limits among priority levels, as FlowSchemas say."
+        );
+        _listMemoryBudget = flags.Int(
+            "list-memory-budget",
+            0,
+            "MiB that the large lists of each priority level may take at once; 0 for 1/16 of the memory, from 64 to 1024."
+        );
+        _authentication = AccessFlags.DeclareAuthentication(flags);
+        _authorization = AccessFlags.DeclareAuthorization(flags, _authorizationMode);
+        _audit = AuditFlags.Declare(flags);
         _shutdownDelay = flags.Duration(
             "shutdown-delay-duration",
             TimeSpan.Zero,
@@ -218,7 +239,6 @@ internal sealed class ApiServerFlags
         flags.Accepted("apiserver-count", "leases count the servers.");
         flags.Accepted("kubelet-https", "kubelets are only spoken to over HTTPS.");
         flags.Accepted("cert-dir", "without --tls-cert-file a certificate is made in memory.");
-        flags.Accepted("enable-priority-and-fairness", "requests are limited by the in-flight flags.");
     }
 
     /// <exception cref="UsageException">One sentence that names the flag and what is wrong with it.</exception>
@@ -271,6 +291,11 @@ internal sealed class ApiServerFlags
             MinRequestTimeout = TimeSpan.FromSeconds(Math.Max(1, _minRequestTimeout.Value)),
             MaxRequestsInFlight = NotNegative(_maxInFlight),
             MaxMutatingRequestsInFlight = NotNegative(_maxMutatingInFlight),
+            EnablePriorityAndFairness = _priorityAndFairness.Value,
+            ListMemoryBudget = NotNegative(_listMemoryBudget),
+            ExternalAuthentication = _authentication(),
+            Authorization = _authorization(),
+            Audit = _audit(),
             ShutdownDelayDuration =
                 _shutdownDelay.Value >= TimeSpan.Zero
                     ? _shutdownDelay.Value

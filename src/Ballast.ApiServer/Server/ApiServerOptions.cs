@@ -1,4 +1,7 @@
 using System.Net;
+using Ballast.ApiServer.Audit;
+using Ballast.ApiServer.Authentication;
+using Ballast.ApiServer.Authorization;
 
 namespace Ballast.ApiServer.Server;
 
@@ -84,6 +87,17 @@ public sealed record ApiServerOptions
     public int MaxRequestsInFlight { get; init; } = 400;
 
     public int MaxMutatingRequestsInFlight { get; init; } = 200;
+
+    public bool EnablePriorityAndFairness { get; init; } = true;
+
+    /// <summary>In MiB for each priority level; 0 to go by the machine's memory.</summary>
+    public int ListMemoryBudget { get; init; }
+
+    public ExternalAuthenticationOptions ExternalAuthentication { get; init; } = new();
+
+    public AuthorizationOptions Authorization { get; init; } = new();
+
+    public AuditOptions Audit { get; init; } = new();
 
     public double GoAwayChance { get; init; }
 

@@ -1,6 +1,8 @@
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
+using Ballast.ApiServer.FlowControl;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
@@ -42,6 +44,11 @@ public sealed class HandlerChain(
     ILogger<HandlerChain> log
 )
 {
+    internal Auditor? Auditor { get; init; }
+
+    /// <summary>Null if only the in-flight limits apply.</summary>
+    internal PriorityAndFairness? FlowControl { get; init; }
+
     public async Task HandleAsync(HttpContext http)
     {
         var started = time.GetTimestamp();
@@ -50,6 +57,7 @@ public sealed class HandlerChain(
         http.Response.Headers["Audit-Id"] = http.Request.Headers.TryGetValue("Audit-Id", out var known) ? known : Guid.NewGuid().ToString();
         goAway.Roll(http);
         CancellationTokenSource? deadline = null;
+        AuditedRequest? audit = null;
         try
         {
             // First of all, what is asked for: every stage below decides by it.
@@ -62,12 +70,18 @@ public sealed class HandlerChain(
             using var work = LongWork.EndWith(deadline.Token);
 
             // Who asks, before anything that spends on the client's behalf.
-            request.User = await authentication.AuthenticateAsync(http, request.Cancel) ?? throw StatusException.Unauthorized();
+            var user = await AuthenticateAsync(request);
+
+            // The audit, before anything can refuse the request, and by who really asks.
+            audit = Auditor?.For(request, user, started);
+            request.User = user ?? throw StatusException.Unauthorized();
+            await (audit?.BeginAsync() ?? Task.CompletedTask);
 
             // As whom: everything after this, the limits included, is about the user acted as.
             request.User = await impersonation.ResolveAsync(http, request.User, request.Cancel);
 
             // A place among those in flight, before authorization: deciding costs too, and a flood must not get that far.
+            using var ticket = request.Ticket = FlowControl is null ? null : await FlowControl.AdmitAsync(request);
             using var place = limits.Enter(request);
 
             // Taken by whoever comes upon a large object.
@@ -112,6 +126,7 @@ public sealed class HandlerChain(
         }
         catch (Exception failure)
         {
+            audit?.HasPanicked = true;
             log.LogError(failure, "Request failed: {Method} {Path}", http.Request.Method, http.Request.Path);
             await RefuseAsync(request, StatusException.Internal(failure.Message));
         }
@@ -119,6 +134,7 @@ public sealed class HandlerChain(
         {
             deadline?.Dispose();
             RequestMetrics.Record(request, time.GetElapsedTime(started));
+            await (audit?.EndAsync() ?? Task.CompletedTask);
         }
     }
 
@@ -143,6 +159,19 @@ public sealed class HandlerChain(
         return source;
     }
 
+    /// <summary>Null if nobody knows the client.</summary>
+    private async ValueTask<UserInfo?> AuthenticateAsync(ApiRequest request)
+    {
+        try
+        {
+            return await authentication.AuthenticateAsync(request.Http, request.Cancel);
+        }
+        catch (StatusException refused) when (refused.Code == StatusCodes.Status401Unauthorized)
+        {
+            return null;
+        }
+    }
+
     private async ValueTask AuthorizeAsync(ApiRequest request, string verb)
     {
         var info = request.Info;
@@ -158,9 +187,14 @@ public sealed class HandlerChain(
                 Name = info.Name,
                 Path = info.Path,
                 FieldSelector = info.FieldSelector,
+                LabelSelector = info.LabelSelector,
             }
             : new AuthorizationAttributes(request.User, verb) { Path = info.Path };
         var (decision, reason) = await authorization.AuthorizeAsync(attributes, request.Cancel);
+        request.AuditAnnotations?.Add("authorization.k8s.io/reason", reason);
+        if (decision is AuthorizationDecision.Failed or AuthorizationDecision.FailedClosed)
+            throw StatusException.Internal(reason);
+        request.AuditAnnotations?.Add("authorization.k8s.io/decision", decision == AuthorizationDecision.Allow ? "allow" : "forbid");
         if (decision != AuthorizationDecision.Allow)
             throw attributes.ToForbidden(reason);
     }

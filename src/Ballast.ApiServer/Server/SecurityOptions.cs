@@ -22,6 +22,8 @@ internal static class SecurityOptions
                 },
                 ServiceAccounts = options.ToServiceAccounts(),
                 BootstrapTokens = options.EnableBootstrapTokenAuth,
+                Anonymous = options.AnonymousAuth,
+                External = options.ExternalAuthentication,
             };
 
         private ServiceAccountOptions ToServiceAccounts()

@@ -24,6 +24,9 @@ public interface IObjectStore : IObjectWriter
     /// <see cref="StorageError.ConditionFailed"/>.</summary>
     IObjectWriter While(IReadOnlyList<WriteCondition> conditions);
 
+    /// <summary>Roughly what a list below <paramref name="prefix"/> holds; zeros if the store cannot tell without I/O.</summary>
+    (int Count, int AverageBytes) Estimate(string prefix) => default;
+
     Task<StoredObject?> GetAsync(string key, ReadConsistency consistency, CancellationToken cancel);
 
     /// <exception cref="StorageException"><see cref="StorageError.Compacted"/> or <see cref="StorageError.TooLargeVersion"/>.</exception>

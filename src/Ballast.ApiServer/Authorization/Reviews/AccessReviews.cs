@@ -18,10 +18,10 @@ internal abstract class AccessReview(IAuthorizer authorizer, string kind) : ICre
         CheckNamespace(request, spec);
         var (decision, reason) = await authorizer.AuthorizeAsync(Attributes(UserOf(request, spec), spec), cancel);
         var status = new JsonObject { ["allowed"] = decision == AuthorizationDecision.Allow };
-        if (decision == AuthorizationDecision.Deny)
+        if (decision is AuthorizationDecision.Deny or AuthorizationDecision.FailedClosed)
             status["denied"] = true;
         if (reason.Length > 0)
-            status["reason"] = reason;
+            status[decision is AuthorizationDecision.Failed or AuthorizationDecision.FailedClosed ? "evaluationError" : "reason"] = reason;
         body["status"] = status;
         return body;
     }
@@ -59,6 +59,7 @@ internal abstract class AccessReview(IAuthorizer authorizer, string kind) : ICre
                 Namespace = resource.StringAt("namespace") ?? "",
                 Name = resource.StringAt("name") ?? "",
                 FieldSelector = FieldSelector(resource["fieldSelector"] as JsonObject),
+                LabelSelector = resource.Text("labelSelector", "rawSelector"),
             }
             : new AuthorizationAttributes(user, (spec["nonResourceAttributes"] as JsonObject)?.StringAt("verb") ?? "")
             {

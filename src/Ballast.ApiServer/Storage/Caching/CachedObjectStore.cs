@@ -49,6 +49,13 @@ internal sealed class CachedObjectStore(
         return state.IsFilled ? state.Objects.Find(key) : await etcd.GetAsync(key, consistency, cancel);
     }
 
+    public (int Count, int AverageBytes) Estimate(string prefix)
+    {
+        const int Samples = 32;
+        var range = cache.Current.Objects.Under(prefix);
+        return range.Count is > 0 and var count ? (count, (int)range.Take(Math.Min(count, Samples)).Average(o => o.Json.Length)) : default;
+    }
+
     public async Task<ObjectList> ListAsync(ListQuery query, CancellationToken cancel)
     {
         if (!cache.Current.IsFilled)

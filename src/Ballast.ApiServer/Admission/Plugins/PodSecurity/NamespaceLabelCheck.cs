@@ -15,11 +15,11 @@ internal sealed class NamespaceLabelCheck(PodSecurityConfiguration configuration
         var (errors, oldErrors) = (new List<FieldError>(), new List<FieldError>());
         var labels = write.Document!.Labels;
         var policy = configuration.Defaults.WithLabels(key => labels?.StringAt(key), errors);
-        var old = configuration.Defaults.WithLabels(key => write.Old?.Labels?.StringAt(key), oldErrors).Enforce;
+        var old = configuration.Defaults.WithLabels(key => write.Old?.Labels?.StringAt(key), oldErrors).Enforced;
         if (errors.Count > 0 && !errors.SequenceEqual(oldErrors))
             throw StatusException.Invalid(new GroupKind("", "Namespace"), write.Name, errors);
 
-        var enforce = policy.Enforce;
+        var enforce = policy.Enforced;
         if (
             write.Old is not null
             && (enforce.Level == SecurityLevel.Privileged || (enforce.Minor == old.Minor && enforce.Level <= old.Level))

@@ -39,16 +39,16 @@ internal sealed class PodSecurity(PodSecurityConfiguration configuration, Admiss
             return;
 
         var policy = await PolicyOfAsync(write, cancel);
-        if (Evaluate(write, pod, "audit", policy.Audit) is { } noted)
+        if (Evaluate(write, pod, "audit", policy.Audited) is { } noted)
             Annotate(write, "audit-violations", $"would violate {noted}");
         if (isPod)
         {
-            Annotate(write, "enforce-policy", policy.Enforce.ToString());
-            if (Evaluate(write, pod, "enforce", policy.Enforce) is { } refusal)
+            Annotate(write, "enforce-policy", policy.Enforced.ToString());
+            if (Evaluate(write, pod, "enforce", policy.Enforced) is { } refusal)
                 throw write.Forbid($"violates {refusal}");
-            PodSecurityMetrics.Evaluated(write, "allow", "enforce", policy.Enforce);
+            PodSecurityMetrics.Evaluated(write, "allow", "enforce", policy.Enforced);
         }
-        if (!(isPod && policy.Warn == policy.Enforce) && Evaluate(write, pod, "warn", policy.Warn) is { } warning)
+        if (!(isPod && policy.Warned == policy.Enforced) && Evaluate(write, pod, "warn", policy.Warned) is { } warning)
             write.Request.Warnings.Add($"would violate {warning}");
     }
 

@@ -24,25 +24,25 @@ internal readonly record struct Standard(SecurityLevel Level, int Minor)
 }
 
 /// <summary>The standards that apply in a namespace.</summary>
-internal readonly record struct PodSecurityPolicy(Standard Enforce, Standard Audit, Standard Warn)
+internal readonly record struct PodSecurityPolicy(Standard Enforced, Standard Audited, Standard Warned)
 {
     public const string Prefix = "pod-security.kubernetes.io/";
     private static readonly Standard Anything = new(SecurityLevel.Privileged, Standard.Latest);
 
     public static PodSecurityPolicy Privileged { get; } = new(Anything, Anything, Anything);
 
-    public IEnumerable<(string Mode, Standard Standard)> Modes => [("enforce", Enforce), ("audit", Audit), ("warn", Warn)];
+    public IEnumerable<(string Mode, Standard Standard)> Modes => [("enforce", Enforced), ("audit", Audited), ("warn", Warned)];
 
     /// <summary>This policy, overridden by a namespace's labels.</summary>
     public PodSecurityPolicy WithLabels(Func<string, string?> label, List<FieldError> errors)
     {
         var policy = With(name => label(Prefix + name), name => FieldPath.Of("metadata").Child("labels").Key(Prefix + name), errors);
         // Whoever creates a Deployment should hear that its pods will be refused.
-        if (policy.Enforce.Level <= policy.Warn.Level || label(Prefix + "enforce") is null || label(Prefix + "warn") is not null)
+        if (policy.Enforced.Level <= policy.Warned.Level || label(Prefix + "enforce") is null || label(Prefix + "warn") is not null)
             return policy;
         return policy with
         {
-            Warn = label(Prefix + "warn-version") is null ? policy.Enforce : policy.Warn with { Level = policy.Enforce.Level },
+            Warned = label(Prefix + "warn-version") is null ? policy.Enforced : policy.Warned with { Level = policy.Enforced.Level },
         };
     }
 
@@ -50,9 +50,9 @@ internal readonly record struct PodSecurityPolicy(Standard Enforce, Standard Aud
     public PodSecurityPolicy With(Func<string, string?> setting, Func<string, FieldPath> path, List<FieldError> errors)
     {
         return new(
-            new(Level("enforce", SecurityLevel.Restricted) ?? Enforce.Level, Minor("enforce-version") ?? Enforce.Minor),
-            new(Level("audit", SecurityLevel.Privileged) ?? Audit.Level, Minor("audit-version") ?? Audit.Minor),
-            new(Level("warn", SecurityLevel.Privileged) ?? Warn.Level, Minor("warn-version") ?? Warn.Minor)
+            new(Level("enforce", SecurityLevel.Restricted) ?? Enforced.Level, Minor("enforce-version") ?? Enforced.Minor),
+            new(Level("audit", SecurityLevel.Privileged) ?? Audited.Level, Minor("audit-version") ?? Audited.Minor),
+            new(Level("warn", SecurityLevel.Privileged) ?? Warned.Level, Minor("warn-version") ?? Warned.Minor)
         );
 
         SecurityLevel? Level(string name, SecurityLevel ifWrong) =>

@@ -1,0 +1,42 @@
+using Ballast.ApiServer.Authentication.Jwt;
+using Ballast.ApiServer.Configuration;
+using Ballast.ApiServer.Registry.Validation;
+
+namespace Ballast.ApiServer.Authentication;
+
+/// <summary>What <c>--authentication-config</c> says (KEP-3331, KEP-4633).</summary>
+internal sealed record AuthenticationConfiguration(AnonymousConfiguration? Anonymous = null)
+{
+    public IReadOnlyList<JwtConfiguration> Jwt { get; init; } = [];
+
+    /// <exception cref="FormatException">Names every field that is wrong.</exception>
+    public static AuthenticationConfiguration Parse(string text, AuthenticationOptions flags) =>
+        new ConfigurationKind<AuthenticationConfiguration>("AuthenticationConfiguration", ConfigurationFile.ServerVersions)
+        {
+            Validate = document => Field.Collect(document, root => Check(root, flags)),
+        }.Parse(text);
+
+    private static void Check(Field root, AuthenticationOptions flags)
+    {
+        var (jwt, anonymous) = (root["jwt"], root["anonymous"]);
+        JwtValidation.Check(jwt, flags.ServiceAccounts.Issuers);
+        if (!jwt.IsEmpty && flags.External.Oidc is not null)
+            jwt.Forbidden("cannot be combined with the --oidc-* flags");
+        if (anonymous.IsPresent && !flags.Anonymous)
+            anonymous.Forbidden("cannot be combined with --anonymous-auth");
+        if (!anonymous["enabled"].IsTrue && !anonymous["conditions"].IsEmpty)
+            anonymous["conditions"].InvalidAsAWhole("enabled should be set to true when conditions are defined");
+        foreach (var condition in anonymous["conditions"].Items)
+            condition["path"].Required();
+    }
+}
+
+internal sealed record AnonymousConfiguration(bool Enabled)
+{
+    /// <summary>Empty for every path.</summary>
+    public IReadOnlyList<Condition> Conditions { get; init; } = [];
+
+    public bool Allows(string? path) => Enabled && (Conditions.Count == 0 || Conditions.Any(condition => condition.Path == path));
+
+    internal sealed record Condition(string Path);
+}

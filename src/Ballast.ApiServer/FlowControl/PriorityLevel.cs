@@ -1,0 +1,96 @@
+using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase.Commands;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.ApiServer.FlowControl;
+
+/// <summary>A priority level at work. It outlives changes to its configuration, and so do the requests in it.</summary>
+internal sealed class PriorityLevel
+{
+    // Upstream's factor. With a sample every 10 s, demand is half forgotten after five minutes.
+    private const double Smoothing = 0.977;
+
+    // Sending takes processor time too, however little memory a list needs.
+    private const int MostLargeLists = 32;
+    private static readonly Queuing MemoryQueuing = new(Queues: 64, HandSize: 4, QueueLengthLimit: 50);
+
+    private readonly int _memoryBudget;
+    private readonly TokenBucket _reports;
+    private readonly ILogger _log;
+
+    /// <param name="name">The object's.</param>
+    /// <param name="settings">Take effect with <see cref="SetLimit"/>.</param>
+    /// <param name="memoryBudget">In MiB.</param>
+    /// <param name="context">The clock and the log.</param>
+    public PriorityLevel(string name, LevelSettings settings, int memoryBudget, ComponentContext context)
+    {
+        (Name, Settings, _memoryBudget) = (name, settings, memoryBudget);
+        (Seats, Memory) = (new(context.Time), new(context.Time));
+        Memory.Configure(memoryBudget, MemoryQueuing);
+        _reports = new(perSecond: 0.1, burst: 2, context.Time);
+        _log = context.Logs.CreateLogger("FlowControl");
+    }
+
+    public string Name { get; }
+
+    public LevelSettings Settings { get; set; }
+
+    public QueueSet Seats { get; }
+
+    /// <summary>The budget for large lists. A seat here is one MiB.</summary>
+    public QueueSet Memory { get; }
+
+    public Demand Demand { get; private set; }
+
+    public double SmoothedDemand { get; private set; }
+
+    /// <summary>A level that has lent seats gets them back as soon as it wants them.</summary>
+    public SeatRequest Wanted
+    {
+        get
+        {
+            var least = Math.Clamp(Demand.HighWatermark, Settings.Lower, Settings.Nominal);
+            return Settings.IsExempt ? new(least, least, least) : new(least, Math.Max(least, SmoothedDemand), Settings.Upper);
+        }
+    }
+
+    public int MebibytesFor(long bytes) => (int)Math.Max(_memoryBudget / MostLargeLists, bytes >> 20);
+
+    public void SampleDemand()
+    {
+        Demand = Seats.TakeDemand();
+        var envelope = Demand.Average + Demand.Deviation;
+        SmoothedDemand = Math.Max(envelope, (Smoothing * SmoothedDemand) + ((1 - Smoothing) * envelope));
+    }
+
+    public void SetLimit(int seats)
+    {
+        Seats.Configure(Settings.IsExempt ? int.MaxValue : seats, Settings.Queuing);
+        LevelMetrics.Publish(this, seats);
+    }
+
+    /// <summary>Names the user who asks for the most, who is often not the one that has to wait.</summary>
+    public void ReportOverload(QueueSet full)
+    {
+        if (!_reports.TryTake())
+            return;
+        var users = full.Claims().ToLookup(claim => claim.Requester.User);
+        if (users.MaxBy(claims => claims.Sum(claim => (long)claim.Seats)) is not { } heaviest)
+            return;
+        var largest = heaviest.MaxBy(claim => claim.Seats)!.Requester;
+        _log.LogWarning(
+            "Priority level {Level} is out of {What}. The heaviest of {Users} users is \"{User}\" ({UserAgent}), with {Requests} requests "
+                + "for {Amount} {Unit}, such as: {Verb} {Path}",
+            Name,
+            full == Memory ? "memory for lists" : "seats",
+            users.Count,
+            heaviest.Key,
+            largest.UserAgent,
+            heaviest.Count(),
+            heaviest.Sum(claim => (long)claim.Seats),
+            full == Memory ? "MiB" : "seats",
+            largest.Info.Verb,
+            largest.Info.Path
+        );
+    }
+}
