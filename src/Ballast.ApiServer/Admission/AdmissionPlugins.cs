@@ -72,10 +72,10 @@ public static class AdmissionPlugins
         new("NodeDeclaredFeatureValidator", true, null),
         new("JobValidation", true, null),
         new("PodResizeValidator", true, p => new PodResizeValidator(p.Objects)),
-        new("MutatingAdmissionPolicy", true, null),
-        new("MutatingAdmissionWebhook", true, null),
-        new("ValidatingAdmissionPolicy", true, null),
-        new("ValidatingAdmissionWebhook", true, null),
+        Dynamic("MutatingAdmissionPolicy"),
+        Dynamic("MutatingAdmissionWebhook"),
+        Dynamic("ValidatingAdmissionPolicy"),
+        Dynamic("ValidatingAdmissionWebhook"),
         new("ResourceQuota", true, p => new ResourceQuota(p.Objects, p.Time)),
         new("AlwaysDeny", false, _ => new AlwaysDeny()),
     ];
@@ -87,6 +87,7 @@ public static class AdmissionPlugins
     /// <param name="authorization">Asked for rights that a write needs beside its own.</param>
     /// <param name="time">For short waits.</param>
     /// <param name="configuration">The plugins' settings.</param>
+    /// <param name="dynamic">The plugins that API objects configure.</param>
     /// <exception cref="UsageException">An unknown name, one that is both on and off, or wrong settings.</exception>
     public static IReadOnlyList<IAdmissionPlugin> Create(
         IReadOnlyList<string> enable,
@@ -94,7 +95,8 @@ public static class AdmissionPlugins
         IResourceCatalog catalog,
         ServerAuthorization authorization,
         TimeProvider time,
-        AdmissionConfiguration? configuration = null
+        AdmissionConfiguration? configuration = null,
+        IReadOnlyList<IAdmissionPlugin>? dynamic = null
     )
     {
         CheckKnown("enable-admission-plugins", enable);
@@ -102,10 +104,11 @@ public static class AdmissionPlugins
         if (enable.Intersect(disable).FirstOrDefault() is { } both)
             throw new UsageException($"[{both}] in enable-admission-plugins and disable-admission-plugins overlapped");
         configuration ??= AdmissionConfiguration.None(time);
-        var parts = new Parts(new AdmissionObjects(catalog), authorization, time, configuration);
+        var parts = new Parts(new AdmissionObjects(catalog), authorization, time, configuration, dynamic ?? []);
         IAdmissionPlugin[] plugins =
         [
             new RbacEscalation(authorization.Authorizer, authorization.Rules, new RoleRules(catalog)),
+            new Policies.ParameterAccess(catalog, authorization.Authorizer),
             .. Ordered
                 .Where(e => (e.OnByDefault || enable.Contains(e.Name)) && !disable.Contains(e.Name))
                 .Select(e => e.Make?.Invoke(parts))
@@ -117,6 +120,8 @@ public static class AdmissionPlugins
             : plugins;
     }
 
+    private static Entry Dynamic(string name) => new(name, true, p => p.Dynamic.SingleOrDefault(plugin => plugin.Name == name));
+
     private static void CheckKnown(string flag, IReadOnlyList<string> names)
     {
         if (names.FirstOrDefault(name => Ordered.All(e => e.Name != name)) is { } unknown)
@@ -127,11 +132,12 @@ public static class AdmissionPlugins
         AdmissionObjects Objects,
         ServerAuthorization Authorization,
         TimeProvider Time,
-        AdmissionConfiguration Configuration
+        AdmissionConfiguration Configuration,
+        IReadOnlyList<IAdmissionPlugin> Dynamic
     );
 
     /// <param name="Name">Upstream's.</param>
     /// <param name="OnByDefault">Upstream's default.</param>
     /// <param name="Make">Null if the plugin has nothing to check in this server.</param>
-    private sealed record Entry(string Name, bool OnByDefault, Func<Parts, IAdmissionPlugin>? Make);
+    private sealed record Entry(string Name, bool OnByDefault, Func<Parts, IAdmissionPlugin?>? Make);
 }

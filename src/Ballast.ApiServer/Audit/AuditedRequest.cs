@@ -15,6 +15,7 @@ internal sealed class AuditedRequest
     private const int MaxUserAgent = 1024;
 
     private readonly ApiRequest _request;
+    private readonly string _id;
     private readonly UserInfo? _user;
     private readonly AuditRule _rule;
     private readonly IReadOnlyList<AuditBackend> _backends;
@@ -34,6 +35,8 @@ internal sealed class AuditedRequest
     )
     {
         (_request, _user, _rule, _backends, _time) = (request, user, rule, backends, time);
+        // Read now, because the answer of a proxied pod can overwrite the header.
+        _id = request.Http.Response.Headers["Audit-Id"].ToString();
         _received = time.GetUtcNow() - time.GetElapsedTime(started);
         var level = Enum.Parse<AuditLevel>(rule.Level);
         _annotations = request.AuditAnnotations = new(level);
@@ -95,7 +98,7 @@ internal sealed class AuditedRequest
             ["kind"] = "Event",
             ["apiVersion"] = "audit.k8s.io/v1",
             ["level"] = _rule.Level,
-            ["auditID"] = http.Response.Headers["Audit-Id"].ToString(),
+            ["auditID"] = _id,
             ["stage"] = stage.ToString(),
             ["requestURI"] = http.Features.Get<IHttpRequestFeature>()?.RawTarget,
             ["verb"] = _request.Info.Verb,
