@@ -17,6 +17,8 @@ internal sealed class ConvertingStore : ConvertingWriter, IObjectStore
 
     public long Revision => _stored.Revision;
 
+    public (int Count, int AverageBytes) Estimate(string prefix) => _stored.Estimate(prefix);
+
     /// <summary>Names and labels can be selected before conversion, which saves calls. Other fields differ between versions.</summary>
     private bool SelectsAfterConversion => Definition.SelectableFields.Count > 0;
 
