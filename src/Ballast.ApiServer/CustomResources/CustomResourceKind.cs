@@ -93,7 +93,7 @@ internal static class CustomResourceKind
                 {
                     SchemaName = $"{string.Join('.', group.Split('.').Reverse())}.{name}.{kind.Kind}",
                     CustomSchema = schema,
-                    DeprecationWarning = Deprecation(version, kind),
+                    DeprecationWarning = Deprecation(crd, version, kind),
                     FromStorage = document => Read(document, kind, schema),
                     // With a webhook, the ConvertingStore does it.
                     ToStorage = conversion is WebhookConversion ? document => document : null,
@@ -128,10 +128,16 @@ internal static class CustomResourceKind
         return fields;
     }
 
-    private static string? Deprecation(JsonObject version, GroupVersionKind kind)
+    private static string? Deprecation(JsonObject crd, JsonObject version, GroupVersionKind kind)
     {
         if (version.Bool("deprecated") != true)
             return null;
-        return version.Text("deprecationWarning") is { Length: > 0 } warning ? warning : $"{kind.GroupVersion} {kind.Kind} is deprecated";
+        if (version.Text("deprecationWarning") is { Length: > 0 } warning)
+            return warning;
+        var best = crd.Objects("spec", "versions")
+            .Where(v => v == version || (v.Bool("served") == true && v.Bool("deprecated") != true))
+            .Select(v => v.Text("name"))
+            .Min(VersionPriority.Comparer);
+        return $"{kind.GroupVersion} {kind.Kind} is deprecated" + (best == kind.Version ? "" : $"; use {kind.Group}/{best} {kind.Kind}");
     }
 }

@@ -79,18 +79,18 @@ internal sealed class PriorityLevel
             return;
         var largest = heaviest.MaxBy(claim => claim.Seats)!.Requester;
         _log.LogWarning(
-            "Priority level {Level} is out of {What}. The heaviest of {Users} users is \"{User}\" ({UserAgent}), with {Requests} requests "
-                + "for {Amount} {Unit}, such as: {Verb} {Path}",
+            "Priority level {Level} is out of {What}. Its heaviest user is \"{User}\": userAgent=\"{UserAgent}\" requests={Requests} "
+                + "demand=\"{Amount} {Unit}\" largest=\"{Verb} {Path}\" otherUsers={Others}",
             Name,
             full == Memory ? "memory for lists" : "seats",
-            users.Count,
             heaviest.Key,
             largest.UserAgent,
             heaviest.Count(),
             heaviest.Sum(claim => (long)claim.Seats),
             full == Memory ? "MiB" : "seats",
             largest.Info.Verb,
-            largest.Info.Path
+            largest.Info.Path,
+            users.Count - 1
         );
     }
 }

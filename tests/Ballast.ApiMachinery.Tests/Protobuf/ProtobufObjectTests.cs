@@ -32,7 +32,7 @@ public sealed class ProtobufObjectTests
     {
         var wrong = new List<string>();
         var compared = 0;
-        foreach (var message in ProtobufFields.Messages)
+        foreach (var message in MessageType.Names)
         {
             var name = message.StartsWith("meta.", StringComparison.Ordinal)
                 ? "io.k8s.apimachinery.pkg.apis." + message
@@ -40,11 +40,12 @@ public sealed class ProtobufObjectTests
             if (!SchemaCatalog.BuiltIn.TryGet(name, out var schema) || schema.Properties.Count == 0)
                 continue;
             compared++;
-            foreach (var field in ProtobufFields.Of(message)!.Values)
-                if (field.Name.Length > 0 && schema.Field(field.Name) is null)
+            foreach (var field in MessageType.Named(message).Fields)
+                if (schema.Field(field.Name) is null)
                     wrong.Add($"{message}.{field.Name}");
         }
         Assert.True(compared > 300, $"only {compared} messages have a schema to compare with");
-        Assert.True(wrong.Count == 0, string.Join(", ", wrong));
+        // Alpha fields of 1.36, which the newer models behind the schemas have renamed.
+        Assert.Equal(["core.v1.NodeAllocatableResourceClaimStatus.resources", "resource.v1.Device.nodeAllocatableResourceMappings"], wrong);
     }
 }

@@ -74,7 +74,7 @@ public sealed class PriorityAndFairnessTests : IDisposable
         Assert.True(ListAsync(Request("kubernetes-admin"), 5 * MiB).IsCompletedSuccessfully);
         Assert.True(ListAsync(Request("system:kube-scheduler"), 100 * MiB).IsCompletedSuccessfully);
         Assert.StartsWith(
-            "Priority level global-default is out of memory for lists. The heaviest of 1 users is \"greedy-0\"",
+            "Priority level global-default is out of memory for lists. Its heaviest user is \"greedy-0\"",
             _log.Lines.First()
         );
 

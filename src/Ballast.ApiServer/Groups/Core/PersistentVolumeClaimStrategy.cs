@@ -14,7 +14,21 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
 
     public override void Default(JsonObject document) => document.Object("spec")?.SetDefault("volumeMode", "Filesystem");
 
-    public override void PrepareForCreate(JsonObject document) => document["status"] = new JsonObject { ["phase"] = "Pending" };
+    public override void PrepareForCreate(JsonObject document)
+    {
+        document["status"] = new JsonObject { ["phase"] = "Pending" };
+        ShareDataSource(document.ObjectAt("spec"));
+    }
+
+    public override void PrepareForUpdate(JsonObject document, JsonObject old)
+    {
+        base.PrepareForUpdate(document, old);
+        // A claim that was stored with one of the two stays so: its spec is immutable.
+        if (old.Has("spec", "dataSource") == old.Has("spec", "dataSourceRef"))
+            ShareDataSource(document.ObjectAt("spec"));
+    }
+
+    protected override IEnumerable<string> Warn(Field document) => Deprecations.StorageClassAnnotation(document).Concat(Deprecations.FractionalBytes(document["spec"]["resources"]));
 
     protected override void Check(Field document) => CheckSpec(document["spec"]);
 
@@ -109,6 +123,23 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
         if (isBound)
             copy.Object("resources", "requests")?.Remove("storage");
         return copy;
+    }
+
+    /// <summary>The older <c>dataSource</c> names only claims and snapshots, and only in the same namespace (KEP-1495).</summary>
+    private static void ShareDataSource(JsonObject spec)
+    {
+        if (spec.Object("dataSourceRef") is { } reference)
+        {
+            if (reference.Text("namespace").Length == 0)
+                spec.SetDefault("dataSource", reference.DeepClone());
+        }
+        else if (spec.Object("dataSource") is { } source)
+        {
+            if ((source.Text("apiGroup"), source.Text("kind")) is ("", "PersistentVolumeClaim") or ("snapshot.storage.k8s.io", "VolumeSnapshot"))
+                spec["dataSourceRef"] = source.DeepClone();
+            else
+                spec.Remove("dataSource");
+        }
     }
 }
 

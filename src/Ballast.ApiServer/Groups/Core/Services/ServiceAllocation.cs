@@ -11,6 +11,7 @@ namespace Ballast.ApiServer.Groups.Core;
 internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAllocator ports) : IWriteEffects
 {
     private static readonly GroupKind Service = new("", "Service");
+    private static readonly string[] AddressFields = ["clusterIPs", "ipFamilies", "ipFamilyPolicy"];
 
     public Task<Func<Task>?> BeforeCreateAsync(JsonObject document, bool dryRun, CancellationToken cancel) =>
         AllocateAsync(document, new JsonObject(), dryRun, cancel);
@@ -26,10 +27,12 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
 
     private async Task<Func<Task>?> AllocateAsync(JsonObject document, JsonObject old, bool dryRun, CancellationToken cancel)
     {
-        var taken = await TakeAddressesAsync(document, old, dryRun, cancel).ConfigureAwait(false);
+        List<string> taken = [];
         IReadOnlyList<int> takenPorts = [];
         try
         {
+            if (document.NeedsClusterIp)
+                await TakeAddressesAsync(document, old, taken, dryRun, cancel).ConfigureAwait(false);
             takenPorts = await TakePortsAsync(document, old, dryRun, cancel).ConfigureAwait(false);
         }
         catch (Exception)
@@ -43,76 +46,43 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
             : () => ReleaseAsync(document, taken, takenPorts, CancellationToken.None);
     }
 
-    private async Task<IReadOnlyList<string>> TakeAddressesAsync(JsonObject document, JsonObject old, bool dryRun, CancellationToken cancel)
+    /// <summary>Takes the addresses that the service asks for, and any address for each of its other families.</summary>
+    private async Task TakeAddressesAsync(JsonObject document, JsonObject old, List<string> taken, bool dryRun, CancellationToken cancel)
     {
-        if (!document.NeedsClusterIp)
-            return [];
         var spec = document.ObjectAt("spec");
-        var held = old.ClusterIps.ToHashSet();
-        if (held.Count > 0 && document.ClusterIps.All(held.Contains) && document.Text("spec", "clusterIP").Length > 0)
-            return [];
+        if (old.Has("spec", "clusterIPs") && AddressFields.All(field => JsonNode.DeepEquals(spec[field], old.Node("spec", field))))
+            return;
         var ranges = await addresses.RangesAsync(cancel).ConfigureAwait(false);
-        if (document.IsHeadless)
-        {
-            SetFamilies(spec, ranges.Take(1).Select(r => r.FamilyName));
-            return [];
-        }
-        if (ranges.Count == 0)
+        if (ranges.Count == 0 && !document.IsHeadless)
             throw StatusException.Internal("failed to allocate a serviceIP: no ServiceCIDRs available");
-        var asked = document.ClusterIps.ToList();
-        if (asked.Count > 0)
-            return await TakeAskedAsync(document, spec, asked, held, ranges, dryRun, cancel).ConfigureAwait(false);
+        var families = IPFamilies.Decide(document, [.. ranges.Select(r => r.FamilyName).Distinct()]);
+        if (document.IsHeadless)
+            return;
 
-        var family = spec.Strings("ipFamilies").FirstOrDefault() ?? ranges[0].FamilyName;
-        foreach (var range in ranges.Where(r => r.FamilyName == family))
+        var asked = document.ClusterIps.ToList();
+        foreach (var ip in asked.Except(old.ClusterIps))
         {
-            if (await addresses.AllocateNextAsync(document, range, dryRun, cancel).ConfigureAwait(false) is not { } address)
-                continue;
-            spec["clusterIP"] = address.ToString();
-            spec["clusterIPs"] = new JsonArray(address.ToString());
-            SetFamilies(spec, [family]);
-            return [address.ToString()];
+            if (await addresses.AllocateAsync(document, IPAddress.Parse(ip), ranges, dryRun, cancel).ConfigureAwait(false) is { } problem)
+            {
+                var path = FieldPath.Of("spec").Child("clusterIPs").Index(asked.IndexOf(ip));
+                throw StatusException.Invalid(Service, document.Name, [FieldError.Invalid(path, spec["clusterIPs"], $"failed to allocate IP {ip}: {problem}")]);
+            }
+            taken.Add(ip);
         }
-        throw StatusException.Internal("failed to allocate a serviceIP: range is full");
+        foreach (var family in families.Skip(asked.Count))
+            taken.Add(await TakeAnyAsync(document, ranges.Where(r => r.FamilyName == family), dryRun, cancel).ConfigureAwait(false));
+        spec["clusterIPs"] = new JsonArray([.. asked.Union(taken).Select(ip => (JsonNode)ip)]);
+        spec["clusterIP"] = document.ClusterIps.First();
     }
 
-    private async Task<IReadOnlyList<string>> TakeAskedAsync(
-        JsonObject document,
-        JsonObject spec,
-        List<string> asked,
-        HashSet<string> held,
-        IReadOnlyList<IPRange> ranges,
-        bool dryRun,
-        CancellationToken cancel
-    )
+    private async Task<string> TakeAnyAsync(JsonObject document, IEnumerable<IPRange> ranges, bool dryRun, CancellationToken cancel)
     {
-        List<string> taken = [];
-        for (var i = 0; i < asked.Count; i++)
+        foreach (var range in ranges)
         {
-            if (held.Contains(asked[i]))
-                continue;
-            var problem = await addresses.AllocateAsync(document, IPAddress.Parse(asked[i]), ranges, dryRun, cancel).ConfigureAwait(false);
-            if (problem is null)
-            {
-                taken.Add(asked[i]);
-                continue;
-            }
-            if (!dryRun)
-                await ReleaseAsync(document, taken, [], CancellationToken.None).ConfigureAwait(false);
-            throw StatusException.Invalid(
-                Service,
-                document.Name,
-                [
-                    FieldError.Invalid(
-                        FieldPath.Of("spec").Child("clusterIPs").Index(i),
-                        spec["clusterIPs"],
-                        $"failed to allocate IP {asked[i]}: {problem}"
-                    ),
-                ]
-            );
+            if (await addresses.AllocateNextAsync(document, range, dryRun, cancel).ConfigureAwait(false) is { } address)
+                return address.ToString();
         }
-        SetFamilies(spec, asked.Select(ip => ip.Contains(':', StringComparison.Ordinal) ? "IPv6" : "IPv4"));
-        return taken;
+        throw StatusException.Internal("failed to allocate a serviceIP: range is full");
     }
 
     private async Task<IReadOnlyList<int>> TakePortsAsync(JsonObject document, JsonObject old, bool dryRun, CancellationToken cancel)
@@ -155,11 +125,5 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
             await addresses.ReleaseAsync(service.Namespace, service.Name, ip, cancel).ConfigureAwait(false);
         if (nodePorts.Count > 0)
             await ports.ReleaseAsync(nodePorts, cancel).ConfigureAwait(false);
-    }
-
-    private static void SetFamilies(JsonObject spec, IEnumerable<string> families)
-    {
-        spec.SetDefault("ipFamilies", new JsonArray([.. families.Select(f => (JsonNode)f)]));
-        spec.SetDefault("ipFamilyPolicy", "SingleStack");
     }
 }
