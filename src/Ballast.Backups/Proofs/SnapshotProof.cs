@@ -109,7 +109,15 @@ public sealed class SnapshotProof(
             "Start a scratch kube-apiserver on it",
             async token =>
             {
-                server = await ScratchApiServer.StartAsync(program, restored, prefix, keys.Count > 0 ? EncryptionConfig() : null, scratch, time, token);
+                server = await ScratchApiServer.StartAsync(
+                    program,
+                    restored,
+                    prefix,
+                    keys.Count > 0 ? EncryptionConfig() : null,
+                    scratch,
+                    time,
+                    token
+                );
                 return "";
             },
             cancel
@@ -181,7 +189,7 @@ public sealed class SnapshotProof(
         [
             .. contents
                 .ValuesOf(names)
-                .Values.Select(v => (StoredValue.Parse(v.Value.Span), v.ModRevision))
+                .Values.Select(v => (StoredValue.Parse(v.Value), v.ModRevision))
                 .Where(v => v.Item1?["kind"] is not null)
                 .Select(v => (v.Item1!, v.ModRevision)),
         ];

@@ -21,7 +21,9 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
     [Fact]
     public void Every_built_in_kind_has_a_protobuf_form() =>
         Assert.All(
-            BuiltIns.All.Where(d => d.Group != "metrics.k8s.io").SelectMany(d => d.Versions.Select(v => new GroupVersionKind(d.Group, v.Name, d.Kind))),
+            BuiltIns
+                .All.Where(d => d.Group != "metrics.k8s.io")
+                .SelectMany(d => d.Versions.Select(v => new GroupVersionKind(d.Group, v.Name, d.Kind))),
             kind => Assert.NotNull(ProtobufKind.Find(kind))
         );
 
@@ -29,7 +31,10 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
     public async Task Objects_errors_and_dry_runs_are_answered_in_protobuf()
     {
         var path = await MapsAsync("a");
-        Assert.Equal((await fixture.Server.SendAsync(HttpMethod.Get, path + "/a")).Body.ToJsonString(), ProtobufObject.Decode(await GetAsync(path + "/a")).ToJsonString());
+        Assert.Equal(
+            (await fixture.Server.SendAsync(HttpMethod.Get, path + "/a")).Body.ToJsonString(),
+            ProtobufObject.Decode(await GetAsync(path + "/a")).ToJsonString()
+        );
         Assert.Equal("NotFound", ProtobufObject.Decode(await GetAsync(path + "/b")).Text("reason"));
 
         using var dry = await SendAsync(HttpMethod.Put, path + "/a?dryRun=All", Protobuf, Map("a", "changed"));
@@ -72,6 +77,14 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
     }
 
     [Fact]
+    public void Embedded_json_is_escaped_as_go_does()
+    {
+        var revision = """{"apiVersion":"apps/v1","kind":"ControllerRevision","data":{"a":"b && \u001B \uD83D\uDE00 \\u0041"}}"""u8;
+        var envelope = ProtobufObject.Encode(revision)!.Value[4..].ToArray();
+        Assert.Equal(["""{"a":"b \u0026\u0026 \u001b 😀 \\u0041"}"""], Texts(envelope, 2, 2, 1));
+    }
+
+    [Fact]
     public async Task A_table_falls_back_to_json()
     {
         const string Table = ";as=Table;g=meta.k8s.io;v=v1";
@@ -104,7 +117,10 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
     {
         using var request = new HttpRequestMessage(method, path) { Headers = { { "Accept", accept } } };
         if (body is not null)
-            request.Content = new ReadOnlyMemoryContent(ProtobufObject.Encode(Documents.Encode(body))!.Value) { Headers = { ContentType = new(Protobuf) } };
+            request.Content = new ReadOnlyMemoryContent(ProtobufObject.Encode(Documents.Encode(body))!.Value)
+            {
+                Headers = { ContentType = new(Protobuf) },
+            };
         return await fixture.Server.Admin.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancel);
     }
 
