@@ -42,12 +42,18 @@ public static class StoredJson
     // For one release after a kind becomes stable, upstream still stores its last beta. These betas have the same fields as v1.
     private static string ServedVersion(string apiVersion, string kind) =>
         (apiVersion, kind)
-            is ("resource.k8s.io/v1beta2", _)
-                or ("apiregistration.k8s.io/v1beta1", _)
-                or ("flowcontrol.apiserver.k8s.io/v1beta3", _)
-                or ("networking.k8s.io/v1beta1", "IPAddress" or "ServiceCIDR")
-                or ("storage.k8s.io/v1beta1", "VolumeAttributesClass")
-                or ("admissionregistration.k8s.io/v1beta1", not ("MutatingWebhookConfiguration" or "ValidatingWebhookConfiguration"))
+            is
+                ("resource.k8s.io/v1beta2", _)
+                or
+                ("apiregistration.k8s.io/v1beta1", _)
+                or
+                ("flowcontrol.apiserver.k8s.io/v1beta3", _)
+                or
+                ("networking.k8s.io/v1beta1", "IPAddress" or "ServiceCIDR")
+                or
+                ("storage.k8s.io/v1beta1", "VolumeAttributesClass")
+                or
+                ("admissionregistration.k8s.io/v1beta1", not ("MutatingWebhookConfiguration" or "ValidatingWebhookConfiguration"))
             ? GroupVersion.Parse(apiVersion).Group + "/v1"
             : apiVersion;
 

@@ -54,7 +54,11 @@ public sealed partial class UpstreamAnswerTests(ApiServerFixture fixture) : ICla
     [Fact]
     public void What_upstream_stored_reads_as_upstream_serves_it() =>
         Assert.All(File.ReadLines(PathOf("stored.jsonl")).Select(line => JsonNode.Parse(line)!.AsObject()), upstream =>
-            Assert.Equal(Comparable(upstream["served"]!), Comparable(JsonNode.Parse(StoredJson.Of(Convert.FromBase64String(upstream.Text("value"))).Span)!)));
+            Assert.Equal(
+                Comparable(upstream["served"]!),
+                Comparable(JsonNode.Parse(StoredJson.Of(Convert.FromBase64String(upstream.Text("value"))).Span)!)
+            )
+        );
 
     private static string PathOf(string file, [CallerFilePath] string source = "") => Path.Combine(Path.GetDirectoryName(source)!, file);
 

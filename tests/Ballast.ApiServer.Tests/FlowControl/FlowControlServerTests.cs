@@ -80,10 +80,7 @@ public sealed class FlowControlServerTests(ConfiguredServer fixture)
 
         using var answer = (await next).EnsureSuccessStatusCode();
         await (await answer.Content.ReadAsStreamAsync(Cancel)).ReadExactlyAsync(new byte[6 * 900_000], Cancel);
-        await Eventually.TrueAsync(
-            async () => !(await DumpAsync("large_lists")).Contains("greedy"),
-            "the budget is free"
-        );
+        await Eventually.TrueAsync(async () => !(await DumpAsync("large_lists")).Contains("greedy"), "the budget is free");
         await fixture.Server.SendAsync(HttpMethod.Delete, path);
     }
 

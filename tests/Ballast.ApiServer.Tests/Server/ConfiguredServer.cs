@@ -65,7 +65,7 @@ public sealed class ConfiguredServer(ApiServerFixture shared, FakeBackend backen
                 ExternalAuthentication = flags.ExternalAuthentication,
                 Authorization = flags.Authorization,
                 ListMemoryBudget = 10,
-RequestTimeout = TimeSpan.FromMinutes(10), // no wait ends by itself
+                RequestTimeout = TimeSpan.FromMinutes(10), // no wait ends by itself
             }
         );
     }
