@@ -54,7 +54,7 @@ internal sealed class ProtobufView(ResourceScope scope, AcceptedMedia media) : I
             if ((pending += item.Length) < Answer.FlushEvery)
                 continue;
             pending = 0;
-            await output.FlushAsync(cancel);
+            await output.FlushAndYieldAsync(cancel);
         }
         await output.FlushAsync(cancel);
     }

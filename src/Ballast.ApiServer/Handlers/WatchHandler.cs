@@ -39,6 +39,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         };
         var encoder = responder.WatchEncoderOf(request, scope, media);
 
+        await ListCost.ReserveInitialEventsAsync(request, scope.Store.Objects, query);
         using var timeout = new CancellationTokenSource(lasts, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, timeout.Token);
         Answer.Begin(request, 200, encoder.MediaType);
@@ -47,7 +48,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         await output.FlushAsync(end.Token);
         try
         {
-            await StreamAsync(scope, query, encoder, output, end.Token);
+            await StreamAsync(request.Ticket, scope, query, encoder, output, end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested) { }
         catch (StorageException failure) when (failure.Error == StorageError.SlowWatcher)
@@ -62,6 +63,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
     }
 
     private async Task StreamAsync(
+        IFlowTicket? ticket,
         ResourceScope scope,
         WatchQuery query,
         IWatchEncoder encoder,
@@ -78,6 +80,8 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
             if (!next.IsCompleted && unsent > 0)
             {
                 await FlushAsync(output, next, cancel);
+                ticket?.Dispose(); // it has caught up, so the initial events are out
+                ticket = null;
                 sent.Inc(unsent);
                 (unsent, flushed) = (0, time.GetTimestamp());
             }
