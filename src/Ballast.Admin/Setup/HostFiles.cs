@@ -48,7 +48,11 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
 
     /// <summary>As <see cref="Shared"/>, of what a control plane may have or not.</summary>
     public IReadOnlyList<(string Key, string Path)> SharedWhereThere =>
-        [("backup-key", BackupSettings.KeyOn(_paths)), ("backup-s3-credentials", BackupSettings.S3CredentialsOn(_paths))];
+        [
+            ("backup-key", BackupSettings.KeyOn(_paths)),
+            ("backup-s3-credentials", BackupSettings.S3CredentialsOn(_paths)),
+            (EncryptionKeys.FileName, _paths.Pki(EncryptionKeys.FileName)),
+        ];
 
     private ControlPlaneManifests Manifests => new(_paths, host.Name, host.Address, BallastVersion.Text);
 
@@ -115,6 +119,8 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     /// <summary>What <see cref="LoadBalancer"/> writes.</summary>
     public StaticPod LoadBalancerPod(IReadOnlyList<string> seeds) => Balancer.Pod(seeds);
 
+    public void KubeProxy() => Manifest(HostProxy.Pod(cluster, host));
+
     /// <param name="members">Every member's name and peer URL, this one's included.</param>
     /// <param name="state">Do they start together, or does this one join the others?</param>
     public void Etcd(IReadOnlyList<(string Name, string PeerUrl)> members, InitialClusterState state = InitialClusterState.New)
@@ -159,7 +165,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
         );
 
     /// <param name="shared">What all hosts of the cluster have in common, where there is an API server to register with.</param>
-    public void KubeletConfiguration(string shared = SharedKubeletConfiguration.Default)
+    public void KubeletConfiguration(string shared)
     {
         AtomicFile.Folder(_paths.Manifests);
         if (!File.Exists(_paths.KubeletConfig))

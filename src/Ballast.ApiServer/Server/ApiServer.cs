@@ -3,13 +3,16 @@ using System.Security.Cryptography;
 using System.Text;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Admission;
+using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authentication.ServiceAccounts;
 using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Authorization.Reviews;
 using Ballast.ApiServer.Bootstrap;
 using Ballast.ApiServer.CustomResources;
+using Ballast.ApiServer.CustomResources.Conversion;
 using Ballast.ApiServer.Discovery;
+using Ballast.ApiServer.FlowControl;
 using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Handlers;
@@ -19,6 +22,7 @@ using Ballast.ApiServer.OpenApi;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
+using Ballast.ApiServer.Storage.Encryption;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Metrics;
@@ -44,8 +48,12 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly ComponentContext _context;
     private readonly ILogger _log;
     private readonly EtcdClient _etcd;
+    private readonly EncryptionAtRest _encryption;
     private readonly CachedStorage _storage;
     private readonly ResourceCatalog _catalog;
+    private readonly Auditor _auditor;
+    private readonly PriorityAndFairness? _flowControl;
+    private readonly ServerAuthentication _authentication;
     private readonly ServerAuthorization _authorization;
     private readonly Connections _connections;
     private readonly ComponentHealth _componentStatuses;
@@ -54,6 +62,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ServiceAllocationRepair _serviceAllocations;
     private readonly CustomResourceController _customResources;
+    private readonly ServerExtensions _extensions;
     private readonly ServerLifecycle _lifecycle = new();
     private readonly WebApplication _web;
     private readonly CancellationTokenSource _stopBackground = new();
@@ -66,6 +75,7 @@ public sealed class ApiServer : IAsyncDisposable
         _options = options;
         _context = context;
         _log = context.Logs.CreateLogger<ApiServer>();
+        _encryption = new(options.Storage.EncryptionConfig, options.Storage.ReloadEncryptionConfig, context);
         _etcd = new EtcdClient(EtcdOptionsOf(options), context.Time);
         _storage = new CachedStorage(
             _etcd,
@@ -73,14 +83,15 @@ public sealed class ApiServer : IAsyncDisposable
             options.EtcdCompactionInterval,
             new StorageMetrics(Prometheus.Metrics.DefaultRegistry),
             context.Time,
-            context.Logs
+            context.Logs,
+            new() { Protobuf = options.Storage.Protobuf, Encryption = () => _encryption.Current }
         );
 
         IWriteAdmission? admission = null;
         var storeLog = context.Logs.CreateLogger<ResourceStore>();
         Func<ResourceDefinition, IResourceStore> makeStore = definition => new ResourceStore(
             definition,
-            _storage.Open(definition.StoragePrefix, definition.GroupResource),
+            ConvertingStore.Wrap(_storage.Open(definition.StoragePrefix, definition.GroupResource), definition),
             _catalog!,
             admission!,
             context.Time,
@@ -88,8 +99,9 @@ public sealed class ApiServer : IAsyncDisposable
         );
         _catalog = new ResourceCatalog(makeStore);
         var security = options.ToAuthentication();
-        var authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
-        _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs);
+        _authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
+        _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs, options.Authorization);
+        _extensions = new ServerExtensions(options, security.RequestHeader, _catalog, _authorization.Authorizer, context);
         admission = new AdmissionChain(
             AdmissionPlugins.Create(
                 options.EnableAdmissionPlugins,
@@ -97,7 +109,8 @@ public sealed class ApiServer : IAsyncDisposable
                 _catalog,
                 _authorization,
                 context.Time,
-                configuration: new(options.AdmissionControlConfigFile, context)
+                configuration: new(options.AdmissionControlConfigFile, context),
+                _extensions.Admission.Plugins
             )
         );
         // The others of the control plane are on this host, and listen where this server does where that is a loopback address.
@@ -106,7 +119,7 @@ public sealed class ApiServer : IAsyncDisposable
             _storage.ProbeAsync
         );
         _connections = new Connections(_catalog, KubeletConnectionOf(options, context), options.AdvertiseAddress);
-        var handlers = authentication
+        var handlers = _authentication
             .Handlers.Concat(AuthorizationHandlers.Create(_authorization))
             .Concat(_connections.Handlers)
             .Append(new("componentstatuses", _componentStatuses))
@@ -127,6 +140,7 @@ public sealed class ApiServer : IAsyncDisposable
             _catalog,
             _storage,
             makeStore,
+            _extensions.Backends,
             context.Time,
             context.Logs.CreateLogger<CustomResourceController>()
         );
@@ -152,24 +166,31 @@ public sealed class ApiServer : IAsyncDisposable
             context.Logs.CreateLogger<ServiceAllocationRepair>()
         );
 
-        var discovery = new DiscoveryEndpoints(_catalog, $"{options.AdvertiseAddress}:{options.SecurePort}");
+        var discovery = new DiscoveryEndpoints(_catalog, _extensions.Aggregator.Apis, $"{options.AdvertiseAddress}:{options.SecurePort}");
+        _auditor = new(options.Audit, context);
+        _flowControl = options.EnablePriorityAndFairness ? new(FlowControlLimitsOf(options), _catalog, context) : null;
         var chain = new HandlerChain(
-            authentication.Authenticator,
+            _authentication.Authenticator,
             new Impersonation(_authorization.Authorizer),
             _authorization.Authorizer,
             new GoAwayChance(options.GoAwayChance, Random.Shared),
-            new InFlightLimits(options.MaxRequestsInFlight, options.MaxMutatingRequestsInFlight),
+            _flowControl is null ? new InFlightLimits(options.MaxRequestsInFlight, options.MaxMutatingRequestsInFlight) : new(0, 0),
             new PathRoutes(
                 Routes(discovery, new IssuerDiscovery(security.ServiceAccounts, $"{options.AdvertiseAddress}:{options.SecurePort}")),
                 () => discovery.Paths
             ),
             new ResourceHandlers(_catalog, admission, options.MinRequestTimeout, context.Time),
-            () => _customResources.NotReadyBecause,
+            () => _customResources.NotReadyBecause ?? _extensions.Aggregator.NotReadyBecause,
             _lifecycle,
             options.RequestTimeout,
             context.Time,
             context.Logs.CreateLogger<HandlerChain>()
-        );
+        )
+        {
+            Auditor = _auditor,
+            FlowControl = _flowControl,
+            Extensions = _extensions.Aggregator.Route,
+        };
         var certificate = SecureServing.CertificateFrom(
             options.TlsCertFile,
             options.TlsPrivateKeyFile,
@@ -195,9 +216,14 @@ public sealed class ApiServer : IAsyncDisposable
         _log.LogInformation("Serving securely on {Address}:{Port}", _options.BindAddress, _options.SecurePort);
         var stop = _stopBackground.Token;
         _background = Task.WhenAll(
+            Observed("audit", () => _auditor.RunAsync(stop)),
+            Observed("priority and fairness", () => _flowControl?.RunAsync(stop) ?? Task.CompletedTask),
+            Observed("authentication", () => _authentication.RunAsync(stop)),
             Observed("authorization", () => _authorization.RunAsync(stop)),
+            Observed("encryption", () => _encryption.RunAsync(stop)),
             Observed("bootstrap", () => _bootstrap.RunAsync(_catalog, stop)),
             Observed("custom resources", () => _customResources.RunAsync(stop)),
+            Observed("extensions", () => _extensions.RunAsync(stop)),
             Observed("service allocations", () => _serviceAllocations.RunAsync(stop))
         );
         _registration = Observed("kubernetes service", () => _kubernetesService.RunAsync(stop));
@@ -241,13 +267,22 @@ public sealed class ApiServer : IAsyncDisposable
         _lifecycle.Abandon();
         await Task.WhenAll(_background, _registration);
         await _web.DisposeAsync();
+        await _auditor.DisposeAsync();
         _connections.Dispose();
         _componentStatuses.Dispose();
         await _storage.DisposeAsync();
         _etcd.Dispose();
+        _encryption.Dispose();
         _stopBackground.Dispose();
         _lifecycle.Dispose();
     }
+
+    private static FlowControlLimits FlowControlLimitsOf(ApiServerOptions options) =>
+        FlowControlLimits.FromFlags(
+            (long)options.MaxRequestsInFlight + options.MaxMutatingRequestsInFlight,
+            options.ListMemoryBudget,
+            options.RequestTimeout
+        );
 
     private static void ConfigureKestrel(KestrelServerOptions kestrel)
     {
@@ -264,10 +299,12 @@ public sealed class ApiServer : IAsyncDisposable
         foreach (var health in HealthRoutes())
             yield return new(health.Path, request => health.HandleAsync(request.Http), IsPrefix: true);
         yield return new("/metrics", request => MetricsEndpoint.HandleAsync(request.Http));
+        if (_flowControl is not null)
+            yield return new(DebugPages.Path, new DebugPages(_flowControl, _context.Time).ServeAsync, IsPrefix: true);
         yield return new("/version", request => Answer.DocumentAsync(request, 200, KubernetesVersion.Document));
         yield return new(IssuerDiscovery.ConfigurationPath, request => Answer.RawAsync(request, MediaTypes.Json, issuer.Configuration));
         yield return new(IssuerDiscovery.KeysPath, request => Answer.RawAsync(request, "application/jwk-set+json", issuer.Keys));
-        var openApi = new OpenApiEndpoints(_catalog);
+        var openApi = new OpenApiEndpoints(_catalog, _extensions.Aggregator.Apis);
         yield return new("/openapi/v2", openApi.ServeV2Async);
         yield return new("/openapi/v3", openApi.ServeV3Async, IsPrefix: true);
         yield return new("/api", discovery.ServeAsync, IsPrefix: true);
@@ -278,13 +315,19 @@ public sealed class ApiServer : IAsyncDisposable
     {
         var etcd = new HealthCheck("etcd", _storage.ProbeAsync);
         var etcdReady = new HealthCheck("etcd-readiness", _storage.ProbeAsync);
-        var caches = new HealthCheck("informer-sync", _ => new(_storage.NotReadyBecause ?? _customResources.NotReadyBecause));
+        var caches = new HealthCheck("informer-sync", _ =>
+            new(_storage.NotReadyBecause ?? _customResources.NotReadyBecause ?? _extensions.Aggregator.NotReadyBecause)
+        );
         var log = new HealthCheck("log", _ => default);
         var shutdown = new HealthCheck("shutdown", _ => new(_lifecycle.IsShuttingDown ? "process is shutting down" : null));
-        yield return new("/healthz", [HealthCheck.Ping, log, etcd, .. _bootstrap.Checks], Failed);
+        yield return new("/healthz", [HealthCheck.Ping, log, etcd, .. _encryption.Checks, .. _bootstrap.Checks], Failed);
         // A server that lost etcd must not be restarted for it, and one that is shutting down is alive: neither counts here.
         yield return new("/livez", [HealthCheck.Ping, log, .. _bootstrap.Checks], Failed);
-        yield return new("/readyz", [HealthCheck.Ping, log, etcd, etcdReady, caches, .. _bootstrap.Checks, shutdown], Failed);
+        yield return new(
+            "/readyz",
+            [HealthCheck.Ping, log, etcd, etcdReady, .. _encryption.Checks, caches, .. _bootstrap.Checks, shutdown],
+            Failed
+        );
 
         void Failed(string check, string reason) => _log.LogInformation("{Check}: {Reason}", check, reason);
     }

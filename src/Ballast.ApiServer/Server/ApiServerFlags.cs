@@ -1,6 +1,9 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Ballast.ApiServer.Audit;
+using Ballast.ApiServer.Authentication;
+using Ballast.ApiServer.Authorization;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 
@@ -14,6 +17,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<string> _etcdCertFile;
     private readonly Flag<string> _etcdKeyFile;
     private readonly Flag<string> _etcdPrefix;
+    private readonly StorageFlags _storage;
     private readonly Flag<TimeSpan> _etcdCompactionInterval;
     private readonly Flag<string> _advertiseAddress;
     private readonly Flag<string> _bindAddress;
@@ -26,6 +30,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<IReadOnlyList<string>> _requestHeaderUsernames;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderGroups;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderExtra;
+    private readonly ExtensionFlags _extensions;
     private readonly Flag<string> _kubeletCertificate;
     private readonly Flag<string> _kubeletKey;
     private readonly Flag<string> _kubeletCa;
@@ -48,6 +53,11 @@ internal sealed class ApiServerFlags
     private readonly Flag<int> _minRequestTimeout;
     private readonly Flag<int> _maxInFlight;
     private readonly Flag<int> _maxMutatingInFlight;
+    private readonly Flag<bool> _priorityAndFairness;
+    private readonly Flag<int> _listMemoryBudget;
+    private readonly Func<ExternalAuthenticationOptions> _authentication;
+    private readonly Func<AuthorizationOptions> _authorization;
+    private readonly Func<AuditOptions> _audit;
     private readonly Flag<TimeSpan> _shutdownDelay;
     private readonly Flag<double> _goAwayChance;
 
@@ -58,6 +68,7 @@ internal sealed class ApiServerFlags
         _etcdCertFile = flags.String("etcd-certfile", "", "SSL certification file used to secure etcd communication.");
         _etcdKeyFile = flags.String("etcd-keyfile", "", "SSL key file used to secure etcd communication.");
         _etcdPrefix = flags.String("etcd-prefix", "/registry", "The prefix to prepend to all resource paths in etcd.");
+        _storage = new(flags);
         _etcdCompactionInterval = flags.Duration(
             "etcd-compaction-interval",
             TimeSpan.FromMinutes(5),
@@ -94,6 +105,7 @@ internal sealed class ApiServerFlags
         _requestHeaderUsernames = flags.StringSlice("requestheader-username-headers", [], "Request headers to inspect for usernames.");
         _requestHeaderGroups = flags.StringSlice("requestheader-group-headers", [], "Request headers to inspect for groups.");
         _requestHeaderExtra = flags.StringSlice("requestheader-extra-headers-prefix", [], "Request header prefixes to inspect.");
+        _extensions = new(flags);
         _kubeletCertificate = flags.String("kubelet-client-certificate", "", "Path to a client cert file for TLS.");
         _kubeletKey = flags.String("kubelet-client-key", "", "Path to a client key file for TLS.");
         _kubeletCa = flags.String(
@@ -139,7 +151,7 @@ internal sealed class ApiServerFlags
         _authorizationMode = flags.StringSlice(
             "authorization-mode",
             ["AlwaysAllow"],
-            "Ordered list of plug-ins to do authorization on secure port: AlwaysAllow, AlwaysDeny, RBAC, Node."
+            "Ordered list of plug-ins to do authorization on secure port: AlwaysAllow, AlwaysDeny, RBAC, Node, Webhook."
         );
         _enableAdmission = flags.StringSlice(
             "enable-admission-plugins",
@@ -183,13 +195,26 @@ internal sealed class ApiServerFlags
         _maxInFlight = flags.Int(
             "max-requests-inflight",
             400,
-            "The maximum number of non-mutating requests in flight at a given time; 0 for no limit."
+            "The maximum number of non-mutating requests in flight at a given time. See --enable-priority-and-fairness."
         );
         _maxMutatingInFlight = flags.Int(
             "max-mutating-requests-inflight",
             200,
-            "The maximum number of mutating requests in flight at a given time; 0 for no limit."
+            "The maximum number of mutating requests in flight at a given time. See --enable-priority-and-fairness."
         );
+        _priorityAndFairness = flags.Bool(
+            "enable-priority-and-fairness",
+            true,
+            "Share the sum of the two in-flight limits among priority levels, as FlowSchemas say."
+        );
+        _listMemoryBudget = flags.Int(
+            "list-memory-budget",
+            0,
+            "MiB that the large lists of each priority level may take at once; 0 for 1/16 of the memory, from 64 to 1024."
+        );
+        _authentication = AccessFlags.DeclareAuthentication(flags);
+        _authorization = AccessFlags.DeclareAuthorization(flags, _authorizationMode);
+        _audit = AuditFlags.Declare(flags);
         _shutdownDelay = flags.Duration(
             "shutdown-delay-duration",
             TimeSpan.Zero,
@@ -204,21 +229,17 @@ internal sealed class ApiServerFlags
                 + "load balancer again. Min is 0 (off), Max is .02 (1/50 requests); .001 (1/1000) is a recommended starting point."
         );
 
-        flags.Accepted("proxy-client-cert-file", "there is no aggregation layer that would use it.");
-        flags.Accepted("proxy-client-key-file", "there is no aggregation layer that would use it.");
         flags.Accepted("profiling", "there is no profiler on the serving port.");
         flags.Accepted("feature-gates", "no feature is behind a gate.");
         flags.Accepted("runtime-config", "every version is served that is built in.");
         flags.Accepted("storage-backend", "etcd3 is the only one.");
-        flags.Accepted("storage-media-type", "objects are stored as JSON.");
         flags.Accepted("watch-cache", "every resource has one.");
         flags.Accepted("default-watch-cache-size", "caches size themselves.");
-        flags.Accepted("enable-aggregator-routing", "there is no aggregation layer.");
+        flags.Accepted("enable-aggregator-routing", "Services are always reached at their endpoints.");
         flags.Accepted("endpoint-reconciler-type", "it is lease.");
         flags.Accepted("apiserver-count", "leases count the servers.");
         flags.Accepted("kubelet-https", "kubelets are only spoken to over HTTPS.");
         flags.Accepted("cert-dir", "without --tls-cert-file a certificate is made in memory.");
-        flags.Accepted("enable-priority-and-fairness", "requests are limited by the in-flight flags.");
     }
 
     /// <exception cref="UsageException">One sentence that names the flag and what is wrong with it.</exception>
@@ -234,6 +255,7 @@ internal sealed class ApiServerFlags
             EtcdCertFile = _etcdCertFile.Value,
             EtcdKeyFile = _etcdKeyFile.Value,
             EtcdPrefix = _etcdPrefix.Value,
+            Storage = _storage.ToOptions(),
             EtcdCompactionInterval = _etcdCompactionInterval.Value,
             AdvertiseAddress =
                 _advertiseAddress.Value.Length > 0 ? Address(_advertiseAddress)
@@ -249,6 +271,7 @@ internal sealed class ApiServerFlags
             RequestHeaderUsernameHeaders = _requestHeaderUsernames.Value,
             RequestHeaderGroupHeaders = _requestHeaderGroups.Value,
             RequestHeaderExtraHeadersPrefix = _requestHeaderExtra.Value,
+            Extensions = _extensions.ToOptions(),
             KubeletClientCertificate = _kubeletCertificate.Value,
             KubeletClientKey = _kubeletKey.Value,
             KubeletCertificateAuthority = _kubeletCa.Value,
@@ -271,6 +294,11 @@ internal sealed class ApiServerFlags
             MinRequestTimeout = TimeSpan.FromSeconds(Math.Max(1, _minRequestTimeout.Value)),
             MaxRequestsInFlight = NotNegative(_maxInFlight),
             MaxMutatingRequestsInFlight = NotNegative(_maxMutatingInFlight),
+            EnablePriorityAndFairness = _priorityAndFairness.Value,
+            ListMemoryBudget = NotNegative(_listMemoryBudget),
+            ExternalAuthentication = _authentication(),
+            Authorization = _authorization(),
+            Audit = _audit(),
             ShutdownDelayDuration =
                 _shutdownDelay.Value >= TimeSpan.Zero
                     ? _shutdownDelay.Value

@@ -34,11 +34,27 @@ internal sealed class HorizontalPodAutoscalerStrategy : ResourceStrategy
         behavior.ObjectAt("scaleUp").SetDefault("stabilizationWindowSeconds", 0);
     }
 
-    protected override void Check(Field document) => CheckSpec(document["spec"], leastReplicas: 1);
+    protected override void Check(Field document)
+    {
+        CheckSpec(document["spec"], leastReplicas: 1);
+        CheckTargetGroup(document["spec"]["scaleTargetRef"]);
+    }
 
     /// <summary>What scales to zero already may go on doing so.</summary>
-    protected override void CheckUpdate(Field document, JsonObject old) =>
+    protected override void CheckUpdate(Field document, JsonObject old)
+    {
         CheckSpec(document["spec"], old.Long("spec", "minReplicas") == 0 ? 0 : 1);
+        if (!JsonNode.DeepEquals(document.Object.Node("spec", "scaleTargetRef"), old.Node("spec", "scaleTargetRef")))
+            CheckTargetGroup(document["spec"]["scaleTargetRef"]);
+    }
+
+    /// <summary>The core group has only one kind that scales.</summary>
+    private static void CheckTargetGroup(Field target)
+    {
+        var version = target["apiVersion"];
+        if (GroupVersion.Parse(version.Text).Group.Length == 0 && target["kind"].Text != "ReplicationController")
+            version.Add(FieldError.Invalid(version.Path, version.Text, "apiVersion must specify API group"));
+    }
 
     private static void CheckSpec(Field spec, long leastReplicas)
     {

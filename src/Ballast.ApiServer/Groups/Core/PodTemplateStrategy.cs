@@ -10,5 +10,7 @@ internal sealed class PodTemplateStrategy : ResourceStrategy
 
     public override void Default(JsonObject document) => PodSpecDefaults.ApplyToTemplate(document.Object("template"));
 
+    protected override IEnumerable<string> Warn(Field document) => PodWarnings.Of(document["template"]);
+
     protected override void Check(Field document) => PodSpecValidation.CheckTemplate(document["template"]);
 }

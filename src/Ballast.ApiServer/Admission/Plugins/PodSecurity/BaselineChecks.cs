@@ -40,7 +40,7 @@ internal static class BaselineChecks
     };
 
     private static readonly string[] HostNamespaceFields = ["hostNetwork", "hostPID", "hostIPC"];
-    private static readonly string[][] Handlers =
+    private static readonly string[][] HandlerPaths =
     [
         ["livenessProbe"],
         ["readinessProbe"],
@@ -120,7 +120,7 @@ internal static class BaselineChecks
     private static Violation? ProbeHosts(CheckedPod pod)
     {
         const string What = "probe or lifecycle host";
-        if (pod.ContainersWith(c => Handlers.SelectMany(path => Hosts(c.Object(path))).Where(host => host.Length > 0)) is not { } bad)
+        if (pod.ContainersWith(c => HandlerPaths.SelectMany(path => Hosts(c.Object(path))).Where(host => host.Length > 0)) is not { } bad)
             return null;
         bad = bad with { Names = [.. bad.Names.Order(StringComparer.Ordinal)] };
         return new(What, $"{bad.Use(What)} {bad.QuotedValues}");

@@ -41,17 +41,20 @@ internal sealed class ServiceStrategy : ResourceStrategy
             spec.SetDefault("internalTrafficPolicy", "Cluster");
         if (document.ServiceType == "LoadBalancer")
             spec.SetDefault("allocateLoadBalancerNodePorts", true);
-        ShareClusterIp(spec);
     }
 
-    public override void PrepareForCreate(JsonObject document) =>
+    public override void PrepareForCreate(JsonObject document)
+    {
+        ShareClusterIp(document.ObjectAt("spec"));
         document["status"] = new JsonObject { ["loadBalancer"] = new JsonObject() };
+    }
 
     public override void PrepareForUpdate(JsonObject document, JsonObject old)
     {
         base.PrepareForUpdate(document, old);
         if (document["spec"] is not JsonObject spec || old.Object("spec") is not { } before)
             return;
+        ShareClusterIp(spec);
         DropWhatTheOldTypeHad(document, old, spec, before);
         if (document.NeedsClusterIp && old.NeedsClusterIp)
         {
@@ -60,6 +63,8 @@ internal sealed class ServiceStrategy : ResourceStrategy
                 if (spec.Count(field) == 0 && spec.Text(field).Length == 0)
                     spec.CarryOver(field, before);
             }
+            if (spec.Text("ipFamilyPolicy") == "SingleStack")
+                DropSecondFamily(spec, before);
         }
         if (document.NeedsNodePorts && old.NeedsNodePorts)
             KeepNodePorts(document, old);
@@ -128,6 +133,16 @@ internal sealed class ServiceStrategy : ResourceStrategy
         {
             if (before[Key(port)].FirstOrDefault(p => p > 0) is > 0 and var had && taken.Add((int)had))
                 port["nodePort"] = had;
+        }
+    }
+
+    /// <summary>Changing the policy is enough to go back to one family.</summary>
+    private static void DropSecondFamily(JsonObject spec, JsonObject before)
+    {
+        foreach (var field in (ReadOnlySpan<string>)["clusterIPs", "ipFamilies"])
+        {
+            if (spec[field] is JsonArray { Count: 2 } both && JsonNode.DeepEquals(both, before[field]))
+                both.RemoveAt(1);
         }
     }
 }
