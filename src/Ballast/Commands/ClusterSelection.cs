@@ -28,7 +28,7 @@ internal sealed class ClusterSelection
 
     public string Name(ParseResult result) => result.GetValue(_name)!;
 
-    /// <summary>What a further command must be given to find the same cluster: nothing, or the options with a space before them.</summary>
+    /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
     public string Again(ParseResult result, string name) => Directory(result).Named(name).Again;
 
     /// <summary>Did the user say which cluster?</summary>

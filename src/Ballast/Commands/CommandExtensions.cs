@@ -9,7 +9,7 @@ using Ballast.ComponentBase.Commands;
 
 namespace Ballast.Commands;
 
-/// <summary>What all of the operator's commands have in common: examples in their help, and failures told in one sentence.</summary>
+/// <summary>What all of the operator's commands have in common: examples in their help, and failures reported in one sentence.</summary>
 internal static class CommandExtensions
 {
     private static readonly ConditionalWeakTable<Command, string[]> Examples = [];
@@ -23,8 +23,10 @@ internal static class CommandExtensions
             return command;
         }
 
-        /// <summary>Runs <paramref name="run"/> with a token that fires on SIGINT and SIGTERM; a mistake of the user's becomes one sentence
-        /// and its exit code.</summary>
+        /// <summary>
+        /// Runs <paramref name="run"/> with a token that fires on SIGINT and SIGTERM; a mistake of the user's becomes one
+        /// sentence and its exit code.
+        /// </summary>
         public void OnRun(Func<ParseResult, CancellationToken, Task<int>> run) =>
             command.SetAction(
                 async (result, _) =>

@@ -30,7 +30,7 @@ internal sealed class SiteSelection
             ? new MachineSite(machine, Environment.ProcessPath!, TimeProvider.System)
             : new ClusterSite(_cluster.Directory(result), Environment.ProcessPath!, TimeProvider.System);
 
-    /// <summary>Null where there is neither.</summary>
+    /// <summary>Null if there is neither.</summary>
     public ISite? Find(ParseResult result) => Machine(result) is null && !_cluster.Directory(result).Exists ? null : Of(result);
 
     /// <summary>What a further command must be given to mean the same.</summary>

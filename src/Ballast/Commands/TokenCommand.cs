@@ -145,7 +145,9 @@ internal static class TokenCommand
         return command;
     }
 
-    /// <summary>With a gap for the token, so that nothing is left half-done where the cluster does not say how it is joined.</summary>
+    /// <summary>
+    /// Has a placeholder for the token, so that nothing is left half-done if the cluster does not publish its join information.
+    /// </summary>
     private static async Task<string> JoinCommandAsync(ApiClient client, string? certificateKey, CancellationToken cancel)
     {
         if (

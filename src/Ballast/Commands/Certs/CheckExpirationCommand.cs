@@ -39,7 +39,7 @@ internal static class CheckExpirationCommand
         return command;
     }
 
-    /// <summary>As kubectl tells ages: <c>364d</c>, <c>9y</c>.</summary>
+    /// <summary>As kubectl formats ages: <c>364d</c>, <c>9y</c>.</summary>
     private static string Residual(TimeSpan left) =>
         left switch
         {

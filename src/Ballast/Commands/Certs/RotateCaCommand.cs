@@ -58,7 +58,7 @@ internal static class RotateCaCommand
         return command;
     }
 
-    /// <summary>A run too many, after the last one, would start over.</summary>
+    /// <summary>An extra run after the last one would start a new rotation.</summary>
     private static bool Confirmed(IReadOnlyList<string> hosts)
     {
         Console.WriteLine(

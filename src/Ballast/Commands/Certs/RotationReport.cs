@@ -5,7 +5,7 @@ namespace Ballast.Commands.Certs;
 
 /// <summary>What a run of <c>ballast certs rotate-ca</c> did, and where the next one is to be.</summary>
 /// <param name="outcome">What it came to.</param>
-/// <param name="again">What a further run here must be given: nothing, or options with a space before them.</param>
+/// <param name="again">The options that a follow-up command needs to select the same target, with a leading space; empty if none.</param>
 internal sealed class RotationReport(RotationOutcome outcome, string again)
 {
     private const string Command = "ballast certs rotate-ca";
@@ -18,7 +18,7 @@ internal sealed class RotationReport(RotationOutcome outcome, string again)
 
     private RotationStage? Current => outcome.Progress.Current;
 
-    /// <summary>Empty where the paragraph on all hosts says it.</summary>
+    /// <summary>Empty if the paragraph on all hosts says it.</summary>
     private string Here =>
         outcome.Elsewhere.Count == 0 && Current is null ? ""
         : outcome.Done is { } done ? $"{Names(outcome.Hosts)} {DoneBy(done)}."
@@ -33,7 +33,7 @@ internal sealed class RotationReport(RotationOutcome outcome, string again)
     private string Stage =>
         Current switch
         {
-            // Only where the last one has just ended.
+            // Only if the last one has just ended.
             RotationStage.Reissue when outcome.Progress.Hosts.All(h => h.Done == RotationStage.AcceptBoth) =>
                 "Every host accepts both the old and the new CAs: the first of three passes is finished.\nCopies of admin.conf "
                     + "and load balancers on other hosts need the new ca.crt now: copy them before the second pass.",

@@ -4,8 +4,10 @@ using Ballast.Etcd;
 
 namespace Ballast.Commands.Etcd;
 
-/// <summary><c>ballast etcd …</c>: what an operator does to the quorum of an <c>up</c> cluster, or, on one of its control planes, of a
-/// cluster of machines.</summary>
+/// <summary>
+/// <c>ballast etcd …</c>: what an operator does to the quorum of an <c>up</c> cluster, or, on one of its control planes, of a
+/// cluster of machines.
+/// </summary>
 internal static class EtcdCommand
 {
     public static Command Create() =>
@@ -21,7 +23,7 @@ internal static class EtcdCommand
             SnapshotCommand.Create(),
         };
 
-    /// <summary>Runs with a client of the members; what etcd refuses becomes the user's one sentence.</summary>
+    /// <summary>Runs with a client of the members; etcd errors become one-sentence messages.</summary>
     public static async Task<int> WithEtcdAsync(
         SiteSelection scope,
         ParseResult result,
@@ -33,7 +35,7 @@ internal static class EtcdCommand
         return await OrSentenceAsync(() => run(etcd), scope.Again(result));
     }
 
-    /// <summary>What etcd refuses becomes the user's one sentence.</summary>
+    /// <summary>Turns etcd errors into one-sentence messages.</summary>
     public static async Task<int> OrSentenceAsync(Func<Task> run, string again)
     {
         try

@@ -97,7 +97,7 @@ internal static class MemberCommand
                     result,
                     async etcd =>
                     {
-                        // Refused where the members are somebody else's: one that is removed ends.
+                        // Refused for externally managed members, because a removed member exits.
                         _ = cluster.Of(result).EtcdHosts;
                         var removed = await new EtcdMembership(etcd, TimeProvider.System).RemoveAsync(result.GetValue(member)!, cancel);
                         Console.WriteLine($"{removed.Called} ({removed.Id}) is no longer a member.");

@@ -33,7 +33,7 @@ internal static class SnapshotListCommand
         return command;
     }
 
-    /// <summary>As it is told to programs.</summary>
+    /// <summary>The machine-readable form.</summary>
     /// <param name="Name">The backup's.</param>
     /// <param name="Time">When it was taken.</param>
     /// <param name="Revision">The store's.</param>
