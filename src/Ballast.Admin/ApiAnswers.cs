@@ -3,7 +3,7 @@ using k8s.Autorest;
 
 namespace Ballast.Admin;
 
-/// <summary>What the API refuses, or does not answer, becomes one sentence.</summary>
+/// <summary>Turns API errors and timeouts into one-sentence messages.</summary>
 public static class ApiAnswers
 {
     /// <exception cref="ClusterException">It was refused, or not answered.</exception>

@@ -1,6 +1,6 @@
 namespace Ballast.Admin;
 
-/// <summary>The steps of one host within a step of its cluster, which somebody else tells of: warnings alone get through.</summary>
+/// <summary>One host's steps within a cluster step that is reported elsewhere. Only warnings are passed on.</summary>
 internal sealed class Substeps(ISteps cluster) : ISteps
 {
     public Task RunAsync(string title, Func<CancellationToken, Task<string>> work, CancellationToken cancel) => work(cancel);

@@ -4,13 +4,13 @@ using Ballast.Admin.Pki;
 
 namespace Ballast.Admin.Certificates;
 
-/// <summary>When a certificate of a host ends; the fields that kubeadm's output has.</summary>
+/// <summary>When a certificate of a host expires; the fields that kubeadm's output has.</summary>
 /// <param name="Host">Where it is.</param>
 /// <param name="Name"><c>apiserver</c>; for a CA <c>etcd-ca</c>.</param>
-/// <param name="ExpirationDate">Its end.</param>
-/// <param name="ResidualTime">What is left until then; less than nothing where it has ended.</param>
+/// <param name="ExpirationDate">When it expires.</param>
+/// <param name="ResidualTime">Time until expiry; negative if it has expired.</param>
 /// <param name="CaName">Who signed it; empty for a CA.</param>
-/// <param name="ExternallyManaged">It cannot be renewed here, for the key of its CA is not here.</param>
+/// <param name="ExternallyManaged">It cannot be renewed here because the key of its CA is not here.</param>
 public sealed record CertificateExpiration(
     string Host,
     string Name,

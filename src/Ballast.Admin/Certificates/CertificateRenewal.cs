@@ -6,9 +6,8 @@ using Ballast.Admin.Pki;
 namespace Ballast.Admin.Certificates;
 
 /// <summary>
-/// Renews the certificates of a host with the keys of the CAs: a new key of the same kind, the same subject, names and usages. Whoever uses
-/// them takes them up without
-/// a restart. It needs neither the API nor etcd, so it also helps a cluster whose certificates have all ended.
+/// Renews the certificates of a host with the keys of the CAs: a new key of the same kind, the same subject, names and usages. Components
+/// reload them without a restart. It needs neither the API nor etcd, so it also helps a cluster whose certificates have all expired.
 /// </summary>
 /// <param name="paths">The host's files.</param>
 /// <param name="authorities">Where the CAs' keys are.</param>
@@ -19,8 +18,8 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
     /// <param name="wanted">In this order.</param>
     /// <param name="onlyDue">Only those that have lived two thirds of their lifetime.</param>
     /// <returns>Their names.</returns>
-    /// <exception cref="ClusterException">Somebody else is at the host's certificates.</exception>
-    /// <exception cref="PkiException">A file is damaged, or a CA has ended.</exception>
+    /// <exception cref="ClusterException">Another command has locked the host's certificates.</exception>
+    /// <exception cref="PkiException">A file is damaged, or a CA has expired.</exception>
     public IReadOnlyList<string> Renew(IEnumerable<HostCertificate> wanted, bool onlyDue)
     {
         using var held = Lock(paths);
@@ -39,8 +38,8 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
         return renewed;
     }
 
-    /// <summary>Keeps every other command from the certificates of a host until it is disposed of.</summary>
-    /// <exception cref="ClusterException">Another is at it.</exception>
+    /// <summary>Locks a host's certificates against other commands until disposed.</summary>
+    /// <exception cref="ClusterException">Another command holds the lock.</exception>
     public static IDisposable Lock(HostPaths paths)
     {
         AtomicFile.Folder(paths.Kubernetes);

@@ -5,11 +5,12 @@ using Ballast.Admin.Pki;
 
 namespace Ballast.Admin.Certificates;
 
-/// <summary>A certificate that a host keeps together with its key, under kubeadm's name: in a pair of files below <c>pki</c>, or in a
-/// kubeconfig.</summary>
+/// <summary>
+/// A certificate that a host keeps together with its key, under kubeadm's name: in a pair of files below <c>pki</c>, or in a kubeconfig.
+/// </summary>
 /// <param name="Name"><c>etcd-server</c>, <c>admin.conf</c>.</param>
 /// <param name="Authority">The CA that signs it, below <c>pki</c>: <c>etcd/ca</c>.</param>
-/// <param name="File">Below <c>pki</c> and without an ending; for a kubeconfig its name.</param>
+/// <param name="File">Below <c>pki</c> and without an extension; for a kubeconfig its name.</param>
 public sealed record HostCertificate(string Name, string Authority, string File)
 {
     /// <summary>All that a host can have, in the order they are shown.</summary>
@@ -41,7 +42,7 @@ public sealed record HostCertificate(string Name, string Authority, string File)
 
     public bool IsOn(HostPaths paths) => System.IO.File.Exists(IsKubeconfig ? paths.Kubeconfig(File) : paths.Pki(File + ".crt"));
 
-    /// <summary>Null where the host keeps it elsewhere, as a kubelet does that asks for its certificates itself.</summary>
+    /// <summary>Null if the host keeps it elsewhere, as a kubelet does that asks for its certificates itself.</summary>
     /// <exception cref="PkiException">A file is missing or damaged.</exception>
     public KeyPair? Read(HostPaths paths) =>
         IsKubeconfig ? EmbeddedCredentials.Read(paths.Kubeconfig(File))?.Pair : KeyPairFiles.Read(paths.Pki(File));

@@ -7,9 +7,10 @@ using k8s.Models;
 
 namespace Ballast.Admin.Certificates;
 
-/// <summary>Gets a kubelet its client certificate: a CertificateSigningRequest, which the cluster approves and signs. The key never leaves
-/// the host.</summary>
-/// <param name="api">The API, as somebody whose requests for the node are approved: the node itself, or whoever joins.</param>
+/// <summary>
+/// Gets a kubelet its client certificate: a CertificateSigningRequest, which the cluster approves and signs. The key never leaves the host.
+/// </summary>
+/// <param name="api">The API, as someone whose requests for the node are approved: the node itself, or a joining host.</param>
 /// <param name="node">The node's name.</param>
 /// <param name="patience">How long the cluster may take.</param>
 /// <param name="time">The clock.</param>
@@ -21,7 +22,7 @@ internal sealed class NodeCertificateRequest(ApiClient api, string node, TimeSpa
     private readonly ResourceClient<V1CertificateSigningRequest> _requests = api.Resources<V1CertificateSigningRequest>();
 
     /// <param name="key">What the certificate is for.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">It was refused, or nobody signed it in time.</exception>
     public async Task<KeyPair> RunAsync(AsymmetricAlgorithm key, CancellationToken cancel)
     {

@@ -17,7 +17,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
     };
 
-    /// <summary>What a cluster is called when nothing else is said.</summary>
+    /// <summary>The default cluster name.</summary>
     public const string DefaultName = "ballast";
 
     public string Name { get; } = name;
@@ -26,7 +26,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
 
     private string SpecFile => System.IO.Path.Combine(Path, "cluster.json");
 
-    /// <summary>Where clusters are kept when nothing else is said.</summary>
+    /// <summary>The default directory for clusters.</summary>
     public static string DefaultDataDirectory =>
         Environment.IsPrivilegedProcess
             ? "/var/lib/ballast"
@@ -35,7 +35,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
                 "ballast"
             );
 
-    /// <summary>What a further command must be given to find the same cluster: nothing, or the options with a space before them.</summary>
+    /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
     public string Again =>
         (Name == DefaultName ? "" : $" --name {Name}")
         + (
@@ -66,8 +66,10 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
     /// <summary>The admin kubeconfig.</summary>
     public string AdminKubeconfig(ClusterSpec spec) => Paths(spec.ControlPlaneHosts.First()).Kubeconfig("admin.conf");
 
-    /// <summary>What commands that look after the cluster act with: past the endpoint, by the load balancer of the first control plane
-    /// where one runs.</summary>
+    /// <summary>
+    /// What commands that look after the cluster act with: past the endpoint, by the load balancer of the first control
+    /// plane where one runs.
+    /// </summary>
     public string OperatorKubeconfig(ClusterSpec spec)
     {
         var running = spec.ControlPlaneHosts.FirstOrDefault(h => ListeningPort.Answers(h.IPAddress, HostBalancer.Port));
@@ -77,7 +79,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
     /// <summary>A client of every etcd member; the caller disposes of it.</summary>
     /// <param name="spec">The cluster.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="patience">As <see cref="ClusterEtcd"/> takes it.</param>
+    /// <param name="patience">Like <see cref="ClusterEtcd"/> takes it.</param>
     public EtcdClient ConnectEtcd(ClusterSpec spec, TimeProvider time, TimeSpan? patience = null) =>
         ClusterEtcd.Connect([.. spec.EtcdUrls.Select(u => new Uri(u))], Paths(spec.EtcdHosts.First()), time, patience);
 
@@ -104,9 +106,10 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
 
     public void Save(ClusterSpec spec) => AtomicFile.Write(SpecFile, JsonSerializer.Serialize(spec, Json) + "\n", AtomicFile.Public);
 
-    /// <summary>Keeps every other command from changing this cluster until it is disposed.</summary>
-    /// <exception cref="ClusterException">Another command is at it, the folder cannot be written, or a restore has to be finished
-    /// first.</exception>
+    /// <summary>Prevents other commands from changing this cluster until it is disposed.</summary>
+    /// <exception cref="ClusterException">
+    /// Another command holds the lock, the folder cannot be written, or a restore has to be finished first.
+    /// </exception>
     public IDisposable Lock()
     {
         var held = LockWhileRestoring();
@@ -122,7 +125,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
         }
     }
 
-    /// <summary>As <see cref="Lock"/>, for what may be done in the middle of a restore: finish it, or end the cluster.</summary>
+    /// <summary>Like <see cref="Lock"/>, for what may be done in the middle of a restore: finish it, or end the cluster.</summary>
     public IDisposable LockWhileRestoring()
     {
         try
@@ -153,7 +156,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
         }
     }
 
-    /// <summary>Every host that has a folder, also where the spec is lost: what <c>down</c> must end.</summary>
+    /// <summary>Every host that has a folder, even if the spec is lost: what <c>down</c> must end.</summary>
     public IEnumerable<HostPaths> HostFolders()
     {
         var hosts = System.IO.Path.Combine(Path, "hosts");

@@ -2,15 +2,15 @@ using Ballast.Admin.Hosts;
 
 namespace Ballast.Admin.Clusters;
 
-/// <summary>Ends a cluster: every process of every host, then its folder. Works on whatever is left of one, and on none.</summary>
+/// <summary>Tears down a cluster: every process on every host, then its directory. Also works on a partial or missing cluster.</summary>
 public sealed class ClusterDown(ClusterDirectory directory, ISteps steps, TimeProvider time)
 {
     /// <summary>How long a component may take to end by itself.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     /// <param name="keepData">Leave the folder: <c>up</c> brings the same cluster back.</param>
-    /// <param name="cancel">Stops where it is; a later <c>down</c> goes on from there.</param>
-    /// <returns>False where there was nothing to end.</returns>
+    /// <param name="cancel">Cancels the operation; a later <c>down</c> continues from there.</param>
+    /// <returns>False if there was nothing to end.</returns>
     public async Task<bool> RunAsync(bool keepData, CancellationToken cancel)
     {
         if (!Directory.Exists(directory.Path))
@@ -22,7 +22,7 @@ public sealed class ClusterDown(ClusterDirectory directory, ISteps steps, TimePr
                 "Stop the hosts",
                 async token =>
                 {
-                    // With its data the cluster is stopped in order; without, there is nothing to be careful with.
+                    // Stop gracefully if the data is kept. Otherwise there is nothing to protect.
                     await Task.WhenAll(hosts.Select(h => keepData ? h.StopAsync(Grace, time, token) : h.KillAsync(time, token)));
                     return $"{hosts.Length} stopped";
                 },

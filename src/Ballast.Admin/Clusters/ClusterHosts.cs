@@ -2,7 +2,7 @@ using Ballast.Admin.Hosts;
 
 namespace Ballast.Admin.Clusters;
 
-/// <summary>What can be done to single hosts and components of a running cluster, to see how it takes it.</summary>
+/// <summary>Fault injection for individual hosts and components of a running cluster.</summary>
 /// <param name="directory">The cluster's folder.</param>
 /// <param name="program">Full path of the ballast executable.</param>
 /// <param name="time">The clock.</param>
@@ -26,7 +26,9 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
     /// <summary>SIGTERM to everything on the host, in the order that loses nothing.</summary>
     public Task StopAsync(string host, CancellationToken cancel) => Processes(host).StopAsync(Grace, time, cancel);
 
-    /// <summary>SIGKILL to everything on the host at once, as when its power goes: nobody hears that its connections are closed.</summary>
+    /// <summary>
+    /// SIGKILL to everything on the host at once, like a power cut: peers are not notified that its connections have closed.
+    /// </summary>
     public Task KillAsync(string host, CancellationToken cancel)
     {
         var (spec, found) = Find(host);
@@ -35,7 +37,7 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
         return directory.Processes(found).KillAsync(time, cancel);
     }
 
-    /// <summary>Starts the host's daemon, which starts the rest. False where it was running.</summary>
+    /// <summary>Starts the host's daemon, which starts the rest. False if it was running.</summary>
     /// <exception cref="ClusterException">In the middle of a restore: the host might start with the old data.</exception>
     public bool Start(string host)
     {
@@ -49,17 +51,17 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
 
     public void Resume(string host) => Processes(host).Resume();
 
-    /// <summary>Cuts a host off from others; from everybody, and this machine, where none are named.</summary>
+    /// <summary>Cuts a host off from others; from everyone, and this machine, if none are named.</summary>
     /// <returns>What is wrong with the network now.</returns>
     public HostFaults Partition(string host, IReadOnlyList<string> from) =>
         ChangeFaults([host, .. from], faults => faults.Partition(host, from));
 
-    /// <summary>Has a host's packets come late or get lost, and its disk take long.</summary>
+    /// <summary>Adds packet delay, packet loss or disk latency to a host.</summary>
     /// <returns>As above.</returns>
     public HostFaults Slow(string host, TimeSpan delay, int lostPerMille, TimeSpan diskDelay) =>
         ChangeFaults([host], faults => faults.Slow(host, delay, lostPerMille, diskDelay));
 
-    /// <summary>Puts in order again what is wrong with a host and between it and the others or, where none is named, everything.</summary>
+    /// <summary>Clears the faults involving a host, or all faults if no host is named.</summary>
     /// <returns>As above.</returns>
     public HostFaults Heal(string? host) =>
         host is null ? ChangeFaults([], _ => HostFaults.None) : ChangeFaults([host], faults => faults.Heal(host));

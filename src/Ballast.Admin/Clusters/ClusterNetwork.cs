@@ -9,8 +9,8 @@ namespace Ballast.Admin.Clusters;
 
 /// <summary>
 /// The network of a cluster on this machine. Each host is a network namespace with an address of its own, and a switch connects them: a
-/// bridge in one more namespace, out of reach of the machine's firewall, whose ports are called like the hosts. The machine has a port too.
-/// Nothing leads from the hosts to anywhere else.
+/// bridge in one more namespace, out of reach of the machine's firewall, whose ports are named after the hosts. The machine has a port too.
+/// The hosts have no route to anywhere else.
 /// </summary>
 /// <param name="spec">The cluster, which has a network.</param>
 public sealed class ClusterNetwork(ClusterSpec spec)
@@ -20,7 +20,7 @@ public sealed class ClusterNetwork(ClusterSpec spec)
     /// <summary>Where <c>ip netns</c> keeps the names.</summary>
     private const string Names = "/run/netns";
 
-    /// <summary>Where faults are noted down: as long as the network itself they outlive no restart of the machine.</summary>
+    /// <summary>Where faults are recorded. Like the network itself, the records do not survive a reboot.</summary>
     private const string Notes = "/run/ballast/faults";
 
     private string Switch => SwitchOf(spec.Subnet);
@@ -32,7 +32,7 @@ public sealed class ClusterNetwork(ClusterSpec spec)
     /// <summary>Whether an interface of this machine leads to the hosts of a cluster.</summary>
     public static bool IsOurs(string link) => link.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <summary>Tries whether this machine allows it, and leaves nothing.</summary>
+    /// <summary>Tests whether this machine allows it, leaving nothing behind.</summary>
     /// <returns>Null, or why not.</returns>
     public static string? Refusal()
     {
@@ -68,7 +68,7 @@ public sealed class ClusterNetwork(ClusterSpec spec)
             };
     }
 
-    /// <summary>Plugs hosts in: what is there stays, what is missing or was left half made is made.</summary>
+    /// <summary>Connects hosts. Keeps what exists and creates what is missing or incomplete.</summary>
     /// <exception cref="ClusterException">The machine refuses.</exception>
     public void PlugIn(IReadOnlyList<(ClusterHost Host, HostPaths Paths)> hosts)
     {
@@ -121,14 +121,14 @@ public sealed class ClusterNetwork(ClusterSpec spec)
     /// <summary>Takes a host's namespace away; nothing may run there any more.</summary>
     public void Remove(ClusterHost host) => Must($"[ ! -e {Names}/{NamespaceOf(host)} ] || ip netns del {NamespaceOf(host)}");
 
-    /// <summary>What is wrong on purpose.</summary>
+    /// <summary>The injected faults.</summary>
     public HostFaults Faults =>
         File.Exists(NotesOf(spec.Subnet))
             ? JsonSerializer.Deserialize<HostFaults>(File.ReadAllText(NotesOf(spec.Subnet)))!
             : HostFaults.None;
 
-    /// <summary>Has other faults from now on.</summary>
-    /// <param name="change">Makes them of those that there are.</param>
+    /// <summary>Replaces the injected faults.</summary>
+    /// <param name="change">Computes the new faults from the current ones.</param>
     /// <param name="machineOf">A host as a machine.</param>
     /// <returns>All that is wrong now.</returns>
     /// <exception cref="ClusterException">The kernel cannot do that; nothing has changed then.</exception>
@@ -151,7 +151,7 @@ public sealed class ClusterNetwork(ClusterSpec spec)
         return faults;
     }
 
-    /// <summary>Has what was started on a host feel its slow disk, too.</summary>
+    /// <summary>Applies a host's disk throttling to newly started processes.</summary>
     public void HoldToFaults(Host host)
     {
         if (Faults.Of(host.Name).DiskDelay > TimeSpan.Zero)
@@ -183,7 +183,7 @@ public sealed class ClusterNetwork(ClusterSpec spec)
 
     private static string NotesOf(int subnet) => Path.Combine(Notes, subnet.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Takes everything away that a cluster's network was made of.</summary>
+    /// <summary>Removes a cluster's entire network.</summary>
     /// <param name="subnet">The cluster's.</param>
     public static void Remove(int subnet)
     {

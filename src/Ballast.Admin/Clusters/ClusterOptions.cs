@@ -41,7 +41,7 @@ public sealed record ClusterOptions
     /// <summary>Stacked: one on each control plane. External: three, whatever the number of control planes.</summary>
     public int EtcdMembers => Topology == Topology.Stacked ? ControlPlanes : 3;
 
-    /// <summary>Throws for what cannot be, and returns sentences for what can but should not.</summary>
+    /// <summary>Throws for invalid options and returns warnings for inadvisable ones.</summary>
     /// <exception cref="ClusterException">With the reason and what would be right.</exception>
     public IReadOnlyList<string> Check()
     {

@@ -5,9 +5,9 @@ using Ballast.Client;
 namespace Ballast.Admin.Clusters;
 
 /// <summary>
-/// Makes hosts on this machine what they are, with the phases of <c>init</c> on the first control plane and those of <c>join</c> on all
-/// others. Hosts run side by side; <see cref="WriteAsync"/>, <see cref="StartAsync"/>, <see cref="ReadyAsync"/> and
-/// <see cref="FinishAsync"/> are the parts between which they wait for each other.
+/// Provisions hosts on this machine, with the phases of <c>init</c> on the first control plane and those of <c>join</c> on all others.
+/// Hosts run in parallel; <see cref="WriteAsync"/>, <see cref="StartAsync"/>, <see cref="ReadyAsync"/> and <see cref="FinishAsync"/> are
+/// the parts between which they wait for each other.
 /// </summary>
 public sealed class ClusterPhases : IDisposable
 {
@@ -17,10 +17,10 @@ public sealed class ClusterPhases : IDisposable
     /// <param name="hosts">Those that are to be made; load balancers in front are none.</param>
     /// <param name="directory">The cluster's folder.</param>
     /// <param name="program">Full path of the ballast executable.</param>
-    /// <param name="steps">Told of warnings.</param>
+    /// <param name="steps">Notified of warnings.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="patience">How long a phase may wait; null where the caller sees to it.</param>
-    /// <param name="fence">Of a caller who sees to it that no other host is changed.</param>
+    /// <param name="patience">How long a phase may wait; null if the caller enforces a timeout.</param>
+    /// <param name="fence">The fence of a caller that holds the change lock.</param>
     public ClusterPhases(
         ClusterSpec spec,
         IEnumerable<ClusterHost> hosts,
@@ -97,7 +97,7 @@ public sealed class ClusterPhases : IDisposable
             context.Dispose();
     }
 
-    /// <summary>The machine is one for all of them, and has been looked at.</summary>
+    /// <summary>All hosts share one machine, which has already been checked.</summary>
     private static IReadOnlyList<IPhase> PhasesOf(ClusterHost host, bool isFirst) =>
         [
             .. (

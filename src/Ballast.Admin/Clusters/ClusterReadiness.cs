@@ -6,8 +6,10 @@ using k8s.Autorest;
 
 namespace Ballast.Admin.Clusters;
 
-/// <summary>Waits until the parts of a cluster are ready. Each wait returns a few words on what it found; <see cref="Waiting"/> names what
-/// is missing yet.</summary>
+/// <summary>
+/// Waits until the parts of a cluster are ready. Each wait returns a few words on what it found; <see cref="Waiting"/> names
+/// what is missing yet.
+/// </summary>
 public sealed class ClusterReadiness : IDisposable
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(200);
@@ -31,10 +33,12 @@ public sealed class ClusterReadiness : IDisposable
     /// <summary>What the current wait is for, as one clause.</summary>
     public string Waiting => string.Join(", ", new[] { _hosts?.Waiting ?? "", _missing }.Where(part => part.Length > 0));
 
-    /// <summary>Every API server answers /readyz, and so does the endpoint where its load balancers are hosts of the cluster; each of those
-    /// takes connections.</summary>
+    /// <summary>
+    /// Every API server answers /readyz, and so does the endpoint if its load balancers are hosts of the cluster; each of
+    /// those takes connections.
+    /// </summary>
     /// <param name="hosts">The control planes, and maybe others.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public async Task<string> ApiServersAsync(ClusterPhases hosts, CancellationToken cancel)
     {
         _hosts = hosts;

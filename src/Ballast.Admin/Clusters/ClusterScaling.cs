@@ -6,13 +6,12 @@ using k8s.Models;
 namespace Ballast.Admin.Clusters;
 
 /// <summary>
-/// Adds the hosts that a running cluster lacks, and takes out those that it has too many of, one at a time. A host comes in with the phases
-/// of <c>join</c> and leaves as <c>reset</c> takes one out: its member of etcd without ever a quorum less, its API server after the last
-/// request. The spec says after each host how far it is: run again it goes on.
+/// Scales a running cluster up or down, one host at a time. Hosts are added with the phases of <c>join</c> and removed as by <c>reset</c>,
+/// without losing quorum and after the API server has drained. Progress is saved in the spec after each host, so a rerun resumes.
 /// </summary>
 /// <param name="directory">The cluster's folder.</param>
 /// <param name="program">Full path of the ballast executable.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 internal sealed class ClusterScaling(ClusterDirectory directory, string program, ISteps steps, TimeProvider time)
 {

@@ -53,7 +53,7 @@ public sealed record ClusterSpec
     /// <summary>The third number of all addresses: <see cref="Network"/>.<see cref="Subnet"/>.N.</summary>
     public required int Subnet { get; init; }
 
-    /// <summary>The first two numbers of all addresses; those of loopback where the hosts have no network.</summary>
+    /// <summary>The first two numbers of all addresses; those of loopback if the hosts have no network.</summary>
     public string Network { get; init; } = HostRange.Loopback;
 
     /// <summary>Whether each host is a network namespace.</summary>
@@ -67,14 +67,16 @@ public sealed record ClusterSpec
     /// <summary>In the order they are started.</summary>
     public required IReadOnlyList<ClusterHost> Hosts { get; init; }
 
-    /// <summary>Further flags by component, as the last <c>upgrade</c> left them; null where there was none.</summary>
+    /// <summary>Extra flags by component, as the last <c>upgrade</c> left them; null if there was none.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<KeyValuePair<string, string>>>? ExtraArguments { get; init; }
 
     /// <summary>Hosts that are being added and are not complete yet, by name; null for none.</summary>
     public IReadOnlyList<string>? Joining { get; init; }
 
-    /// <summary>What a host is told about itself. Its pods get their addresses from a part of
-    /// <see cref="ClusterConfiguration.DefaultPodSubnet"/> that is its own whatever other hosts come and go.</summary>
+    /// <summary>
+    /// A host's own settings. Its pods get their addresses from a part of <see cref="ClusterConfiguration.DefaultPodSubnet"/> that is its
+    /// own whatever other hosts come and go.
+    /// </summary>
     public static HostConfiguration SettingsOf(ClusterHost host) =>
         new()
         {
@@ -108,18 +110,18 @@ public sealed record ClusterSpec
     /// <summary>What leads clients to the API servers.</summary>
     public LoadBalancerKind LoadBalancer { get; init; }
 
-    /// <summary>Where an external load balancer takes clients, <c>HOST:PORT</c>; null where it is one of the hosts.</summary>
+    /// <summary>Where an external load balancer takes clients, <c>HOST:PORT</c>; null if it is one of the hosts.</summary>
     public string? ControlPlaneEndpoint { get; init; }
 
-    /// <summary>The load balancers' hosts; none where it is external.</summary>
+    /// <summary>The load balancers' hosts; none if it is external.</summary>
     [JsonIgnore]
     public IEnumerable<ClusterHost> Fronts => Hosts.Where(h => h.Role == HostRole.LoadBalancer);
 
-    /// <summary>The first of them; null where it is external.</summary>
+    /// <summary>The first of them; null if it is external.</summary>
     [JsonIgnore]
     public ClusterHost? Front => Fronts.FirstOrDefault();
 
-    /// <summary>The address that the load balancers share, with its prefix; null where there is one, or none.</summary>
+    /// <summary>The address that the load balancers share, with its prefix; null if there is one, or none.</summary>
     [JsonIgnore]
     public string? VirtualAddress => HasNetwork && Front is not null ? $"{FrontAddress}/24" : null;
 
@@ -136,7 +138,7 @@ public sealed record ClusterSpec
     [JsonIgnore]
     public IReadOnlyList<string> ApiServers => [.. ControlPlaneHosts.Select(h => $"{h.Address}:{ClusterConfiguration.DefaultPort}")];
 
-    /// <summary>As hosts that join one by one would be told.</summary>
+    /// <summary>The configuration that individually joining hosts would get.</summary>
     [JsonIgnore]
     public ClusterConfiguration Configuration =>
         (ExtraArguments ?? new Dictionary<string, IReadOnlyList<KeyValuePair<string, string>>>()).Aggregate(
@@ -185,7 +187,7 @@ public sealed record ClusterSpec
         };
     }
 
-    /// <summary>For other numbers of hosts: what is missing is joining, what is too much is leaving.</summary>
+    /// <summary>The spec for new host counts: missing hosts are joining, surplus hosts are leaving.</summary>
     public ClusterSpec Scaled(int controlPlanes, int workers)
     {
         var missing = Missing(HostRole.ControlPlane, controlPlanes).Concat(Missing(HostRole.Worker, workers)).ToList();

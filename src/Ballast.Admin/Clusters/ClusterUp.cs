@@ -10,21 +10,20 @@ using Ballast.Admin.Rollouts;
 namespace Ballast.Admin.Clusters;
 
 /// <summary>
-/// Makes a cluster on this machine, or repairs one: its hosts run the phases of <c>init</c> and <c>join</c> side by side, so what exists is
-/// kept, and what is missing or stopped is made and started. Ends when every
-/// control-plane pod and
-/// every node is Ready and the load balancer answers.
+/// Creates a cluster on this machine, or repairs one: its hosts run the phases of <c>init</c> and <c>join</c> in parallel, so what exists
+/// is kept, and what is missing or stopped is created and started. Returns when every control-plane pod and every node is Ready and the
+/// load balancer answers.
 /// </summary>
 /// <param name="directory">The cluster's folder.</param>
 /// <param name="program">Full path of the ballast executable, which the hosts' daemons run.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps steps, TimeProvider time)
 {
     /// <param name="options">What was asked for.</param>
     /// <param name="given">Names of the options that the user gave: an existing cluster must agree with those.</param>
     /// <param name="wait">How long all the waiting may take together.</param>
-    /// <param name="cancel">Stops where it is; a later <c>up</c> goes on from there.</param>
+    /// <param name="cancel">Cancels the operation; a later <c>up</c> continues from there.</param>
     /// <exception cref="ClusterException">One sentence that says what stands in the way.</exception>
     public async Task<ClusterSpec> RunAsync(ClusterOptions options, IReadOnlySet<string> given, TimeSpan wait, CancellationToken cancel)
     {
@@ -184,7 +183,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         static string Words(object? value) => value?.ToString()!.ToLowerInvariant() ?? "none";
     }
 
-    /// <summary>A member that comes back with an empty folder under its old name would vote with a memory it has lost.</summary>
+    /// <summary>A member that comes back with an empty folder under its old name would vote without the log it once acknowledged.</summary>
     private void RefuseLostData(ClusterSpec spec)
     {
         var lost = spec.EtcdHosts.Where(h => !Directory.Exists(Path.Combine(directory.Paths(h).EtcdData, "member"))).ToArray();
@@ -248,8 +247,9 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         return $"{spec.Hosts.Count} hosts in {directory.Path}";
     }
 
-    /// <summary>A manifest names the build that an upgrade took its component to; where that build is gone, this one takes its
-    /// place.</summary>
+    /// <summary>
+    /// A manifest names the build that an upgrade took its component to; if that build is gone, this one takes its place.
+    /// </summary>
     private void MendPrograms(ClusterSpec spec, ClusterHost host)
     {
         var self = directory.HostOf(host);
@@ -269,7 +269,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
     {
         foreach (var front in spec.Fronts)
             await new FrontChange(spec, front, directory, program, time).RunAsync(cancel);
-        // What goes on in a namespace that has lost its name can be reached by nobody.
+        // Processes in a namespace that has lost its name are unreachable.
         var lost = spec.Hosts.Where(h => new FileInfo(directory.Paths(h).NetworkNamespace).LinkTarget is { } name && !File.Exists(name));
         await Task.WhenAll(lost.Select(h => directory.Processes(h).KillAsync(time, cancel)));
         if (spec.HasNetwork)

@@ -4,8 +4,10 @@ using Ballast.Admin.Setup;
 
 namespace Ballast.Admin.Clusters;
 
-/// <summary>Takes a load balancer in front of a cluster to what the spec says: its credentials, the other program, or other API servers
-/// where it cannot follow them by itself.</summary>
+/// <summary>
+/// Reconciles a front load balancer with the spec: its credentials, its implementation, and its API server list if it cannot
+/// discover them itself.
+/// </summary>
 /// <param name="spec">The cluster.</param>
 /// <param name="front">The load balancer's host.</param>
 /// <param name="directory">The cluster's folder.</param>

@@ -6,14 +6,16 @@ using Ballast.Admin.Prerequisites;
 
 namespace Ballast.Admin.Clusters;
 
-/// <summary>HAProxy as the load balancer of a cluster on this machine: its configuration, and the daemon that runs with it. It cannot
-/// follow the API servers by itself, and is told when they change.</summary>
+/// <summary>
+/// HAProxy as the load balancer of a cluster on this machine: its configuration, and the daemon that runs with it. It cannot follow the API
+/// servers by itself, and is reconfigured when they change.
+/// </summary>
 /// <param name="spec">The cluster.</param>
 /// <param name="host">The load balancer's host.</param>
 /// <param name="paths">Its files.</param>
 public sealed class HAProxyFront(ClusterSpec spec, ClusterHost host, HostPaths paths)
 {
-    /// <summary>One that has been replaced ends then, whatever is still open there: a watch would keep it for hours.</summary>
+    /// <summary>When a replaced process exits, even with open connections. A watch would otherwise keep it alive for hours.</summary>
     private static readonly TimeSpan UntilReplaced = TimeSpan.FromSeconds(15);
 
     public static IReadOnlyList<string> Packages { get; } = ["haproxy"];
@@ -35,7 +37,7 @@ public sealed class HAProxyFront(ClusterSpec spec, ClusterHost host, HostPaths p
             ]
         );
 
-    /// <summary>Writes its configuration, where it is another one.</summary>
+    /// <summary>Writes its configuration if it has changed.</summary>
     public void Configure()
     {
         AtomicFile.Folder(Path.GetDirectoryName(paths.HAProxyPid)!);
@@ -53,7 +55,7 @@ public sealed class HAProxyFront(ClusterSpec spec, ClusterHost host, HostPaths p
             AtomicFile.Write(paths.HAProxyConfig, text, AtomicFile.Public);
     }
 
-    /// <summary>Reloads where what runs is older than its configuration: whoever wrote that may have died then.</summary>
+    /// <summary>Reloads if the running process is older than its configuration: the writer may have died before reloading.</summary>
     public void ReloadOld()
     {
         var processes = new HostProcesses(paths).List().Where(p => p.Component == HostBalancer.Component).ToList();
@@ -61,8 +63,10 @@ public sealed class HAProxyFront(ClusterSpec spec, ClusterHost host, HostPaths p
             Reload(paths);
     }
 
-    /// <summary>Takes what runs to its configuration and the CA as they are on disk: new processes take over the sockets, and no client is
-    /// turned away. Nothing where it does not run.</summary>
+    /// <summary>
+    /// Reloads the configuration and the CA from disk: new processes take over the sockets, and no client is rejected. Does nothing if
+    /// HAProxy is not running.
+    /// </summary>
     public static void Reload(HostPaths paths)
     {
         if (

@@ -3,11 +3,10 @@ using Ballast.Admin.LoadBalancers;
 
 namespace Ballast.Admin.Clusters;
 
-/// <summary>The daemons of a host: a load balancer, and who holds the address that it shares with others; the kubelet on all other
-/// hosts.</summary>
+/// <summary>A host's daemons: the load balancer and the virtual IP holder on load balancer hosts, the kubelet on all others.</summary>
 public sealed class HostDaemons(ClusterSpec spec, ClusterHost host, HostPaths paths, string program)
 {
-    /// <summary>Starts it unless it runs, and plugs the host in. True where it was started.</summary>
+    /// <summary>Starts it unless it runs, and plugs the host in. True if it was started.</summary>
     public bool EnsureRunning()
     {
         if (!spec.HasNetwork)
@@ -27,7 +26,7 @@ public sealed class HostDaemons(ClusterSpec spec, ClusterHost host, HostPaths pa
         return Daemon().EnsureRunning(paths);
     }
 
-    /// <summary>Who holds the address that the load balancers share.</summary>
+    /// <summary>The daemon that holds the load balancers' shared address.</summary>
     public const string VirtualAddressHolder = "virtual-address";
 
     /// <summary>The names of a host's daemons, whatever programs do it.</summary>

@@ -3,23 +3,23 @@ using System.Text;
 
 namespace Ballast.Admin.Clusters;
 
-/// <summary>What is wrong on purpose with a host: its link to the others, or its disk.</summary>
+/// <summary>A fault injected into a host's network link or disk.</summary>
 /// <param name="Host">The host.</param>
 public sealed record HostFault(string Host)
 {
-    /// <summary>Nobody hears it, and it hears nobody.</summary>
+    /// <summary>Isolated from everything, in both directions.</summary>
     public bool IsCutOff { get; init; }
 
     /// <summary>As above, for these hosts alone.</summary>
     public IReadOnlyList<string> CutOffFrom { get; init; } = [];
 
-    /// <summary>So much later it hears the others.</summary>
+    /// <summary>Added latency on incoming packets.</summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>Of a thousand packets to it, and of as many from it, so many are lost.</summary>
+    /// <summary>Packets lost per thousand, in each direction.</summary>
     public int LostPerMille { get; init; }
 
-    /// <summary>Each write to its disk takes so long.</summary>
+    /// <summary>Latency of each disk write.</summary>
     public TimeSpan DiskDelay { get; init; }
 
     internal bool IsNone => !IsCutOff && CutOffFrom.Count == 0 && Delay == TimeSpan.Zero && LostPerMille == 0 && DiskDelay == TimeSpan.Zero;
@@ -45,12 +45,12 @@ public sealed record HostFault(string Host)
         );
 }
 
-/// <summary>All that is wrong on purpose in a cluster, one fault a host.</summary>
+/// <summary>All faults injected into a cluster, one entry per host.</summary>
 public sealed record HostFaults(IReadOnlyList<HostFault> All)
 {
     public static HostFaults None { get; } = new([]);
 
-    /// <summary>Cuts a host off from others; from everybody, and this machine, where none are named.</summary>
+    /// <summary>Cuts a host off from others; from everyone, and this machine, if none are named.</summary>
     public HostFaults Partition(string host, IReadOnlyList<string> from) =>
         Change(host, fault =>
             from.Count == 0 ? fault with { IsCutOff = true } : fault with { CutOffFrom = [.. fault.CutOffFrom.Union(from)] }
@@ -59,7 +59,7 @@ public sealed record HostFaults(IReadOnlyList<HostFault> All)
     public HostFaults Slow(string host, TimeSpan delay, int lostPerMille, TimeSpan diskDelay = default) =>
         Change(host, fault => fault with { Delay = delay, LostPerMille = lostPerMille, DiskDelay = diskDelay });
 
-    /// <summary>What is wrong with a host; nothing where it has no fault.</summary>
+    /// <summary>What is wrong with a host; nothing if it has no fault.</summary>
     internal HostFault Of(string host) => All.FirstOrDefault(f => f.Host == host) ?? new(host);
 
     /// <summary>Nothing is wrong any more between a host and the others.</summary>
@@ -70,8 +70,9 @@ public sealed record HostFaults(IReadOnlyList<HostFault> All)
                 .Where(f => !f.IsNone),
         ]);
 
-    /// <summary>What the switch does about them, for <c>nft -f</c>: takes the place of all rules that are there. Its ports are called like
-    /// the hosts.</summary>
+    /// <summary>
+    /// What the switch does about them, for <c>nft -f</c>: replaces all rules that are there. Its ports are called like the hosts.
+    /// </summary>
     public string Rules()
     {
         var rules = new StringBuilder();

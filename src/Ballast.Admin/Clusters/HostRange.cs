@@ -28,7 +28,7 @@ public static class HostRange
     /// <param name="network">Its first two numbers.</param>
     public static IPNetwork Of(string network) => IPNetwork.Parse($"{network}.0.0/16");
 
-    /// <summary>The first two numbers of the first range that is free; null where none is.</summary>
+    /// <summary>The first two numbers of the first range that is free; null if none is.</summary>
     /// <param name="routes">What <c>ip route show table all</c> says.</param>
     public static string? Free(string routes)
     {

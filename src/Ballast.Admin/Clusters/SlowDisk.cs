@@ -5,8 +5,7 @@ using Ballast.Admin.Hosts;
 namespace Ballast.Admin.Clusters;
 
 /// <summary>
-/// Makes the disk slow for the processes of one host: the kernel lets a control group write so many times a second and no more. Both
-/// versions of control groups can do it. Reads, and what is written without waiting for the disk, stay as fast as they are.
+/// Throttles one host's disk with a cgroup limit on write IOPS (cgroup v1 or v2). Reads and buffered writes are unaffected.
 /// </summary>
 /// <param name="subnet">The cluster's.</param>
 /// <param name="host">The host.</param>
@@ -14,7 +13,7 @@ internal sealed class SlowDisk(int subnet, Host host)
 {
     private static readonly string[][] Mounts = [.. File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(' '))];
 
-    /// <summary>Where control groups are, and whether they are of the second version; null where none can limit writes.</summary>
+    /// <summary>Where control groups are, and whether they are of the second version; null if none can limit writes.</summary>
     private static readonly (string Folder, bool IsSecond)? Groups =
         Mounts.FirstOrDefault(m => m[^3] == "cgroup" && m[^1].Split(',').Contains("blkio")) is { } first ? (first[4], false)
         : Mounts.FirstOrDefault(m => m[^3] == "cgroup2") is { } second && IsLimiting(second[4]) ? (second[4], true)
@@ -24,7 +23,7 @@ internal sealed class SlowDisk(int subnet, Host host)
 
     private string Group => Path.Combine(Groups!.Value.Folder, Prefix(subnet) + host.Name);
 
-    /// <summary>From now on the host's writes go one after the other, and each takes so long; zero for as long as it does take.</summary>
+    /// <summary>Serializes the host's writes and gives each this latency; zero removes the limit.</summary>
     /// <exception cref="ClusterException">This machine's kernel, or its file system, cannot do that.</exception>
     public void Limit(TimeSpan write)
     {
@@ -52,7 +51,7 @@ internal sealed class SlowDisk(int subnet, Host host)
         Hold();
     }
 
-    /// <summary>Holds all processes that the host has now to the limit; what they start is held to it by itself.</summary>
+    /// <summary>Applies the limit to the host's current processes. Their children inherit it.</summary>
     public void Hold()
     {
         var held = new HashSet<int>();
@@ -92,7 +91,7 @@ internal sealed class SlowDisk(int subnet, Host host)
     private static bool IsLimiting(string folder) =>
         File.ReadAllText(Path.Combine(folder, "cgroup.controllers")).Split(' ', '\n').Contains("io");
 
-    /// <summary>The disk that etcd's data is on, <c>254:0</c>; null where it is on none, or on several.</summary>
+    /// <summary>The disk that etcd's data is on, <c>254:0</c>; null if it is on none, or on several.</summary>
     private string? Device()
     {
         var data = host.Paths.EtcdData + "/";
@@ -107,7 +106,7 @@ internal sealed class SlowDisk(int subnet, Host host)
 
     private static ClusterException Impossible(string why) => new($"this machine cannot slow down a host's disk: {why}");
 
-    /// <summary>The kernel wants to be told in one piece.</summary>
+    /// <summary>The kernel requires a single write.</summary>
     private static void Write(string file, string text)
     {
         using var stream = new FileStream(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);

@@ -6,9 +6,8 @@ using Ballast.Admin.Hosts;
 namespace Ballast.Admin.Clusters;
 
 /// <summary>
-/// Which cluster has which addresses, on the whole machine: a file a subnet, made exclusively, that names the cluster's folder. A
-/// claim whose folder is
-/// gone is free again.
+/// Which cluster has which addresses, on the whole machine: a file a subnet, made exclusively, that names the cluster's folder. A claim
+/// whose folder is gone is free again.
 /// </summary>
 public sealed class SubnetClaims(string folder)
 {
@@ -24,7 +23,7 @@ public sealed class SubnetClaims(string folder)
         );
 
     /// <summary>Makes <paramref name="path"/>, below which this user's files are, unless it is there.</summary>
-    /// <exception cref="ClusterException">It is another user's, who could put links in the place of these files.</exception>
+    /// <exception cref="ClusterException">It is another user's, who could put links in place of these files.</exception>
     internal static string OwnFolder(string path)
     {
         AtomicFile.Folder(path);

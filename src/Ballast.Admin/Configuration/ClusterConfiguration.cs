@@ -30,7 +30,7 @@ public sealed record ClusterConfiguration
 
     public KeyAlgorithm KeyAlgorithm { get; init; }
 
-    /// <summary>Further names and addresses in the API servers' certificates.</summary>
+    /// <summary>Extra names and addresses in the API servers' certificates.</summary>
     public IReadOnlyList<string> CertSans { get; init; } = [];
 
     /// <summary>Flags of kube-apiserver; each wins over the one of the same name.</summary>
@@ -42,13 +42,13 @@ public sealed record ClusterConfiguration
 
     public IReadOnlyList<KeyValuePair<string, string>> EtcdArguments { get; init; } = [];
 
-    /// <summary>Null where etcd is on the control planes.</summary>
+    /// <summary>Null if etcd is on the control planes.</summary>
     public ExternalEtcd? ExternalEtcd { get; init; }
 
     /// <summary>The components that can be given flags.</summary>
     public static IReadOnlyList<string> Components { get; } = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd"];
 
-    /// <summary>A component's further flags.</summary>
+    /// <summary>A component's extra flags.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> ArgumentsOf(string component) =>
         component switch
         {
@@ -102,7 +102,7 @@ public sealed record ClusterConfiguration
     }
 
     /// <summary>With a port, whatever was given.</summary>
-    /// <exception cref="ClusterException">The port is none.</exception>
+    /// <exception cref="ClusterException">The port is invalid.</exception>
     public static string WithPort(string endpoint, int port = DefaultPort)
     {
         if (IPAddress.TryParse(endpoint, out var address))
@@ -176,7 +176,7 @@ public sealed record ClusterConfiguration
         }
     }
 
-    /// <summary>As <see cref="Render"/> wrote it.</summary>
+    /// <summary>Like <see cref="Render"/> wrote it.</summary>
     /// <param name="text">The document.</param>
     /// <param name="source">Where it is from, for messages.</param>
     public static ClusterConfiguration Parse(string text, string source)

@@ -12,8 +12,8 @@ internal static class ConfigurationFile
     /// <summary>Other programs' parts of the file.</summary>
     private static readonly string[] Elsewhere = ["KubeletConfiguration", "KubeProxyConfiguration"];
 
-    /// <returns>A document for each of <paramref name="kinds"/>, empty where the file has none.</returns>
-    /// <exception cref="ClusterException">The file cannot be read, is no YAML, or holds another kind.</exception>
+    /// <returns>A document for each of <paramref name="kinds"/>, empty if the file has none.</returns>
+    /// <exception cref="ClusterException">The file cannot be read, is not valid YAML, or holds another kind.</exception>
     public static IReadOnlyDictionary<string, ConfigurationNode> Read(string path, params string[] kinds)
     {
         string text;

@@ -5,8 +5,7 @@ namespace Ballast.Admin.Configuration;
 
 /// <summary>
 /// A mapping of a configuration file. It remembers which of its fields were asked for: whatever is left in the end is a field that is not
-/// supported, and is
-/// refused by its path, because a setting that is not honoured must not look as if it were.
+/// supported, and is refused by its path, because a setting that is not honoured must not look as if it were.
 /// </summary>
 internal sealed class ConfigurationNode(string file, string path, YamlMappingNode? node)
 {
@@ -15,7 +14,7 @@ internal sealed class ConfigurationNode(string file, string path, YamlMappingNod
 
     public bool IsPresent => node is not null;
 
-    /// <summary>Null where it is not there, or null.</summary>
+    /// <summary>Null if it is not there, or null.</summary>
     public string? Text(string name) =>
         Value(name) switch
         {
@@ -85,14 +84,14 @@ internal sealed class ConfigurationNode(string file, string path, YamlMappingNod
 
     public string Required(string name) => Text(name) ?? throw new ClusterException($"{file}: {PathOf(name)} is missing", 2);
 
-    /// <summary>Fields of kubeadm's that say nothing to Ballast and change nothing: images are not pulled, for instance.</summary>
+    /// <summary>kubeadm fields that have no effect in Ballast. Images are not pulled, for instance.</summary>
     public void Ignore(params ReadOnlySpan<string> names)
     {
         foreach (var name in names)
             _known.Add(name);
     }
 
-    /// <exception cref="ClusterException">Here or below is a field that nobody asked for.</exception>
+    /// <exception cref="ClusterException">This node or a descendant has an unsupported field.</exception>
     public void RefuseTheRest()
     {
         foreach (var key in node?.Children.Keys ?? [])

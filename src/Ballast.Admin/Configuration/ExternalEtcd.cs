@@ -3,7 +3,7 @@ using Ballast.Etcd;
 
 namespace Ballast.Admin.Configuration;
 
-/// <summary>An etcd that runs elsewhere and is looked after by somebody else: kubeadm's <c>etcd.external</c>.</summary>
+/// <summary>An etcd that runs elsewhere and is looked after by someone else: kubeadm's <c>etcd.external</c>.</summary>
 /// <param name="Endpoints">The client URL of every member.</param>
 /// <param name="CaFile">Signs what the members serve. As the other two a path of the host, below its root folder.</param>
 /// <param name="CertFile">What the API server shows them.</param>
@@ -15,8 +15,8 @@ public sealed record ExternalEtcd(IReadOnlyList<string> Endpoints, string CaFile
 
     private static string On(HostPaths paths, string file) => Path.Combine(paths.Root, file.TrimStart('/'));
 
-    /// <summary>Null where the file has none.</summary>
-    /// <exception cref="ClusterException">Something of it is missing, or is no URL.</exception>
+    /// <summary>Null if the file has none.</summary>
+    /// <exception cref="ClusterException">Something of it is missing, or is not a URL.</exception>
     internal static ExternalEtcd? From(ConfigurationNode etcd)
     {
         var external = etcd.Child("external");
@@ -24,7 +24,7 @@ public sealed record ExternalEtcd(IReadOnlyList<string> Endpoints, string CaFile
             return null;
         if (etcd.Child("local").IsPresent)
             throw etcd.Wrong("external", "cannot be combined with etcd.local: etcd is either on the control planes or elsewhere");
-        // The members are met with mutual TLS, and not at all without.
+        // Members are only ever contacted over mutual TLS.
         foreach (var file in new[] { "caFile", "certFile", "keyFile" })
         {
             if (!external.Required(file).StartsWith('/'))

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Ballast.Admin.Configuration;
 
-/// <summary>What one host is told about itself: kubeadm's <c>nodeRegistration</c> and <c>localAPIEndpoint</c>.</summary>
+/// <summary>One host's own settings: kubeadm's <c>nodeRegistration</c> and <c>localAPIEndpoint</c>.</summary>
 public sealed record HostConfiguration
 {
     /// <summary>The node's name; empty for the machine's.</summary>

@@ -3,17 +3,17 @@ using Ballast.ComponentBase.Flags;
 
 namespace Ballast.Admin.Configuration;
 
-/// <summary>What <c>init</c> is told: kubeadm's InitConfiguration and ClusterConfiguration, as far as they are supported.</summary>
+/// <summary>The input of <c>init</c>: kubeadm's InitConfiguration and ClusterConfiguration, as far as they are supported.</summary>
 public sealed record InitConfiguration
 {
     public ClusterConfiguration Cluster { get; init; } = new();
 
     public HostConfiguration Host { get; init; } = new();
 
-    /// <summary>Tokens to make; one is made up where there is none.</summary>
+    /// <summary>Tokens to create; one is generated if there are none.</summary>
     public IReadOnlyList<BootstrapToken> Tokens { get; init; } = [];
 
-    /// <summary>The key that <c>upload-certs</c> encrypts with, in hexadecimal; made up where empty.</summary>
+    /// <summary>The key that <c>upload-certs</c> encrypts with, in hexadecimal; generated if empty.</summary>
     public string CertificateKey { get; init; } = "";
 
     public IReadOnlyList<string> SkipPhases { get; init; } = [];

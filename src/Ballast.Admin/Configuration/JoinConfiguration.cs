@@ -1,6 +1,6 @@
 namespace Ballast.Admin.Configuration;
 
-/// <summary>What <c>join</c> is told: kubeadm's JoinConfiguration, as far as it is supported.</summary>
+/// <summary>The input of <c>join</c>: kubeadm's JoinConfiguration, as far as it is supported.</summary>
 public sealed record JoinConfiguration
 {
     public HostConfiguration Host { get; init; } = new();

@@ -11,8 +11,7 @@ public static class ClusterEtcd
 {
     /// <summary>
     /// A client of every member, with the certificate that kubeadm makes for health checks, which etcd trusts with everything. Dial
-    /// attempts end after 3 s, so
-    /// that a dead member does not hold up a command. The caller disposes of it.
+    /// attempts end after 3 s, so that a dead member does not hold up a command. The caller disposes of it.
     /// </summary>
     /// <param name="endpoints">The members' client URLs.</param>
     /// <param name="paths">A host with a member, which has that certificate.</param>
@@ -47,14 +46,14 @@ public static class ClusterEtcd
                 ?? ControlPlaneManifests.DefaultEtcdPrefix
             : ControlPlaneManifests.DefaultEtcdPrefix;
 
-    /// <summary>A member's client URL, as its static pod carries it; null where it does not.</summary>
+    /// <summary>A member's client URL, as its static pod carries it; null if it does not.</summary>
     public static Uri? UrlOf(V1Pod pod) =>
         pod.Metadata.Annotations?.TryGetValue(ControlPlaneManifests.EtcdUrlAnnotation, out var url) == true ? new Uri(url) : null;
 
     /// <summary>The client URLs of the cluster's stacked members, as their static pods carry them.</summary>
     /// <param name="api">Any administrator's client.</param>
     /// <param name="except">A host whose member is not meant.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public static async Task<IReadOnlyList<Uri>> MembersOfAsync(ApiClient api, string except, CancellationToken cancel)
     {
         var pods = await api.Resources<V1Pod>()

@@ -3,10 +3,7 @@ using Ballast.Etcd;
 
 namespace Ballast.Admin.EtcdQuorum;
 
-/// <summary>
-/// Who belongs to the quorum. Every change is safe to repeat: what is already so is left so. Nothing here takes the quorum below what
-/// writes need.
-/// </summary>
+/// <summary>Manages etcd membership. Every change is idempotent, and none drops the cluster below quorum.</summary>
 /// <param name="etcd">A client of every member.</param>
 /// <param name="time">The clock of waits.</param>
 public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
@@ -26,7 +23,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
             || etcd.Endpoints.Where(e => !members.Any(m => m.ClientUrls.Contains(e.OriginalString))).ToList() is not { Count: > 0 } others
         )
             return asked;
-        // Some endpoints are other names of members, such as that of an external etcd: who answers there says who it is.
+        // Some endpoints are aliases, such as those of an external etcd. The responding member identifies itself.
         var answers = await Task.WhenAll(
             others.Select(async endpoint => (Endpoint: endpoint, Status: await AnswerAsync(endpoint, cancel)))
         );
@@ -42,7 +39,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
         ];
     }
 
-    /// <summary>Adds a member as a learner, which cannot hurt the quorum. Where it is a member already, that one is returned.</summary>
+    /// <summary>Adds a member as a learner, which cannot hurt the quorum. If it is a member already, that one is returned.</summary>
     /// <exception cref="EtcdException">etcd refuses, for instance because another learner has not been promoted yet.</exception>
     public async Task<EtcdMember> AddAsync(string peerUrl, CancellationToken cancel) =>
         await OnceSettledAsync(
@@ -72,17 +69,17 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
             }
             catch (EtcdException)
             {
-                // It has not started, or not caught up: both end by themselves. A lost answer is found by the look above.
+                // It has not started or not caught up; both are transient. The check above detects a lost response.
             }
             await Task.Delay(PollEvery, time, cancel);
         }
     }
 
-    /// <summary>Takes a member out for good. A leader hands over first, so that writes do not wait for an election.</summary>
+    /// <summary>Takes a member out permanently. A leader hands over first, so that writes do not wait for an election.</summary>
     /// <param name="which">Its name, or its id in hexadecimal.</param>
-    /// <param name="cancel">Gives up.</param>
-    /// <param name="force">Also where the rest would be no quorum.</param>
-    /// <exception cref="ClusterException">There is no such member, or the rest would be no quorum.</exception>
+    /// <param name="cancel">Cancels the operation.</param>
+    /// <param name="force">Remove it even if the remaining members would have no quorum.</param>
+    /// <exception cref="ClusterException">There is no such member, or the rest would have no quorum.</exception>
     public async Task<MemberStatus> RemoveAsync(string which, CancellationToken cancel, bool force = false)
     {
         var members = await AfterElectionAsync(cancel);
@@ -104,13 +101,13 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
         return member;
     }
 
-    /// <summary>Also where the member that was asked who belongs to them had not heard yet of one that was just added.</summary>
+    /// <summary>Also covers a queried member that has not yet heard of a newly added one.</summary>
     private static bool IsPassing(EtcdException e) =>
         e.Error is EtcdError.Unknown or EtcdError.Unavailable
         || e.Message.EndsWith("unhealthy cluster", StringComparison.Ordinal)
         || e.Message.Contains("already exist", StringComparison.Ordinal);
 
-    /// <summary>As <see cref="ListAsync"/>, after an election that is under way: for its second or two nobody knows a leader.</summary>
+    /// <summary>Like <see cref="ListAsync"/>, after an election that is in progress: for its second or two nobody knows a leader.</summary>
     public async Task<IReadOnlyList<MemberStatus>> AfterElectionAsync(CancellationToken cancel)
     {
         for (var start = time.GetTimestamp(); ; )
@@ -145,9 +142,9 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
     }
 
     /// <summary>
-    /// etcd changes no membership until its members have been connected for 5 s, and holds a change for 7 s that was under way when its
-    /// leader died: soon after
-    /// either it has to be asked again. <paramref name="change"/> looks first, so that an answer that was lost does no harm.
+    /// etcd changes no membership until its members have been connected for 5 s, and holds a change for 7 s that was in progress
+    /// when its leader died: soon after either it has to be asked again. <paramref name="change"/> looks first, so that an answer
+    /// that was lost does no harm.
     /// </summary>
     private async Task<T> OnceSettledAsync<T>(Func<Task<T>> change, CancellationToken cancel)
     {
@@ -203,7 +200,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
         {
             return With(silent, await etcd.Maintenance.StatusAsync(new Uri(silent.ClientUrl), cancel));
         }
-        // An address that the client was not told of is that of a member which came in meanwhile.
+        // An address unknown to the client belongs to a member that has just joined.
         catch (Exception failed) when (failed is EtcdException or Grpc.Core.RpcException or ArgumentException)
         {
             return silent with { Error = failed.Message };
@@ -222,7 +219,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
             Error = status.Leader == 0 ? "it sees no leader" : string.Join("; ", status.Errors),
         };
 
-    /// <summary>Null where nobody answers.</summary>
+    /// <summary>Null if nobody answers.</summary>
     private async Task<EtcdStatus?> AnswerAsync(Uri endpoint, CancellationToken cancel)
     {
         try

@@ -9,10 +9,9 @@ public sealed class EtcdUpkeep(EtcdClient etcd, TimeProvider time)
 
     /// <summary>
     /// Gives free space back to the file system, one member after the other and the leader last: a member serves nothing meanwhile. Stops
-    /// at the first that is not
-    /// healthy again afterwards.
+    /// at the first that is not healthy again afterwards.
     /// </summary>
-    /// <exception cref="ClusterException">A member is not healthy: none more may be made busy.</exception>
+    /// <exception cref="ClusterException">A member is unhealthy, so no other may be taken out of service.</exception>
     public async Task DefragmentAsync(ISteps steps, CancellationToken cancel)
     {
         foreach (var member in (await HealthyAsync("before the first", cancel)).OrderBy(m => m.Leader))
@@ -41,7 +40,7 @@ public sealed class EtcdUpkeep(EtcdClient etcd, TimeProvider time)
         }
         catch (EtcdException done) when (done.Error == EtcdError.Compacted)
         {
-            // Somebody was there first: what was asked for is so.
+            // Already compacted by someone else.
         }
         catch (EtcdException ahead) when (ahead.Error == EtcdError.FutureRevision)
         {
@@ -61,7 +60,7 @@ public sealed class EtcdUpkeep(EtcdClient etcd, TimeProvider time)
         return [.. alarms.Select(a => (members.First(m => m.Id == EtcdMembership.Text(a.MemberId)), a.Alarm))];
     }
 
-    /// <summary>Ends every alarm. One whose cause is still there comes back.</summary>
+    /// <summary>Clears all alarms. An alarm comes back if its cause persists.</summary>
     public async Task DisarmAsync(CancellationToken cancel) =>
         await etcd.Maintenance.DisarmAsync(AnyHealthy(await _membership.ListAsync(cancel)), cancel);
 

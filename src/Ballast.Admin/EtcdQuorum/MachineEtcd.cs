@@ -7,8 +7,7 @@ namespace Ballast.Admin.EtcdQuorum;
 
 /// <summary>
 /// How a command on a control plane that <c>init</c> or <c>join</c> made reaches the cluster's etcd, also while no API server answers: at
-/// first by what this host's manifests say, then by what the
-/// members say.
+/// first by what this host's manifests say, then by what the members say.
 /// </summary>
 public sealed class MachineEtcd
 {
@@ -75,7 +74,7 @@ public sealed class MachineEtcd
     public async Task<EtcdClient> ConnectAsync(CancellationToken cancel)
     {
         var known = Named.ToHashSet();
-        // This host's own first: where the quorum was made again without the others, those know of another one.
+        // This host's own first: if the quorum was recreated without the others, those know of another one.
         foreach (var urls in new[] { Servers.ToList(), [.. known] })
         {
             using var first = ClusterEtcd.Connect(urls, Tls, _time);

@@ -6,9 +6,9 @@ using Ballast.Etcd;
 namespace Ballast.Admin.EtcdQuorum;
 
 /// <summary>
-/// Makes a host's etcd a member of the quorum: first as a learner, which cannot hurt it, then, once it has caught up, with a vote. Members
-/// come in one at a time; an interrupted join
-/// goes on where it was, because the member is known by its peer URL. The host's kubelet runs by then.
+/// Makes a host's etcd a member of the quorum: first as a learner, which cannot hurt it, then, once it has caught up, with a vote.
+/// Members come in one at a time; an interrupted join continues where it was, because the member is known by its peer URL. The host's
+/// kubelet runs by then.
 /// </summary>
 /// <param name="etcd">A client of the members there are.</param>
 /// <param name="host">The host.</param>
@@ -40,7 +40,7 @@ public sealed class MemberJoin(EtcdClient etcd, Host host, HostFiles files, Time
             }
             catch (EtcdException)
             {
-                // Another member joins, or one elects: both end by themselves, and each step looks first.
+                // Another member is joining or an election is running. Both are transient, and each step checks the state first.
             }
             await Task.Delay(PollEvery, time, cancel);
         }
@@ -55,8 +55,9 @@ public sealed class MemberJoin(EtcdClient etcd, Host host, HostFiles files, Time
         return (await etcd.Members.ListAsync(cancel)).Count(m => !m.IsLearner);
     }
 
-    /// <summary>As long as the member has not started, its manifest says who the members are now: an earlier attempt may have written
-    /// others.</summary>
+    /// <summary>
+    /// As long as the member has not started, its manifest says who the members are now: an earlier attempt may have written others.
+    /// </summary>
     private async Task WriteManifestAsync(EtcdMember own, CancellationToken cancel)
     {
         var members = await _membership.AgreedAsync(all => all.Any(m => m.Id == own.Id), cancel);

@@ -5,17 +5,17 @@ using Ballast.Etcd;
 namespace Ballast.Admin.EtcdQuorum;
 
 /// <summary>
-/// Swaps a host's dead member for a new one, or gives a host one that has none. Each step looks at what is so before it acts: interrupted
-/// anywhere, the same command
-/// goes on. The old data is kept aside, and never used again: a member must not come back with a memory that it has lost part of.
+/// Replaces a host's dead member, or adds one to a host that has none. Each step checks the current state first, so rerunning an
+/// interrupted command resumes it. The old data is set aside and never reused: a member must not rejoin with part of its log missing.
 /// </summary>
 /// <param name="etcd">A client of the members of the quorum.</param>
 /// <param name="host">The host.</param>
 /// <param name="files">Its files.</param>
-/// <param name="startKubelet">Starts the host's kubelet where it does not run.</param>
-/// <param name="clusterAgain">What a further command must be given to find the cluster on this machine; null on a machine of its
-/// own.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="startKubelet">Starts the host's kubelet if it does not run.</param>
+/// <param name="clusterAgain">
+/// What a further command must be given to find the cluster on this machine; null on a machine of its own.
+/// </param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 public sealed class MemberReplacement(
     EtcdClient etcd,

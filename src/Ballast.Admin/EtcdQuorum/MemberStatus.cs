@@ -28,17 +28,18 @@ public sealed record MemberStatus(
     string Error
 )
 {
-    /// <summary>For people: the name, or where it has none yet, the peer URL.</summary>
+    /// <summary>For people: the name, or if it has none yet, the peer URL.</summary>
     public string Called => Name.Length > 0 ? Name : PeerUrl;
 
-    /// <summary>More is not what a busy cluster writes between two members' answers: the member is catching up, and no quorum can do
-    /// without it quickly.</summary>
+    /// <summary>
+    /// A larger lag cannot be explained by writes between two members' responses. The member is catching up and cannot yet
+    /// serve a quorum promptly.
+    /// </summary>
     private const long MostRevisionsBehind = 1000;
 
-    /// <summary>What stands against making another member busy: one that does not answer, or that has much to catch up. Null where all are
-    /// well.</summary>
+    /// <summary>Why no other member may be taken out of service: one is unresponsive or far behind. Null if all are healthy.</summary>
     /// <param name="members">All there are.</param>
-    /// <param name="which">Those that must be well.</param>
+    /// <param name="which">Those that must be healthy.</param>
     public static string? Trouble(IReadOnlyList<MemberStatus> members, Func<MemberStatus, bool> which)
     {
         if (members.FirstOrDefault(m => which(m) && !m.Healthy) is { } ill)

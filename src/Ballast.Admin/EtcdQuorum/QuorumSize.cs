@@ -17,13 +17,13 @@ public sealed record QuorumSize(int Voters, int Healthy)
     /// <summary>Whether writes are possible.</summary>
     public bool Holds => Voters > 0 && Healthy >= Needed;
 
-    /// <summary>Whether writes are possible, as far as anybody knows.</summary>
+    /// <summary>Whether writes are possible, as far as anyone knows.</summary>
     public bool MayHold => Voters > 0 && Healthy + Unknown >= Needed;
 
     /// <summary>How many more may fail before writes stop.</summary>
     public int MayFail => Math.Max(0, Healthy - Needed);
 
-    /// <summary>What is wrong, with the numbers; null where every member is healthy.</summary>
+    /// <summary>What is wrong, with the numbers; null if every member is healthy.</summary>
     public string? Trouble =>
         !MayHold ? $"etcd has no quorum: {Healthy} of {Voters} members answer, {AreNeeded}; writes are refused"
         : !Holds ? $"whether etcd has a quorum is unknown: {Unknown} of {Voters} members could not be asked in time"
@@ -34,7 +34,7 @@ public sealed record QuorumSize(int Voters, int Healthy)
     /// <param name="healthy">Whether that one is healthy.</param>
     public QuorumSize Without(bool healthy) => new(Voters - 1, Healthy - (healthy ? 1 : 0));
 
-    /// <summary>Why a voter must not be removed now, with the numbers; null where it may.</summary>
+    /// <summary>Why a voter must not be removed now, with the numbers; null if it may.</summary>
     /// <param name="name">Its name, for the sentence.</param>
     /// <param name="healthy">Whether it is healthy.</param>
     public string? RefusalToRemove(string name, bool healthy)

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Ballast.Admin.Files;
 
-/// <summary>Writes that are there whole or not at all: a temporary name beside the target, synced, then renamed.</summary>
+/// <summary>Atomic writes: a temporary file next to the target is synced, then renamed.</summary>
 public static partial class AtomicFile
 {
     /// <summary>Keys and whatever holds one: its owner alone.</summary>
@@ -55,7 +55,7 @@ public static partial class AtomicFile
             throw new IOException($"{path} cannot be made a link: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
-    /// <summary>Makes a folder that only its owner may enter, where it is not there yet.</summary>
+    /// <summary>Creates a folder that only its owner may enter, if it is not there yet.</summary>
     public static void Folder(string path) =>
         Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
 

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Ballast.Admin.Files;
 
-/// <summary>Whose a folder is. Where everybody may make folders, as in /tmp, its name says nothing.</summary>
+/// <summary>Checks who owns a directory. In a world-writable location such as /tmp, the name proves nothing.</summary>
 public static partial class FolderOwner
 {
     // Of linux/stat.h: struct statx is the same on every architecture.

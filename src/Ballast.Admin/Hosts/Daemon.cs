@@ -4,9 +4,8 @@ using Ballast.Admin.Files;
 namespace Ballast.Admin.Hosts;
 
 /// <summary>
-/// A program that is to run on a host as long as the host does. On a machine of its own systemd looks after it; elsewhere a small shell
-/// script in a session of its
-/// own starts it again whenever it ends. The script outlives the command that started it, and its terminal.
+/// A program that is to run on a host as long as the host does. On a machine of its own systemd supervises it; elsewhere a small shell
+/// script in a session of its own restarts it whenever it exits. The script outlives the command that started it, and its terminal.
 /// </summary>
 /// <param name="Name"><c>kubelet</c>.</param>
 /// <param name="Command">The program and its arguments.</param>
@@ -17,8 +16,7 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
     /// <summary>The file that keeps it running.</summary>
     public string FileOn(HostPaths paths) => SystemdUnit.IsUsedOn(paths) ? new SystemdUnit(this).File : paths.Supervisor(Name);
 
-    /// <summary>Writes the script, or the unit where systemd runs, and starts it, unless it runs already. True where it was
-    /// started.</summary>
+    /// <summary>Writes the script, or the unit if systemd runs, and starts it, unless it runs already. True if it was started.</summary>
     public bool EnsureRunning(HostPaths paths)
     {
         if (SystemdUnit.IsUsedOn(paths))
@@ -45,8 +43,7 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
     public bool Runs(HostPaths paths) =>
         new HostProcesses(paths).List().Any(p => p.Component == Name && p.Command().SequenceEqual(Command));
 
-    /// <summary>Takes it to this command: writes the file that keeps it running, ends what runs, and starts it. What it started itself goes
-    /// on.</summary>
+    /// <summary>Restarts the daemon with this command, after rewriting its script or unit. Its child processes keep running.</summary>
     public async Task RestartAsync(HostPaths paths, TimeProvider time, CancellationToken cancel)
     {
         if (SystemdUnit.IsUsedOn(paths))
@@ -54,8 +51,7 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
             new SystemdUnit(this).Restart();
             return;
         }
-        // A load balancer that is told to end takes no more clients and waits for those it has: here they are better off with the next one
-        // at once.
+        // On SIGTERM a load balancer stops accepting and drains. Here clients are better served by starting its replacement immediately.
         await new HostProcesses(paths).StopDaemonAsync(Name, Name == "load-balancer" ? TimeSpan.Zero : Grace, time, cancel);
         EnsureRunning(paths);
     }

@@ -4,9 +4,8 @@ using Ballast.Admin.Files;
 namespace Ballast.Admin.Hosts;
 
 /// <summary>
-/// Where etcd data waits, or is kept, beside that of a host: in folders that are called like its own and something more; inside of it where
-/// it is a mount point, for what
-/// moves has to stay on its disk. What moves is etcd's own folder, <c>member</c>.
+/// Where staged and old etcd data is kept: in suffixed siblings of the host's data directory, or inside it if it is a mount point, because
+/// moves must stay on one file system. Only etcd's <c>member</c> directory is moved.
 /// </summary>
 public static class EtcdDataFolders
 {
@@ -26,7 +25,7 @@ public static class EtcdDataFolders
     /// <summary>The data itself.</summary>
     public static string DataIn(string folder) => Path.Combine(folder, Member);
 
-    /// <summary>Moves the data, at once. Where there is none nothing happens.</summary>
+    /// <summary>Moves the data, at once. If there is none nothing happens.</summary>
     public static void Move(string from, string to)
     {
         if (!HasData(from))

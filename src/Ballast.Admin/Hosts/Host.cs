@@ -2,11 +2,12 @@ using System.Net;
 
 namespace Ballast.Admin.Hosts;
 
-/// <summary>A machine of a cluster, or what stands for one: its name, the address that its servers listen on, and where its files
-/// are.</summary>
+/// <summary>
+/// A machine of a cluster, or what stands for one: its name, the address that its servers listen on, and where its files are.
+/// </summary>
 public sealed record Host(string Name, IPAddress Address, HostPaths Paths)
 {
-    /// <summary>Where its servers listen that let in everybody: nobody reaches them from another machine.</summary>
+    /// <summary>Where its unauthenticated servers listen, unreachable from other machines.</summary>
     public IPAddress Loopback => LoopbackOf(Address);
 
     /// <summary>Hosts that share a machine have loopback addresses of their own.</summary>

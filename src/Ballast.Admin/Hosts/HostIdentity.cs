@@ -2,13 +2,13 @@ using System.Net;
 
 namespace Ballast.Admin.Hosts;
 
-/// <summary>Who a host is, as its files say.</summary>
+/// <summary>A host's identity, read from its files.</summary>
 public static class HostIdentity
 {
     /// <summary>A control plane has an API server.</summary>
     public static bool IsControlPlane(HostPaths paths) => File.Exists(paths.Manifest("kube-apiserver"));
 
-    /// <summary>The user of the kubelet's kubeconfig is its node; null where there is none.</summary>
+    /// <summary>The user of the kubelet's kubeconfig is its node; null if there is none.</summary>
     public static string? NodeName(HostPaths paths)
     {
         const string user = "user: system:node:";

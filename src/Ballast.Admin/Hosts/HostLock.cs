@@ -3,7 +3,7 @@ namespace Ballast.Admin.Hosts;
 /// <summary>Keeps a second command from changing the machine that it runs on.</summary>
 public static class HostLock
 {
-    /// <exception cref="ClusterException">Another command is at it, or a restore has to be finished first.</exception>
+    /// <exception cref="ClusterException">Another command holds the lock, or a restore has to be finished first.</exception>
     public static IDisposable Take(HostPaths paths)
     {
         var held = TakeWhileRestoring(paths);
@@ -19,7 +19,7 @@ public static class HostLock
         }
     }
 
-    /// <summary>As <see cref="Take"/>, for what may be done in the middle of a restore.</summary>
+    /// <summary>Like <see cref="Take"/>, for what may be done in the middle of a restore.</summary>
     public static IDisposable TakeWhileRestoring(HostPaths paths)
     {
         try

@@ -2,8 +2,7 @@ namespace Ballast.Admin.Hosts;
 
 /// <summary>
 /// Where things are on a host, below its root folder: <c>/</c> on a real machine, a folder of its own on each host of <c>ballast up</c>.
-/// Every path is the one
-/// that kubeadm uses.
+/// Every path is the one that kubeadm uses.
 /// </summary>
 public sealed record HostPaths(string Root)
 {
@@ -12,7 +11,7 @@ public sealed record HostPaths(string Root)
 
     public string Manifests => Path.Combine(Kubernetes, "manifests");
 
-    /// <summary>The keys of the CAs that are to follow, while they are replaced.</summary>
+    /// <summary>The keys of the replacement CAs, while they are replaced.</summary>
     public string CaRotation => Pki("ca-rotation");
 
     public string EtcdData => Path.Combine(Root, "var/lib/etcd");
@@ -29,13 +28,13 @@ public sealed record HostPaths(string Root)
 
     public string Logs => Path.Combine(Root, "var/log");
 
-    /// <summary>What HAProxy runs with, where it is the load balancer.</summary>
+    /// <summary>What HAProxy runs with, if it is the load balancer.</summary>
     public string HAProxyConfig => Path.Combine(Root, "etc/haproxy/haproxy.cfg");
 
     /// <summary>The id of HAProxy's first process, which starts the others.</summary>
     public string HAProxyPid => Path.Combine(Root, "run/haproxy.pid");
 
-    /// <summary>A link to the network namespace that the host is; not there where it has the machine's network.</summary>
+    /// <summary>A link to the network namespace that the host is; not there if it has the machine's network.</summary>
     public string NetworkNamespace => Path.Combine(Root, "run/ballast/netns");
 
     /// <summary>What the load balancer remembers.</summary>
@@ -47,7 +46,7 @@ public sealed record HostPaths(string Root)
     /// <summary>Where a restore of this host's etcd notes down how far it is, and works. No cluster's name begins like that.</summary>
     public string RestoreFolder => Path.Combine(Root, "var/lib/ballast/.restore");
 
-    /// <summary>What a further command must be given to mean this host: nothing, or an option with a space before it.</summary>
+    /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
     public string Again => Root == "/" ? "" : $" --root-dir {Root}";
 
     /// <summary>The scripts that keep this host's daemons running.</summary>

@@ -2,13 +2,15 @@ namespace Ballast.Admin.Hosts;
 
 /// <summary>A running process of a host.</summary>
 /// <param name="Id">The process id.</param>
-/// <param name="Component"><c>etcd</c>, <c>kube-apiserver</c>, <c>kubelet</c> …; <c>supervisor</c> for the scripts that keep daemons
-/// running; else the program's name.</param>
-/// <param name="StartTicks">Start time in clock ticks since boot: with the id it names the process for good.</param>
+/// <param name="Component">
+/// <c>etcd</c>, <c>kube-apiserver</c>, <c>kubelet</c> …; <c>supervisor</c> for the scripts that keep daemons running;
+/// else the program's name.
+/// </param>
+/// <param name="StartTicks">Start time in clock ticks since boot: with the id it names the process permanently.</param>
 /// <param name="Paused">Stopped by SIGSTOP.</param>
 public sealed record HostProcess(int Id, string Component, long StartTicks, bool Paused)
 {
-    /// <summary>By the wall clock; the beginning of time where the process has ended.</summary>
+    /// <summary>By the wall clock; the beginning of time if the process has ended.</summary>
     public DateTime StartedAt()
     {
         try
@@ -22,7 +24,7 @@ public sealed record HostProcess(int Id, string Component, long StartTicks, bool
         }
     }
 
-    /// <summary>The program and its arguments; empty where the process has ended.</summary>
+    /// <summary>The program and its arguments; empty if the process has ended.</summary>
     public IReadOnlyList<string> Command()
     {
         try
@@ -40,7 +42,7 @@ public sealed record HostProcess(int Id, string Component, long StartTicks, bool
         Component == "supervisor" && Command().Any(word => word.EndsWith($"/{daemon}.sh", StringComparison.Ordinal));
 
     /// <summary>
-    /// Memory in bytes, each page that processes share counted in parts (PSS), so that the sum over all is what they use together; 0 where
+    /// Memory in bytes, each page that processes share counted in parts (PSS), so that the sum over all is what they use together; 0 if
     /// the process has ended.
     /// </summary>
     public long MemoryBytes()

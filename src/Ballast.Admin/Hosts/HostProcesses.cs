@@ -5,9 +5,8 @@ using System.Text;
 namespace Ballast.Admin.Hosts;
 
 /// <summary>
-/// The processes of one host of <c>ballast up</c>. They are known by an environment variable that the host's daemons hand down to all they
-/// start, so no
-/// process is missed for want of a file that names it, and none of another host or cluster is ever touched.
+/// The processes of one host of <c>ballast up</c>. They are identified by an environment variable that the host's daemons pass on to all
+/// their children, so no process is missed because of a missing pid file, and none of another host or cluster is ever touched.
 /// </summary>
 public sealed partial class HostProcesses(HostPaths paths)
 {
@@ -59,7 +58,7 @@ public sealed partial class HostProcesses(HostPaths paths)
             }
             catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
             {
-                // It ended while it was looked at, or belongs to somebody else: not ours.
+                // It ended while it was looked at, or belongs to someone else: not ours.
             }
         }
         return found;
@@ -78,12 +77,13 @@ public sealed partial class HostProcesses(HostPaths paths)
         await KillAsync(time, cancel);
     }
 
-    /// <summary>SIGTERM to a daemon and to what keeps it running, SIGKILL after <paramref name="grace"/>. What the daemon started goes
-    /// on.</summary>
+    /// <summary>
+    /// SIGTERM to a daemon and to what keeps it running, SIGKILL after <paramref name="grace"/>. What the daemon started continues.
+    /// </summary>
     /// <param name="daemon"><c>kubelet</c>.</param>
     /// <param name="grace">How long it may take to end by itself.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public async Task StopDaemonAsync(string daemon, TimeSpan grace, TimeProvider time, CancellationToken cancel)
     {
         SignalAll(Sigterm, IsDaemon);
@@ -108,7 +108,7 @@ public sealed partial class HostProcesses(HostPaths paths)
 
     public void Resume() => SignalAll(Sigcont, _ => true);
 
-    /// <summary>Sends a signal to the processes of one component. False where there is none.</summary>
+    /// <summary>Sends a signal to the processes of one component. False if there is none.</summary>
     /// <param name="component"><c>kube-scheduler</c>.</param>
     /// <param name="signal">What to do to it.</param>
     public bool Signal(string component, ComponentSignal signal) =>
@@ -123,7 +123,7 @@ public sealed partial class HostProcesses(HostPaths paths)
             p => p.Component == component
         ) > 0;
 
-    /// <summary>Tells one process of a component to read its configuration again (SIGUSR2), where it is there.</summary>
+    /// <summary>Tells one process of a component to read its configuration again (SIGUSR2), if it is there.</summary>
     public void Reload(string component, int id) => SignalAll(Sigusr2, p => p.Component == component && p.Id == id);
 
     private int SignalAll(int signal, Func<HostProcess, bool> which)
@@ -161,7 +161,7 @@ public sealed partial class HostProcesses(HostPaths paths)
             [var program, var component, ..] when Path.GetFileName(program) is "ballast" => component,
             [var host, var program, var component, ..]
                 when Path.GetFileName(host) is "dotnet" && Path.GetFileName(program) is "ballast.dll" => component,
-            // What an upstream program does in the place of ours.
+            // What an upstream program does in place of ours.
             [var program, ..] when Path.GetFileName(program) is "haproxy" => "load-balancer",
             [var program, ..] => Path.GetFileName(program),
         };

@@ -9,8 +9,8 @@ public static partial class KubeletDaemon
     /// <param name="host">The host.</param>
     /// <param name="program">Full path of the ballast executable.</param>
     /// <param name="isControlPlane">Registers the node with the taint of control planes.</param>
-    /// <param name="withApiServer">False where it runs its manifests and nothing else.</param>
-    /// <param name="arguments">Further flags; each wins over the one of the same name.</param>
+    /// <param name="withApiServer">False if it runs its manifests and nothing else.</param>
+    /// <param name="arguments">Extra flags; each wins over the one of the same name.</param>
     public static Daemon Of(
         Host host,
         string program,

@@ -6,7 +6,7 @@ namespace Ballast.Admin.Hosts;
 /// <summary>Whether a server takes connections, wherever it is.</summary>
 public static class ListeningPort
 {
-    /// <summary>It is on this machine: who has not answered by then is cut off or gone.</summary>
+    /// <summary>The server is local, so one that has not responded by then is partitioned or down.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     public static bool Answers(IPAddress address, int port) => AnswersAsync(address, port, CancellationToken.None).GetAwaiter().GetResult();

@@ -1,9 +1,8 @@
 namespace Ballast.Admin.Hosts;
 
 /// <summary>
-/// What a restore notes down at the moment from which on it only goes forward: before, the old cluster is whole; after, the new one lies
-/// ready on every host. While the
-/// file is there, no command may start the hosts: some would have the old data, some the new.
+/// Written when a restore reaches its point of no return. Before that the old cluster is intact; after it the new data is staged on every
+/// host. While the file exists no command may start the hosts, since some would have old data and some new.
 /// </summary>
 /// <param name="Command">The command that finishes it: <c>ballast etcd snapshot restore</c>.</param>
 /// <param name="From">What that command was given.</param>

@@ -3,7 +3,7 @@ using Ballast.Admin.Files;
 
 namespace Ballast.Admin.Hosts;
 
-/// <summary>The journals of a cluster on this machine, or of a machine: of the restore that is under way, and of the last one.</summary>
+/// <summary>The journals of a cluster on this machine, or of a machine: of the restore that is in progress, and of the last one.</summary>
 public sealed class RestoreJournals
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
@@ -19,17 +19,17 @@ public sealed class RestoreJournals
 
     public static RestoreJournals Of(HostPaths host) => new(host.RestoreFolder, "this host", host.Again);
 
-    /// <summary>The restore that has to be finished; null where there is none.</summary>
+    /// <summary>The restore that has to be finished; null if there is none.</summary>
     public RestoreJournal? Unfinished => Read(UnfinishedFile);
 
-    /// <summary>The last restore that was finished; null where there was none.</summary>
+    /// <summary>The last restore that was finished; null if there was none.</summary>
     public RestoreJournal? Last => Read(LastFile);
 
     private string UnfinishedFile => Path.Combine(_folder, "restore.json");
 
     private string LastFile => Path.Combine(_folder, "restored.json");
 
-    /// <summary>The restore that a command has to go on with; null where it begins one.</summary>
+    /// <summary>The restore that a command has to continue with; null if it begins one.</summary>
     /// <exception cref="ClusterException">There is a restore that another command has to finish.</exception>
     public RestoreJournal? UnfinishedOf(string command, string from) =>
         Unfinished is { } unfinished && (unfinished.Command, unfinished.From) != (command, from)
@@ -54,8 +54,9 @@ public sealed class RestoreJournals
     /// <summary>Remembers a restore that is finished elsewhere.</summary>
     public void WriteLast(RestoreJournal journal) => Write(LastFile, journal);
 
-    /// <summary>The restore is finished. It is remembered, for what it began with no later one may fall behind, even if all data should be
-    /// lost.</summary>
+    /// <summary>
+    /// Marks the restore as finished. The record is kept so that no later restore starts at a lower revision, even if all data is lost.
+    /// </summary>
     public void Finished() => File.Move(UnfinishedFile, LastFile, overwrite: true);
 
     private static void Write(string path, RestoreJournal journal) =>

@@ -5,7 +5,7 @@ namespace Ballast.Admin.Hosts;
 /// <summary>systemd's own command. What it says goes to the standard error of this program.</summary>
 internal static class Systemctl
 {
-    /// <exception cref="IOException">It did not end with 0.</exception>
+    /// <exception cref="IOException">It exited with a non-zero code.</exception>
     public static void MustRun(params string[] arguments)
     {
         if (Run(arguments) is var code and not 0)

@@ -4,8 +4,7 @@ namespace Ballast.Admin.Hosts;
 
 /// <summary>
 /// A timer of systemd that renews, twice a day, the certificates of this machine that have lived two thirds of their lifetime. It does
-/// nothing where no CA's key is: such
-/// a host's kubelet renews its own by a request to the cluster.
+/// nothing on a host without a CA key: such a host's kubelet renews its own by a request to the cluster.
 /// </summary>
 internal static class SystemdRenewal
 {
@@ -13,7 +12,7 @@ internal static class SystemdRenewal
     private const string Service = $"/etc/systemd/system/{Name}.service";
     private const string Timer = $"/etc/systemd/system/{Name}.timer";
 
-    /// <summary>Writes it; again, with another program, where there is one. The caller has systemd read its units again.</summary>
+    /// <summary>Writes it; again, with another program, if there is one. The caller has systemd read its units again.</summary>
     public static void Write(string program)
     {
         AtomicFile.Write(Service, RenderService(program), AtomicFile.Public);

@@ -5,7 +5,7 @@ namespace Ballast.Admin.Hosts;
 /// <summary>A daemon as a unit of systemd: it comes back after a crash and after a restart of the machine.</summary>
 internal sealed class SystemdUnit(Daemon daemon)
 {
-    /// <summary>Exists where systemd is the machine's init.</summary>
+    /// <summary>Exists if systemd is the machine's init.</summary>
     private const string Running = "/run/systemd/system";
 
     public string File => $"/etc/systemd/system/{daemon.Name}.service";
@@ -13,7 +13,7 @@ internal sealed class SystemdUnit(Daemon daemon)
     /// <summary>Is this the machine itself, and does systemd run on it?</summary>
     public static bool IsUsedOn(HostPaths paths) => paths.Root == "/" && Directory.Exists(Running);
 
-    /// <summary>Writes the unit and starts it. True where it did not run.</summary>
+    /// <summary>Writes the unit and starts it. True if it did not run.</summary>
     public bool EnsureRunning()
     {
         Write();
@@ -51,9 +51,8 @@ internal sealed class SystemdUnit(Daemon daemon)
     }
 
     /// <summary>
-    /// Static pods are processes of their own and outlive the kubelet: only the kubelet itself is stopped with the unit, and one of them
-    /// that runs out of memory, or all
-    /// their threads, is no matter of the unit's. systemd's patience with a daemon that ends again and again has no limit.
+    /// Static pods are processes of their own and outlive the kubelet: only the kubelet itself is stopped with the unit, and neither their
+    /// OOM kills nor their thread counts affect it. systemd restarts a crash-looping daemon without limit.
     /// </summary>
     public string Render() =>
         $"""

@@ -8,9 +8,8 @@ namespace Ballast.Admin.Kubeconfigs;
 
 /// <summary>
 /// What a kubeconfig of one cluster and one user embeds: the CA's bundle, the client certificate and its key. They are replaced in place;
-/// everything else in the file
-/// stays as somebody may have written it. A certificate and key that it names instead, as a kubelet's does that rotates them itself, are
-/// embedded when they are replaced.
+/// everything else in the file stays as someone may have written it. A certificate and key that it names instead, as a kubelet's does that
+/// rotates them itself, are embedded when they are replaced.
 /// </summary>
 public sealed class EmbeddedCredentials
 {
@@ -27,7 +26,7 @@ public sealed class EmbeddedCredentials
 
     public KeyPair Pair { get; }
 
-    /// <summary>Null where the file embeds no CA, or holds no client certificate.</summary>
+    /// <summary>Null if the file embeds no CA, or holds no client certificate.</summary>
     /// <exception cref="PkiException">It is not a kubeconfig of one cluster and one user.</exception>
     public static EmbeddedCredentials? Read(string path)
     {

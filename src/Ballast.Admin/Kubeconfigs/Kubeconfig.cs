@@ -9,10 +9,10 @@ namespace Ballast.Admin.Kubeconfigs;
 /// <param name="User">The user's name in it.</param>
 public sealed record Kubeconfig(string Server, string Cluster, string User)
 {
-    /// <summary>The name in the server's certificate; null where it is that of <see cref="Server"/>.</summary>
+    /// <summary>The name in the server's certificate; null if it is that of <see cref="Server"/>.</summary>
     public string? TlsServerName { get; init; }
 
-    /// <summary>Writes the file, unless it exists; 0600, for it holds a key.</summary>
+    /// <summary>Writes the file, unless it exists; 0600, because it holds a key.</summary>
     public void Ensure(string path, string caPem, Func<KeyPair> issue)
     {
         if (!File.Exists(path))

@@ -3,7 +3,7 @@ using Ballast.Admin.Pki;
 
 namespace Ballast.Admin.LoadBalancers;
 
-/// <summary>Who a load balancer in front of the API servers is to them: it may follow their list.</summary>
+/// <summary>A front load balancer's identity, which may watch the list of API servers.</summary>
 public static class FrontCredentials
 {
     public static CertificateSpec User { get; } = new("ballast:load-balancer") { Client = true };

@@ -2,8 +2,10 @@ using System.Globalization;
 
 namespace Ballast.Admin.LoadBalancers;
 
-/// <summary>The <c>haproxy.cfg</c> of a load balancer for API servers: TLS passes through, only servers whose <c>/readyz</c> is green get
-/// connections.</summary>
+/// <summary>
+/// The <c>haproxy.cfg</c> of a load balancer for API servers: TLS passes through, only servers whose <c>/readyz</c> is
+/// green get connections.
+/// </summary>
 /// <param name="Bind">ADDRESS:PORT that clients connect to; <c>*:6443</c> for all addresses.</param>
 /// <param name="StatusBind">ADDRESS:PORT of <c>/readyz</c>, <c>/metrics</c> and the page for people; plain HTTP.</param>
 /// <param name="CertificateAuthority">The file of the cluster's CA.</param>
@@ -23,12 +25,13 @@ public sealed record HAProxyConfig(
 
     /// <summary>
     /// Does Debian's service run it? Then it logs to syslog, drops root's rights and can be talked to by its socket. Else it is a daemon of
-    /// a host of <c>up</c>, and tells that one's log of
-    /// servers that come and go.
+    /// a host of <c>up</c>, and tells that one's log of servers that come and go.
     /// </summary>
     public bool IsService { get; init; } = true;
 
-    /// <summary>How long processes that were replaced may go on with the connections they have; null for as long as those last.</summary>
+    /// <summary>
+    /// How long processes that were replaced may continue with the connections they have; null for as long as those last.
+    /// </summary>
     public TimeSpan? HardStopAfter { get; init; }
 
     /// <summary>HOST:PORT with a name or an IPv4 address.</summary>

@@ -6,9 +6,8 @@ namespace Ballast.Admin.LoadBalancers;
 
 /// <summary>
 /// The load balancer that each host has for itself: whatever runs on the host reaches the API through it, so that no single API server and
-/// no single balancer matters to it.
-/// A static pod, for the kubelet needs no API to start one. It knows the API servers from their own list and remembers them, and acts under
-/// the kubelet's name.
+/// no single balancer matters to it. A static pod, because the kubelet needs no API to start one. It knows the API servers from their own
+/// list and remembers them, and acts under the kubelet's name.
 /// </summary>
 /// <param name="host">The host.</param>
 public sealed class HostBalancer(Host host)
@@ -18,7 +17,7 @@ public sealed class HostBalancer(Host host)
     /// <summary>Where it takes connections, on the host's own address.</summary>
     public const int Port = 6444;
 
-    /// <summary>Where it tells of its backends, plain HTTP on <see cref="Host.Loopback"/>.</summary>
+    /// <summary>Where it reports on its backends, plain HTTP on <see cref="Host.Loopback"/>.</summary>
     public const int StatusPort = 8404;
 
     /// <summary>What clients look for in a server's certificate; every API server's is good for it, whatever the address.</summary>
@@ -36,7 +35,7 @@ public sealed class HostBalancer(Host host)
                 $"--bind-address={host.Address}",
                 $"--secure-port={Port}",
                 $"--backends={string.Join(',', seeds)}",
-                // Each host asks every API server: half as often as a front does, for there are many hosts.
+                // Each host asks every API server: half as often as a front does, because there are many hosts.
                 "--health-check-interval=2s",
                 $"--kubeconfig={host.Paths.Kubeconfig("kubelet.conf")}",
                 $"--state-file={host.Paths.LoadBalancerState}",

@@ -5,7 +5,7 @@ namespace Ballast.Admin.Manifests;
 /// <summary>When backups are due: cron's five fields, in UTC.</summary>
 public sealed class BackupSchedule
 {
-    /// <summary>How far back is looked for the last time, in steps: nearly every schedule has one in the first.</summary>
+    /// <summary>Increasing windows in which to search for the last due time. The first is enough for nearly every schedule.</summary>
     private static readonly TimeSpan[] LookBack =
     [
         TimeSpan.FromHours(1),
@@ -20,7 +20,7 @@ public sealed class BackupSchedule
 
     private BackupSchedule(CronExpression cron, string text) => (_cron, _text) = (cron, text);
 
-    /// <exception cref="ClusterException">It is no schedule, or one that never comes.</exception>
+    /// <exception cref="ClusterException">The schedule is invalid or never fires.</exception>
     public static BackupSchedule Parse(string text)
     {
         CronExpression cron;
@@ -41,7 +41,7 @@ public sealed class BackupSchedule
             : schedule;
     }
 
-    /// <summary>The last time that was due at <paramref name="now"/> or before; null where there was none for years.</summary>
+    /// <summary>The last time that was due at <paramref name="now"/> or before; null if there was none for years.</summary>
     public DateTimeOffset? LastDue(DateTimeOffset now) =>
         LookBack
             .Select(back =>

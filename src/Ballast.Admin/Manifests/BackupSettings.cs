@@ -5,9 +5,10 @@ using k8s.Models;
 
 namespace Ballast.Admin.Manifests;
 
-/// <summary>What scheduled backups are asked for; on each control plane it is the manifest of its backup-controller, and the files that
-/// this names.</summary>
-/// <param name="Schedule">As <see cref="BackupSchedule"/> takes it.</param>
+/// <summary>
+/// What scheduled backups are asked for; on each control plane it is the manifest of its backup-controller, and the files that this names.
+/// </summary>
+/// <param name="Schedule">Like <see cref="BackupSchedule"/> takes it.</param>
 /// <param name="Keep">How many backups are kept.</param>
 /// <param name="Target">A folder's full path, or a bucket as <c>https://HOST/BUCKET/PREFIX</c>.</param>
 public sealed record BackupSettings(string Schedule, int Keep, string Target)
@@ -23,7 +24,7 @@ public sealed record BackupSettings(string Schedule, int Keep, string Target)
     /// <summary>Whether the target is a folder, and needs no credentials.</summary>
     public bool IsFolder => Path.IsPathRooted(Target);
 
-    /// <summary>The settings of a control plane; null where backups are not scheduled.</summary>
+    /// <summary>The settings of a control plane; null if backups are not scheduled.</summary>
     public static BackupSettings? Find(HostPaths host) =>
         File.Exists(host.Manifest(Component)) ? Of(ManifestDifference.Parse(File.ReadAllText(host.Manifest(Component)))) : null;
 

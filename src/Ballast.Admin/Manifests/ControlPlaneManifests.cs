@@ -11,13 +11,13 @@ namespace Ballast.Admin.Manifests;
 /// <param name="version">Of the images.</param>
 public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAddress address, string version)
 {
-    /// <summary>Tells whoever looks at a member's pod where its clients reach it.</summary>
+    /// <summary>The annotation on a member's pod that holds its client URL.</summary>
     public const string EtcdUrlAnnotation = "kubeadm.kubernetes.io/etcd.advertise-client-urls";
 
-    /// <summary>Where upstream's API server keeps its objects, unless it is told otherwise.</summary>
+    /// <summary>Upstream's default etcd prefix.</summary>
     public const string DefaultEtcdPrefix = "/registry";
 
-    /// <summary>Where a member tells of itself, plain HTTP.</summary>
+    /// <summary>A member's metrics port, plain HTTP.</summary>
     public const int EtcdMetricsPort = 2381;
 
     /// <summary>A member of the quorum.</summary>
@@ -61,7 +61,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
 
     /// <param name="etcdUrls">The client URL of every member.</param>
     /// <param name="serviceRange">The CIDR of cluster IPs.</param>
-    /// <param name="externalEtcd">How to reach an etcd that is not on the control planes; null where it is.</param>
+    /// <param name="externalEtcd">How to reach an etcd that is not on the control planes; null if it is.</param>
     public StaticPod KubeApiServer(IReadOnlyList<string> etcdUrls, string serviceRange, EtcdTls? externalEtcd = null) =>
         new(
             "kube-apiserver",
@@ -184,12 +184,13 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
         };
 
     /// <summary>
-    /// Takes backups on a schedule. Its kubeconfig leads to the host's own load balancer, so that backups go on without the one in front.
+    /// Takes backups on a schedule. Its kubeconfig leads to the host's own load balancer, so that backups continue
+    /// without the one in front.
     /// </summary>
     /// <param name="settings">When, how many, and where.</param>
     /// <param name="etcdUrls">The client URL of every member.</param>
     /// <param name="s3">Is the target a bucket, with credentials on this host?</param>
-    /// <param name="externalEtcd">How to reach an etcd that is not on the control planes; null where it is.</param>
+    /// <param name="externalEtcd">How to reach an etcd that is not on the control planes; null if it is.</param>
     /// <param name="etcdPrefix">Where the API server keeps its objects.</param>
     public StaticPod BackupController(
         BackupSettings settings,

@@ -6,10 +6,10 @@ namespace Ballast.Admin.Manifests;
 /// <summary>What differs between two manifests of one component, in words.</summary>
 public static class ManifestDifference
 {
-    /// <summary>Empty where they say the same.</summary>
+    /// <summary>Empty if they say the same.</summary>
     /// <param name="current">The manifest that is there.</param>
     /// <param name="wanted">The one to get to.</param>
-    /// <param name="kubeletProgram">What runs where a manifest names no program.</param>
+    /// <param name="kubeletProgram">What runs if a manifest names no program.</param>
     public static IReadOnlyList<string> Of(string current, string wanted, string? kubeletProgram)
     {
         var (before, after) = (Parse(current), Parse(wanted));
@@ -31,7 +31,7 @@ public static class ManifestDifference
         return ProgramOf(pod) is null ? [.. command] : [.. command.Skip(1)];
     }
 
-    /// <summary>The executable that the manifest names; null where it is the kubelet's own.</summary>
+    /// <summary>The executable that the manifest names; null if it is the kubelet's own.</summary>
     public static string? ProgramOf(V1Pod pod) =>
         pod.Spec.Containers[0].Command is [var program, var component, ..]
         && component == pod.Spec.Containers[0].Name
@@ -39,7 +39,7 @@ public static class ManifestDifference
             ? program
             : null;
 
-    /// <summary>The value of a flag; null where it is not given.</summary>
+    /// <summary>The value of a flag; null if it is not given.</summary>
     public static string? FlagOf(V1Pod pod, string name) =>
         CommandOf(pod).LastOrDefault(word => word.StartsWith($"--{name}=", StringComparison.Ordinal))?[(name.Length + 3)..];
 

@@ -36,7 +36,7 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
     /// <summary>The volumes that a component writes to.</summary>
     private static readonly string[] Written = ["etcd-data", "backups", "backup-scratch", "load-balancer-state"];
 
-    /// <summary>With further flags; one that is there already gets the new value.</summary>
+    /// <summary>With extra flags; one that is already present gets the new value.</summary>
     public StaticPod With(IReadOnlyList<KeyValuePair<string, string>> arguments) =>
         arguments.Count == 0
             ? this

@@ -1,7 +1,9 @@
 namespace Ballast.Admin.Phases;
 
-/// <summary>kubeadm installs kube-proxy and CoreDNS here. Ballast brings neither; the phase says so, and leaves to the operator what is to
-/// be installed.</summary>
+/// <summary>
+/// kubeadm installs kube-proxy and CoreDNS here. Ballast brings neither; the phase says so, and leaves to the operator
+/// what is to be installed.
+/// </summary>
 public sealed class AddonPhase : IPhase
 {
     public string Name => "addon";

@@ -2,15 +2,16 @@ using Ballast.Admin.Pki;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>The CAs, where they are missing, and every certificate that the host needs: a control plane's, an etcd member's, or
-/// both.</summary>
+/// <summary>
+/// The CAs, if they are missing, and every certificate that the host needs: a control plane's, an etcd member's, or both.
+/// </summary>
 public sealed class CertsPhase : IPhase
 {
     public string Name => "certs";
 
     public string Title => "Create certificates";
 
-    /// <summary>In kubeadm's order. Those of etcd make nothing where that is external.</summary>
+    /// <summary>In kubeadm's order. Those of etcd make nothing if that is external.</summary>
     public IReadOnlyList<IPhase> Parts { get; } =
     [
         Authority("ca", "ca", "the CA of the cluster", pki => pki.ClusterCa()),

@@ -1,7 +1,9 @@
 namespace Ballast.Admin.Phases;
 
-/// <summary>The manifests of API server, controller manager and scheduler. The API server asks this host's etcd member and those that can
-/// be reached from here, or the external ones.</summary>
+/// <summary>
+/// The manifests of API server, controller manager and scheduler. The API server asks this host's etcd member and those that can be reached
+/// from here, or the external ones.
+/// </summary>
 public sealed class ControlPlanePhase : IPhase
 {
     private static readonly string[] Components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];

@@ -2,8 +2,10 @@ using Ballast.Admin.Tokens;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Brings the shared certificates to a control plane that joins: from the cluster, unless somebody copied all of them here
-/// before, or another control plane can be reached.</summary>
+/// <summary>
+/// Brings the shared certificates to a control plane that joins: from the cluster, unless someone copied all of them here before, or
+/// another control plane can be reached.
+/// </summary>
 public sealed class DownloadCertsPhase : IPhase
 {
     public string Name => "download-certs";

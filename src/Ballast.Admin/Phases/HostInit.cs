@@ -12,7 +12,7 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
     /// <param name="only">The one phase to run; null for all but the skipped ones.</param>
     /// <param name="dryRun">Lists what would be written, and writes nothing.</param>
     /// <param name="patience">How long each wait may take.</param>
-    /// <param name="cancel">Stops where it is; a later init goes on from there.</param>
+    /// <param name="cancel">Cancels the operation; a later init continues from there.</param>
     public async Task RunAsync(
         InitConfiguration init,
         CertificateKey? certificateKey,

@@ -9,8 +9,10 @@ using k8s.Models;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Makes this machine a host of a cluster of which it knows an endpoint and a token: finds out about the cluster, then runs the
-/// phases of its role.</summary>
+/// <summary>
+/// Makes this machine a host of a cluster of which it knows an endpoint and a token: finds out about the cluster, then runs
+/// the phases of its role.
+/// </summary>
 public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvider time)
 {
     /// <summary>A certificate is valid from five minutes before it is signed: a clock further behind would not take it.</summary>
@@ -19,7 +21,7 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
     /// <param name="join">What was asked for; the endpoint and the token are given.</param>
     /// <param name="dryRun">Lists what would be written, and writes nothing.</param>
     /// <param name="patience">How long each wait may take.</param>
-    /// <param name="cancel">Stops where it is; a later join goes on from there.</param>
+    /// <param name="cancel">Cancels the operation; a later join resumes.</param>
     public async Task RunAsync(JoinConfiguration join, bool dryRun, TimeSpan patience, CancellationToken cancel)
     {
         var token = BootstrapToken.Parse(join.Token);

@@ -4,7 +4,7 @@ using k8s.Autorest;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Which phases make a host what it is, in their order, and running them.</summary>
+/// <summary>The ordered phases for each host role, and their runner.</summary>
 public static class HostPhases
 {
     /// <summary>The first control plane.</summary>
@@ -59,7 +59,7 @@ public static class HostPhases
         return part == "all" ? phase : Named(phase.Parts, part);
     }
 
-    /// <summary>The phases, but those that are left out, and the rest of one of which a part is.</summary>
+    /// <summary>The phases without the skipped ones. If only a sub-phase is skipped, the rest of its phase remains.</summary>
     public static IReadOnlyList<IPhase> Without(IReadOnlyList<IPhase> phases, IEnumerable<string> skipped)
     {
         var left = skipped.Select(name => Find(phases, name)).ToHashSet();
@@ -83,7 +83,7 @@ public static class HostPhases
             2
         );
 
-    /// <summary>Tells what they would write, and which of it is there.</summary>
+    /// <summary>Lists the files that the phases would write, and which already exist.</summary>
     public static void List(IEnumerable<IPhase> phases, PhaseContext context)
     {
         foreach (var phase in phases)

@@ -12,8 +12,7 @@ namespace Ballast.Admin.Phases;
 
 /// <summary>
 /// Takes a host out of its cluster: its etcd member out of the quorum, its processes down, its node out of the API, its files away, in that
-/// order, so that a reset which
-/// is interrupted can be run again. Works on whatever is left of a host.
+/// order, so that a reset which is interrupted can be run again. Works on whatever is left of a host.
 /// </summary>
 public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
 {
@@ -24,18 +23,19 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
     /// <summary>Longer than another reset takes: all hosts may be reset at once.</summary>
     private static readonly TimeSpan UntilOthersAreDone = TimeSpan.FromMinutes(2);
 
-    /// <summary>An administrator's, for a host that has none; null for the host's own, where there is one.</summary>
+    /// <summary>An administrator's, for a host that has none; null for the host's own, if there is one.</summary>
     public string? Kubeconfig { get; init; }
 
-    /// <summary>Of whoever sees to it that no other host is changed.</summary>
+    /// <summary>The fence of a caller that holds the change lock.</summary>
     public WriteFence? Fence { get; init; }
 
-    /// <summary>While nobody changes another host. Where the API does not answer nobody can, and a worker may not ask: it goes on
-    /// then.</summary>
-    /// <param name="force">Go on although the quorum cannot spare the member, or cannot be asked.</param>
-    /// <param name="cancel">Stops where it is.</param>
-    /// <returns>False where there was nothing of a host.</returns>
-    /// <exception cref="ClusterException">The quorum would be lost, or somebody changes another host.</exception>
+    /// <summary>
+    /// Runs under the change lock. Proceeds without it if the API is down (nobody can hold it then) or on a worker, which may not take it.
+    /// </summary>
+    /// <param name="force">Continue even if the quorum cannot spare the member or is unreachable.</param>
+    /// <param name="cancel">Cancels the operation.</param>
+    /// <returns>False if there was nothing to reset.</returns>
+    /// <exception cref="ClusterException">The quorum would be lost, or someone changes another host.</exception>
     public async Task<bool> RunAsync(bool force, CancellationToken cancel)
     {
         if (IsClean && new HostProcesses(paths).List().Count == 0)
@@ -51,7 +51,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         );
     }
 
-    /// <summary>As above, for whoever sees to it that no other host is changed.</summary>
+    /// <summary>As above, for callers that already hold the change lock.</summary>
     public async Task<bool> TakeOutAsync(bool force, CancellationToken cancel)
     {
         var processes = new HostProcesses(paths);
@@ -127,7 +127,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         }
     }
 
-    /// <summary>The other members, from the pods; from this host's own member where the API has none.</summary>
+    /// <summary>The other members, from the pods; from this host's own member if the API has none.</summary>
     private async Task<IReadOnlyList<Uri>> OthersAsync(ApiClient api, string member, Uri own, CancellationToken cancel)
     {
         var pods = await api.Resources<V1Pod>()
@@ -138,8 +138,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         return [.. (await etcd.Members.ListAsync(cancel)).SelectMany(m => m.ClientUrls).Select(u => new Uri(u)).Where(u => u != own)];
     }
 
-    /// <summary>Its requests end, and clients are sent elsewhere, before its store goes. A kubelet that does not run has stopped nothing,
-    /// and nothing is there to be stopped.</summary>
+    /// <summary>Drains the API server before its etcd member is removed. If the kubelet is not running, there is nothing to stop.</summary>
     private async Task StopApiServerAsync(CancellationToken cancel)
     {
         File.Delete(paths.Manifest("kube-apiserver"));

@@ -1,9 +1,8 @@
 namespace Ballast.Admin.Phases;
 
 /// <summary>
-/// One step of making a machine a host of a cluster, under kubeadm's name. It can be run alone where those before it have been run, and
-/// again at any time: what is
-/// there already is kept.
+/// One step in turning a machine into a cluster host, named as in kubeadm. It can run alone once the earlier phases have run,
+/// and it is idempotent.
 /// </summary>
 public interface IPhase
 {
@@ -13,7 +12,7 @@ public interface IPhase
     /// <summary>What it does, as a short sentence.</summary>
     string Title { get; }
 
-    /// <summary>What of it can be run alone, in order; none where it is one piece.</summary>
+    /// <summary>Its sub-phases, in order; empty if it has none.</summary>
     IReadOnlyList<IPhase> Parts => [];
 
     /// <summary>The files and objects that a run would write if none of them were there.</summary>

@@ -3,8 +3,10 @@ using Ballast.Admin.Files;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Has the kubelet's kubeconfig name the certificate that the kubelet renews itself, once there is one:
-/// <c>pki/kubelet-client-current.pem</c>. Ballast's kubelet also does so when it renews.</summary>
+/// <summary>
+/// Points the kubelet's kubeconfig at the certificate that the kubelet renews itself, once there is one:
+/// <c>pki/kubelet-client-current.pem</c>. Ballast's kubelet also does so when it renews.
+/// </summary>
 public sealed class KubeletFinalizePhase : IPhase
 {
     public string Name => "kubelet-finalize";

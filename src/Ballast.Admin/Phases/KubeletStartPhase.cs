@@ -7,8 +7,7 @@ namespace Ballast.Admin.Phases;
 
 /// <summary>
 /// Gives the kubelet its configuration and credentials, and starts it. The first control plane makes the credentials with the CA's key; a
-/// joining host asks for them
-/// with its token, and they are signed in the cluster; or by the first control plane, where that can be reached.
+/// joining host asks for them with its token, and they are signed in the cluster; or by the first control plane, if that can be reached.
 /// </summary>
 public sealed class KubeletStartPhase : IPhase
 {

@@ -4,8 +4,10 @@ using Ballast.Admin.LoadBalancers;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>The manifest of the host's own load balancer. It begins with the endpoint, and on a control plane with the API server beside
-/// it, unless all API servers are known here; the cluster tells it of the others.</summary>
+/// <summary>
+/// The manifest of the host's own load balancer. It begins with the endpoint, and on a control plane with the API server beside it, unless
+/// all API servers are known here; the cluster tells it of the others.
+/// </summary>
 public sealed class LoadBalancerPhase : IPhase
 {
     public string Name => "load-balancer";

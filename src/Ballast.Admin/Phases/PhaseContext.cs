@@ -10,9 +10,9 @@ namespace Ballast.Admin.Phases;
 /// <summary>What the phases of one host work with.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="host">The host.</param>
-/// <param name="settings">What the host is told about itself.</param>
+/// <param name="settings">The host's own settings.</param>
 /// <param name="program">Full path of the ballast executable, which the host's daemon runs.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 public sealed class PhaseContext(
     ClusterConfiguration cluster,
@@ -55,8 +55,9 @@ public sealed class PhaseContext(
     /// <summary>Null on a machine, which cannot reach the other hosts.</summary>
     public Neighbours? Neighbours { get; init; }
 
-    /// <summary>The members that this host asks, by their client URLs: its own and those that can be reached from here, or the external
-    /// ones.</summary>
+    /// <summary>
+    /// The members that this host asks, by their client URLs: its own and those that can be reached from here, or the external ones.
+    /// </summary>
     public IReadOnlyList<string> EtcdUrls =>
         Cluster.ExternalEtcd?.Endpoints
         ?? [.. (Neighbours?.EtcdHosts ?? []).Union(HasEtcd ? [Host] : []).Select(h => $"https://{h.Address}:2379")];
@@ -67,7 +68,7 @@ public sealed class PhaseContext(
     /// <summary>The phase that runs, or what that waits for: <c>kube-apiserver@cp1</c>. Empty between phases.</summary>
     public string Waiting { get; set; } = "";
 
-    /// <summary>Of whoever sees to it that no other host is changed; null where the phases have to.</summary>
+    /// <summary>The fence of a caller that holds the change lock; null if the phases have to.</summary>
     public WriteFence? Fence { get; init; }
 
     /// <summary>Tokens that <c>bootstrap-token</c> makes.</summary>
@@ -83,8 +84,8 @@ public sealed class PhaseContext(
     public ClusterInfo? Discovered { get; init; }
 
     /// <summary>
-    /// The API, through its endpoint, as this control plane's administrator. The first one begins as the super-admin, for nobody else has a
-    /// role yet.
+    /// The API, through its endpoint, as this control plane's administrator. The first one starts as the super-admin, because nobody
+    /// else has a role yet.
     /// </summary>
     public ApiClient Admin =>
         _admin ??= ClientFactory.Create(

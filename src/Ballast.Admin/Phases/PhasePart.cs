@@ -12,7 +12,7 @@ internal sealed class PhasePart(
     Func<PhaseContext, CancellationToken, Task> run
 ) : IPhase
 {
-    /// <summary>For work that waits for nothing.</summary>
+    /// <summary>For synchronous work.</summary>
     public PhasePart(string name, string title, Func<PhaseContext, IEnumerable<string>> writes, Action<PhaseContext> run)
         : this(name, title, writes, (context, _) =>
         {

@@ -3,7 +3,7 @@ using Ballast.Admin.Prerequisites;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Looks at the machine before anything is changed on it, but that missing packages are installed.</summary>
+/// <summary>Checks the machine. Changes nothing, except that it installs missing packages.</summary>
 public sealed class PreflightPhase : IPhase
 {
     private static readonly IPreflightCheck[] Checks =

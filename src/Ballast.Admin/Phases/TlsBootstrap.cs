@@ -4,8 +4,7 @@ using Ballast.Admin.Tokens;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Gets the kubelet's client certificate with the join token. Where it is interrupted the next run begins with a new
-/// key.</summary>
+/// <summary>Gets the kubelet's client certificate with the join token. An interrupted run starts over with a new key.</summary>
 internal sealed class TlsBootstrap(PhaseContext context)
 {
     public async Task RunAsync(CancellationToken cancel)

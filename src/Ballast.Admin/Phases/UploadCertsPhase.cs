@@ -3,8 +3,9 @@ using Ballast.Admin.Tokens;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Leaves the shared certificates in the cluster for two hours, encrypted, for control planes that join. Without a key it does
-/// nothing.</summary>
+/// <summary>
+/// Leaves the shared certificates in the cluster for two hours, encrypted, for control planes that join. Without a key it does nothing.
+/// </summary>
 public sealed class UploadCertsPhase : IPhase
 {
     public string Name => "upload-certs";

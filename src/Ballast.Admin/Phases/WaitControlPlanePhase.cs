@@ -20,7 +20,7 @@ public sealed class WaitControlPlanePhase : IPhase
         context.Waiting = $"kube-apiserver@{context.Host.Name}";
         await ReadyAsync($"https://{context.Host.Address}:6443", $"check its log, and the kubelet's: {context.Paths.DaemonLog("kubelet")}");
         await context.BalancerAsync(cancel);
-        // Whoever makes all hosts waits for the endpoint once.
+        // A caller that provisions all hosts waits for the endpoint once.
         if (context.Neighbours is null)
             await ReadyAsync(context.Cluster.Server, $"check that it forwards to https://{context.Host.Address}:6443, then try again");
         return context.Cluster.Server;

@@ -28,8 +28,8 @@ public sealed class CertificateAuthority : IDisposable
 
     public DateTimeOffset NotAfter => _certificate.NotAfter;
 
-    /// <summary>Reads the CA, or makes and writes it where neither of its files exists.</summary>
-    /// <param name="path">Without an ending.</param>
+    /// <summary>Reads the CA, or creates it if neither of its files exists.</summary>
+    /// <param name="path">Without an extension.</param>
     /// <param name="commonName">Of a new one.</param>
     /// <param name="algorithm">Of a new one.</param>
     /// <param name="time">The clock.</param>
@@ -47,7 +47,7 @@ public sealed class CertificateAuthority : IDisposable
         return Create(path, commonName, algorithm, time);
     }
 
-    /// <summary>Reads the CA. Where its certificate's file is a bundle, the first one is the CA's own.</summary>
+    /// <summary>Reads the CA. If its certificate's file is a bundle, the first one is the CA's own.</summary>
     /// <exception cref="PkiException">A file cannot be read.</exception>
     public static CertificateAuthority Load(string path)
     {
@@ -62,7 +62,7 @@ public sealed class CertificateAuthority : IDisposable
         }
     }
 
-    /// <summary>Makes the CA that is to follow this one, with a new key of the same kind, under the same name.</summary>
+    /// <summary>Creates this CA's successor, with the same name and a new key of the same type.</summary>
     public KeyPair Successor(TimeProvider time)
     {
         using var key = NewKeyLike(_certificate);
@@ -96,7 +96,7 @@ public sealed class CertificateAuthority : IDisposable
         return made;
     }
 
-    /// <summary>Makes a key and a certificate for it, signed by this CA.</summary>
+    /// <summary>Creates a key and a certificate for it, signed by this CA.</summary>
     public KeyPair Issue(CertificateSpec spec, KeyAlgorithm algorithm, TimeProvider time)
     {
         using var key = algorithm.NewKey();
@@ -124,8 +124,9 @@ public sealed class CertificateAuthority : IDisposable
         return Sign(request, key, time);
     }
 
-    /// <summary>A certificate like <paramref name="current"/>, for a new key of the same kind: subject, names and usages are
-    /// kept.</summary>
+    /// <summary>
+    /// A certificate like <paramref name="current"/>, for a new key of the same kind: subject, names and usages are kept.
+    /// </summary>
     public KeyPair Reissue(X509Certificate2 current, TimeProvider time)
     {
         using var key = NewKeyLike(current);
@@ -134,7 +135,7 @@ public sealed class CertificateAuthority : IDisposable
         return Sign(request, key, time);
     }
 
-    /// <summary>Did the CA sign the certificate? By its key, for CAs that follow one another have the same name.</summary>
+    /// <summary>Whether the CA signed the certificate. Checked by key, because successive CAs share a name.</summary>
     /// <param name="caPem">The CA's own certificate.</param>
     /// <param name="certificate">What it may have signed.</param>
     public static bool HasSigned(string caPem, X509Certificate2 certificate)
@@ -152,7 +153,7 @@ public sealed class CertificateAuthority : IDisposable
             : new CertificateRequest(current.SubjectName, (ECDsa)key, HashAlgorithmName.SHA256);
         foreach (var extension in current.Extensions)
         {
-            // These two are about the keys, which are others now.
+            // These two identify the keys, which have changed.
             if (extension is not (X509AuthorityKeyIdentifierExtension or X509SubjectKeyIdentifierExtension))
                 request.CertificateExtensions.Add(extension);
         }

@@ -22,8 +22,7 @@ public sealed record PkiNames(string HostName, IPAddress Address)
 
 /// <summary>
 /// The certificates kubeadm makes, at its paths below <c>/etc/kubernetes/pki</c>. What exists is kept; what is missing is made. The three
-/// CAs and <c>sa.key</c> are the
-/// cluster's: they are made once and copied to every further control plane (<see cref="CopyShared"/>).
+/// CAs and <c>sa.key</c> are the cluster's: they are made once and copied to every further control plane (<see cref="CopyShared"/>).
 /// </summary>
 public sealed class ControlPlanePki(HostPaths paths, KeyAlgorithm algorithm, TimeProvider time)
 {
@@ -38,8 +37,8 @@ public sealed class ControlPlanePki(HostPaths paths, KeyAlgorithm algorithm, Tim
     public CertificateAuthority FrontProxyCa() =>
         CertificateAuthority.LoadOrCreate(paths.Pki("front-proxy-ca"), "front-proxy-ca", algorithm, time);
 
-    /// <summary>Makes the CAs and the service-account key where they are missing.</summary>
-    /// <param name="withEtcd">False where somebody else has the CA of etcd.</param>
+    /// <summary>Creates the CAs and the service-account key if they are missing.</summary>
+    /// <param name="withEtcd">False if someone else has the CA of etcd.</param>
     public void EnsureShared(bool withEtcd = true)
     {
         using var cluster = ClusterCa();
@@ -48,7 +47,7 @@ public sealed class ControlPlanePki(HostPaths paths, KeyAlgorithm algorithm, Tim
         EnsureServiceAccountKey();
     }
 
-    /// <summary>Makes the key that service-account tokens are signed with.</summary>
+    /// <summary>Creates the key that service-account tokens are signed with.</summary>
     public void EnsureServiceAccountKey()
     {
         if (File.Exists(paths.Pki("sa.key")) && File.Exists(paths.Pki("sa.pub")))
@@ -58,7 +57,7 @@ public sealed class ControlPlanePki(HostPaths paths, KeyAlgorithm algorithm, Tim
         AtomicFile.Write(paths.Pki("sa.pub"), key.ExportSubjectPublicKeyInfoPem() + "\n", AtomicFile.Public);
     }
 
-    /// <summary>Brings the shared files of <paramref name="source"/> to this host, but those that it has.</summary>
+    /// <summary>Brings the shared files of <paramref name="source"/> to this host, except those that it has.</summary>
     public void CopyShared(HostPaths source, Func<string, bool>? which = null)
     {
         foreach (var file in SharedFiles.Where(f => which?.Invoke(f) ?? true))
@@ -92,8 +91,10 @@ public sealed class ControlPlanePki(HostPaths paths, KeyAlgorithm algorithm, Tim
         Ensure(EtcdClient, ca, new CertificateSpec("kube-apiserver-etcd-client") { Client = true });
     }
 
-    /// <summary>Makes one of <see cref="OfApiServer"/>, or what an etcd member serves its clients and meets its peers with:
-    /// <c>etcd/server</c>, <c>etcd/peer</c>, <c>etcd/healthcheck-client</c>.</summary>
+    /// <summary>
+    /// Creates one of <see cref="OfApiServer"/>, or what an etcd member serves its clients and meets its peers with: <c>etcd/server</c>,
+    /// <c>etcd/peer</c>, <c>etcd/healthcheck-client</c>.
+    /// </summary>
     public void Ensure(string name, PkiNames names)
     {
         using var ca =

@@ -20,7 +20,7 @@ public static class KeyPairFiles
     private const string Certificate = "certificate.pem";
     private const string Key = "key.pem";
 
-    /// <param name="path">Without an ending.</param>
+    /// <param name="path">Without an extension.</param>
     /// <exception cref="PkiException">One of the files is missing, or they cannot be read.</exception>
     public static KeyPair Read(string path)
     {
@@ -34,7 +34,7 @@ public static class KeyPairFiles
         }
     }
 
-    /// <param name="path">Without an ending; both files exist.</param>
+    /// <param name="path">Without an extension; both files exist.</param>
     /// <param name="pair">Takes their place.</param>
     /// <param name="time">Names the new folder.</param>
     public static void Replace(string path, KeyPair pair, TimeProvider time)
@@ -45,7 +45,7 @@ public static class KeyPairFiles
         AtomicFile.Folder(folder);
         if (!Links(path, name))
         {
-            // What was is what is: at every moment in between both names lead to the same contents as before.
+            // At every intermediate step, both names still resolve to the old contents.
             Point(folder, "kept", Read(path));
             AtomicFile.Link(path + ".key", Target(name, Key));
             AtomicFile.Link(path + ".crt", Target(name, Certificate));

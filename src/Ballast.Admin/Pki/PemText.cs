@@ -7,7 +7,7 @@ internal static class PemText
 {
     /// <summary>The blocks, each with a newline at its end; what is between them is left out.</summary>
     /// <param name="text">The text.</param>
-    /// <param name="label">How the label ends of those that are wanted: <c>PRIVATE KEY</c>.</param>
+    /// <param name="label">The label suffix of the wanted blocks: <c>PRIVATE KEY</c>.</param>
     public static IReadOnlyList<string> Blocks(string text, string label = "")
     {
         var blocks = new List<string>();

@@ -2,8 +2,8 @@ using System.Diagnostics;
 
 namespace Ballast.Admin.Prerequisites;
 
-/// <summary>The parts that come from Debian: looks whether they are there and, as root, installs what is missing.</summary>
-/// <param name="say">Told what is being installed.</param>
+/// <summary>Checks for the required Debian packages and, as root, installs missing ones.</summary>
+/// <param name="say">Reports what is being installed.</param>
 public sealed class DebianPackages(Action<string> say)
 {
     private const string PolicyFile = "/usr/sbin/policy-rc.d";
@@ -51,7 +51,7 @@ public sealed class DebianPackages(Action<string> say)
         await InstallAsync(missing, command, cancel);
     }
 
-    /// <summary>The program's full path, or null where PATH does not have it.</summary>
+    /// <summary>The program's full path, or null if PATH does not have it.</summary>
     public static string? Find(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(':', StringSplitOptions.RemoveEmptyEntries)

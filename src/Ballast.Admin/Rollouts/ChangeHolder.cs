@@ -3,20 +3,21 @@ using System.Text.RegularExpressions;
 
 namespace Ballast.Admin.Rollouts;
 
-/// <summary>Who holds the <see cref="ChangeLock"/>: <c>ballast upgrade node on cp1, process 4242 (0f1e2d3c-4026531836
-/// 123456)</c>.</summary>
+/// <summary>
+/// Who holds the <see cref="ChangeLock"/>: <c>ballast upgrade node on cp1, process 4242 (0f1e2d3c-4026531836 123456)</c>.
+/// </summary>
 /// <param name="Command">What changes a host.</param>
 /// <param name="Host">The machine that it runs on.</param>
 /// <param name="Process">Its id there.</param>
-/// <param name="Machine">Which start of which machine, and which of its process namespaces, that id is of.</param>
-/// <param name="StartTicks">When it was started: with the id it names the process for good.</param>
+/// <param name="Machine">The machine's boot and the PID namespace that the id belongs to.</param>
+/// <param name="StartTicks">When it was started: with the id it names the process permanently.</param>
 internal sealed partial record ChangeHolder(string Command, string Host, int Process, string Machine, long StartTicks)
 {
     /// <summary>This process.</summary>
     public static ChangeHolder Self(string command) =>
         new(command, Environment.MachineName, Environment.ProcessId, ThisMachine(), StartTicksOf(Environment.ProcessId) ?? 0);
 
-    /// <summary>Null for what somebody else wrote.</summary>
+    /// <summary>Null for what someone else wrote.</summary>
     public static ChangeHolder? Parse(string identity) =>
         Form().Match(identity) is { Success: true } match
         && int.TryParse(match.Groups["process"].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var process)
@@ -26,7 +27,7 @@ internal sealed partial record ChangeHolder(string Command, string Host, int Pro
 
     public string Identity => string.Create(CultureInfo.InvariantCulture, $"{this} ({Machine} {StartTicks})");
 
-    /// <summary>Whether it runs; null of a process of another machine, of which nothing is known here.</summary>
+    /// <summary>Whether the process is running; null if it is on another machine.</summary>
     public bool? Runs => Machine == ThisMachine() ? StartTicksOf(Process) == StartTicks : null;
 
     /// <summary>For people.</summary>
@@ -38,14 +39,14 @@ internal sealed partial record ChangeHolder(string Command, string Host, int Pro
         return $"{File.ReadAllText("/proc/sys/kernel/random/boot_id")[..8]}-{new string([.. ns.Where(char.IsAsciiDigit)])}";
     }
 
-    /// <summary>Null where it does not run.</summary>
+    /// <summary>Null if it does not run.</summary>
     private static long? StartTicksOf(int process)
     {
         try
         {
             var stat = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/stat"));
             var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-            // One that has ended may be there for a while, until somebody asks how.
+            // An exited process lingers as a zombie until it is reaped.
             return fields[0] is "Z" or "X" ? null : long.Parse(fields[19], CultureInfo.InvariantCulture);
         }
         catch (IOException)

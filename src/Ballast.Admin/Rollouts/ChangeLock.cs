@@ -5,21 +5,19 @@ using k8s.Autorest;
 namespace Ballast.Admin.Rollouts;
 
 /// <summary>
-/// One for the whole cluster, the Lease <c>kube-system/ballast-change</c>: whoever takes a control plane or a member down for a change
-/// holds it, so that no two do at once.
+/// The cluster-wide Lease <c>kube-system/ballast-change</c>. A command holds it while it takes a control plane or etcd member down, so that
+/// only one does so at a time.
 /// </summary>
 /// <remarks>
-/// It is renewed as long as the work goes on, and given back after it. Whether a holder on this machine lives is known at once; any other
-/// is waited for until it shows that it does, by
-/// renewing, or has not done so for the lease's duration, by our own monotonic clock. Who cannot reach the API for long keeps the lock for
-/// as long as nobody takes it, since to take it one has to reach the
-/// API, too; when somebody has, the work is cancelled.
+/// The lock is renewed during the work and released afterwards. A local holder's liveness is checked directly. A remote holder is watched
+/// until it renews, or until the lease duration has passed on our monotonic clock. A holder that cannot reach the API keeps the lock until
+/// someone else takes it, which also requires the API; its work is then cancelled.
 /// </remarks>
 public sealed class ChangeLock
 {
     public const string LeaseName = "ballast-change";
 
-    /// <summary>Longer than an API server takes to come back where there is no other.</summary>
+    /// <summary>Longer than an API server takes to come back if there is no other.</summary>
     internal static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
 
     internal static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(2);
@@ -39,10 +37,10 @@ public sealed class ChangeLock
     /// <summary>Completed when a server has refused a write: the record is looked at then, and not at the next renewal.</summary>
     private volatile TaskCompletionSource _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <param name="leaseLock">Where it stands.</param>
-    /// <param name="steps">Told of a wait.</param>
+    /// <param name="leaseLock">Stores the lock.</param>
+    /// <param name="steps">Notified of a wait.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="patience">How long to wait for somebody who is seen to be at work; who does not wait for anybody refuses.</param>
+    /// <param name="patience">How long to wait for a live holder. Without a wait, a held lock is an error.</param>
     internal ChangeLock(ILeaderLock leaseLock, ISteps steps, TimeProvider time, TimeSpan patience = default)
     {
         (_lock, _steps, _time, _patience) = (leaseLock, steps, time, patience);
@@ -50,14 +48,14 @@ public sealed class ChangeLock
     }
 
     /// <summary>Does work that takes a part of the cluster down for a while.</summary>
-    /// <param name="kubeconfig">An administrator's.</param>
+    /// <param name="kubeconfig">Has administrator credentials.</param>
     /// <param name="command">What is being done: <c>ballast upgrade node</c>.</param>
-    /// <param name="steps">Told of a wait.</param>
+    /// <param name="steps">Notified of a wait.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="work">The work. Its clients take the fence; its token fires where the lock is lost to somebody else.</param>
-    /// <param name="cancel">Gives up.</param>
-    /// <param name="patience">How long to wait for somebody else's change; it is not begun where that lasts longer.</param>
-    /// <exception cref="ClusterException">Somebody else changes a host; names them.</exception>
+    /// <param name="work">The work. Its clients take the fence; its token fires if the lock is lost to someone else.</param>
+    /// <param name="cancel">Cancels the operation.</param>
+    /// <param name="patience">How long to wait for someone else's change; it is not begun if that lasts longer.</param>
+    /// <exception cref="ClusterException">Someone else changes a host; names them.</exception>
     public static async Task<T> HoldAsync<T>(
         string kubeconfig,
         string command,
@@ -72,10 +70,14 @@ public sealed class ChangeLock
         return await Of(api, command, steps, time, patience).RunAsync(work, cancel);
     }
 
-    /// <summary>As above, for work on an etcd that may be down: where the API does not answer, nobody can hold the lock or take it, and the
-    /// work is done without.</summary>
-    /// <remarks>The work may replace what the API is made of, and the Lease with it: it is not cancelled for that, and its writes are under
-    /// no fence.</remarks>
+    /// <summary>
+    /// As above, for work on an etcd that may be down: if the API does not answer, nobody can hold the lock or take it, and the
+    /// work is done without.
+    /// </summary>
+    /// <remarks>
+    /// The work may replace what the API is made of, and the Lease with it: it is not cancelled for that, and its
+    /// writes are under no fence.
+    /// </remarks>
     public static async Task<T> HoldWhereAnsweredAsync<T>(
         string kubeconfig,
         string command,
@@ -221,7 +223,7 @@ public sealed class ChangeLock
                 }
                 catch (Exception silent) when (IsSilence(silent) && !over.IsCancellationRequested)
                 {
-                    // Next time, or somebody takes it.
+                    // Next time, or someone takes it.
                 }
             }
             await lost.CancelAsync();
@@ -243,11 +245,11 @@ public sealed class ChangeLock
         }
         catch (Exception silent) when (IsSilence(silent))
         {
-            // It runs out by itself.
+            // The lease will expire.
         }
     }
 
-    /// <summary>Writes over our own record, or where nobody's is; notes whose is there instead.</summary>
+    /// <summary>Overwrites the record if it is ours or free; otherwise notes who holds it.</summary>
     private async Task WriteAsync(LeaderElectionRecord record, CancellationToken cancel)
     {
         try
@@ -256,7 +258,7 @@ public sealed class ChangeLock
         }
         catch (HttpOperationException changed) when (changed.IsConflict || changed.IsNotFound)
         {
-            // A write of ours whose answer was lost, or another's, or a store that was put back.
+            // Our own write with a lost response, someone else's write, or a restored store.
             var there = await _lock.GetAsync(cancel);
             if (there is null)
                 await _lock.CreateAsync(record, cancel);

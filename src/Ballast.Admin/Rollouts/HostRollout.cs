@@ -13,18 +13,17 @@ using k8s.Models;
 namespace Ballast.Admin.Rollouts;
 
 /// <summary>
-/// Takes the static pods of a host to other manifests, one component after the other: etcd, kube-apiserver, kube-controller-manager,
-/// kube-scheduler, backup-controller, the host's load balancer. Before each, everything
-/// that has to carry on without it must be well; after each, it must be well itself. An API server is drained by its own shutdown delay.
-/// The first failure stops it;
-/// run again it goes on where it was: a component that has been started since its manifest was written, and is well, is left alone.
+/// Rolls a host's static pods to new manifests, one component at a time: etcd, kube-apiserver, kube-controller-manager, kube-scheduler,
+/// backup-controller, the host's load balancer. A component's peers must be healthy before it is replaced, and it must be healthy
+/// afterwards. An API server is drained by its own shutdown delay. The first failure stops it; a rerun resumes: a component that has been
+/// started since its manifest was written, and is healthy, is skipped.
 /// </summary>
 /// <param name="host">A control plane, or a host with an etcd member.</param>
 /// <param name="scope">The cluster around it.</param>
 /// <param name="time">The clock.</param>
 public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time)
 {
-    /// <summary>How long one component may take to be well again.</summary>
+    /// <summary>How long one component may take to be healthy again.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
@@ -32,7 +31,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
     /// <summary>Any load balancer has found a server ready by then.</summary>
     private static readonly TimeSpan UntilBalanced = TimeSpan.FromSeconds(3);
 
-    /// <summary>What ended so often since its manifest was written does so because of it.</summary>
+    /// <summary>This many restarts since the manifest was written are blamed on the manifest.</summary>
     private const int RestartsOfABrokenOne = 3;
 
     private readonly ManifestBackups _backups = new(host.Paths);
@@ -43,9 +42,9 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
     ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", BackupSettings.Component, HostBalancer.Component];
 
     /// <param name="manifest">The new manifest of a component, given the one that is there.</param>
-    /// <param name="cancel">Stops it after the component that is under way.</param>
+    /// <param name="cancel">Stops it after the component that is in progress.</param>
     /// <returns>The components that were restarted.</returns>
-    /// <exception cref="ClusterException">What has to carry on is not well, or a component did not come back.</exception>
+    /// <exception cref="ClusterException">The peers are unhealthy, or a component did not come back.</exception>
     public async Task<IReadOnlyList<string>> RunAsync(Func<string, string, string> manifest, CancellationToken cancel)
     {
         var taken = new List<string>();
@@ -71,9 +70,10 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
         return taken;
     }
 
-    /// <summary>Gives the components that were taken, and the one that failed, the last manifests that were seen well; waits until they are
-    /// so again.</summary>
-    /// <returns>Which; empty where nothing had been changed.</returns>
+    /// <summary>
+    /// Rolls the updated components, and the failed one, back to their last healthy manifests, and waits until they are healthy.
+    /// </summary>
+    /// <returns>Which; empty if nothing had been changed.</returns>
     /// <exception cref="ClusterException">One did not come back with its old manifest either.</exception>
     public async Task<IReadOnlyList<string>> PutBackAsync(CancellationToken cancel)
     {
@@ -115,7 +115,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
         }
     }
 
-    /// <summary>Does not wait for what will not be: a component that ends each time it is started.</summary>
+    /// <summary>Fails fast on a crash-looping component.</summary>
     private string? RefuseBroken(string component, DateTime written) =>
         PodLog.Find(host, component, written) is { Restarts: >= RestartsOfABrokenOne } log
             ? throw new ClusterException(
@@ -133,7 +133,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
     private bool RunsSince(string component, DateTime written) =>
         new HostProcesses(host.Paths).List().Where(p => p.Component == component).ToList() is [var only] && only.StartedAt() >= written;
 
-    /// <summary>What is wrong with the others of its kind; null where one may be missing now.</summary>
+    /// <summary>What is wrong with the others of its kind; null if one may be missing now.</summary>
     private async Task<string?> OthersTroubleAsync(string component, CancellationToken cancel)
     {
         if (component == "etcd")
@@ -172,7 +172,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
     {
         using var client = Admin();
         var pod = await client.Resources<V1Pod>().FindAsync("kube-system", $"{component}-{host.Name}", cancel);
-        // The kubelet tells whole seconds.
+        // The kubelet reports whole seconds.
         return
             pod?.Status?.ContainerStatuses is [{ State.Running.StartedAt: { } started }]
             && started >= Written(component).AddSeconds(-1)

@@ -4,9 +4,8 @@ using Ballast.Admin.Hosts;
 namespace Ballast.Admin.Rollouts;
 
 /// <summary>
-/// The last manifest of each component that was seen well, beside kubeadm's other temporary files: what goes back when a new one does not
-/// get healthy, also
-/// when whoever wrote the new one has died.
+/// Each component's last known good manifest, kept with kubeadm's other temporary files. Used to roll back a manifest that does not become
+/// healthy, even if the command that wrote it has died.
 /// </summary>
 internal sealed class ManifestBackups(HostPaths paths)
 {
@@ -14,7 +13,7 @@ internal sealed class ManifestBackups(HostPaths paths)
 
     public void Keep(string component, string manifest) => AtomicFile.Write(FileOf(component), manifest, AtomicFile.Secret);
 
-    /// <summary>Null where none was kept.</summary>
+    /// <summary>Null if none was kept.</summary>
     public string? Find(string component) => File.Exists(FileOf(component)) ? File.ReadAllText(FileOf(component)) : null;
 
     private string FileOf(string component) => Path.Combine(Folder, component + ".yaml");

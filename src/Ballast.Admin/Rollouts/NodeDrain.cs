@@ -5,10 +5,9 @@ using k8s.Models;
 namespace Ballast.Admin.Rollouts;
 
 /// <summary>
-/// Empties a node as <c>kubectl drain --ignore-daemonsets</c> does: no new pods, and those that are there evicted as fast as their
-/// PodDisruptionBudgets allow. What nobody would
-/// recreate elsewhere is not touched but named. The cordon carries a mark, so that a node that an administrator cordoned stays so, and an
-/// interrupted upgrade finds its own again.
+/// Drains a node as <c>kubectl drain --ignore-daemonsets</c> does: no new pods, and those that are there evicted as fast as their
+/// PodDisruptionBudgets allow. Pods that no controller would recreate are reported and left alone. The cordon carries a mark, so that a
+/// node that an administrator cordoned stays so, and an interrupted upgrade finds its own again.
 /// </summary>
 internal sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
 {
@@ -20,12 +19,12 @@ internal sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
     private readonly ResourceClient<V1Node> _nodes = api.Resources<V1Node>();
     private readonly ResourceClient<V1Pod> _pods = api.Resources<V1Pod>();
 
-    /// <summary>Did an upgrade cordon it that has not ended yet?</summary>
+    /// <summary>Whether an unfinished upgrade cordoned the node.</summary>
     public async Task<bool> IsUnderWayAsync(CancellationToken cancel) =>
         (await _nodes.FindAsync(null, node, cancel))?.Metadata.Annotations?.ContainsKey(CordonedAnnotation) == true;
 
     /// <param name="patience">How long all evictions may take.</param>
-    /// <param name="cancel">Gives up; the node stays cordoned.</param>
+    /// <param name="cancel">Cancels the operation; the node stays cordoned.</param>
     /// <returns>A few words on what was evicted.</returns>
     /// <exception cref="ClusterException">A pod must not be evicted, or was not gone in time; names it.</exception>
     public async Task<string> RunAsync(TimeSpan patience, CancellationToken cancel)
@@ -109,7 +108,7 @@ internal sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
         return there;
     }
 
-    /// <returns>Why it stays for now; null where it goes.</returns>
+    /// <returns>Why it stays for now; null if it goes.</returns>
     private async Task<string?> EvictAsync(V1Pod pod, CancellationToken cancel)
     {
         try

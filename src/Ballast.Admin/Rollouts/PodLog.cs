@@ -3,8 +3,9 @@ using Ballast.Admin.Hosts;
 
 namespace Ballast.Admin.Rollouts;
 
-/// <summary>The log files of one run of a static pod: <c>0.log</c> of its first start, <c>1.log</c> of its first restart and so
-/// on.</summary>
+/// <summary>
+/// The log files of one run of a static pod: <c>0.log</c> of its first start, <c>1.log</c> of its first restart and so on.
+/// </summary>
 internal sealed class PodLog
 {
     private const int Longest = 300;
@@ -16,7 +17,7 @@ internal sealed class PodLog
     /// <summary>How often the container was started again.</summary>
     public int Restarts { get; }
 
-    /// <summary>Null where the pod has not been started since <paramref name="since"/>.</summary>
+    /// <summary>Null if the pod has not been started since <paramref name="since"/>.</summary>
     public static PodLog? Find(Host host, string component, DateTime since)
     {
         var pods = Path.Combine(host.Paths.Logs, "pods");
@@ -46,8 +47,7 @@ internal sealed class PodLog
         return files is [var newest, ..] ? new(newest.Start, [.. files.Select(f => f.File)]) : null;
     }
 
-    /// <summary>The last that it said, in its last two lines; before its last start where it has said nothing since; empty for
-    /// nothing.</summary>
+    /// <summary>The last two log lines, from the previous run if the current one has logged nothing; empty if there are none.</summary>
     public string LastWords()
     {
         var words = _files.Select(LastWords).FirstOrDefault(l => l.Length > 0) ?? "";

@@ -12,7 +12,7 @@ namespace Ballast.Admin.Rollouts;
 /// <param name="Kubeconfig">An administrator's, through the endpoint.</param>
 /// <param name="CaFile">Signs what the API servers serve.</param>
 /// <param name="ApiServers">Where each of them listens.</param>
-/// <param name="Etcd">A client of every member; whoever calls it disposes of the client.</param>
+/// <param name="Etcd">A client of every member; the caller disposes of the client.</param>
 /// <param name="Look">The command that shows what is wrong.</param>
 public sealed record RolloutScope(string Kubeconfig, string CaFile, IReadOnlyList<IPAddress> ApiServers, Func<EtcdClient> Etcd, string Look)
 {

@@ -10,9 +10,9 @@ using k8s.Models;
 namespace Ballast.Admin.Rollouts;
 
 /// <summary>
-/// The manifests that a host should have: created as <c>init</c> does, but for what belongs to the host's own history, which is how
-/// its etcd member came into the quorum, which
-/// members its API server asks, where its load balancer began, and the annotations that others added.
+/// The manifests that a host should have: created as <c>init</c> does, but for what belongs to the host's own history, which is
+/// how its etcd member came into the quorum, which members its API server asks, where its load balancer began, and the
+/// annotations that others added.
 /// </summary>
 /// <param name="host">The host.</param>
 /// <param name="cluster">The configuration to get to.</param>
@@ -43,11 +43,11 @@ internal sealed class UpgradedManifests(
             _ => WithProgram(ControlPlane(component, old), old),
         };
         pod = pod with { Annotations = Together(pod.Annotations, old.Metadata.Annotations) };
-        // The same content in other words is no change: it would cost a restart.
+        // A formatting difference is not a change and must not cause a restart.
         return KubernetesYaml.Serialize(old) == pod.Render() ? current : pod.Render();
     }
 
-    /// <summary>Makes what new manifests name, and a host of an older build has not got.</summary>
+    /// <summary>Creates what the new manifests reference and a host from an older build lacks.</summary>
     /// <param name="api">As an administrator.</param>
     /// <param name="cancel">Stops it.</param>
     public async Task EnsureNamedAsync(ApiClient api, CancellationToken cancel)
@@ -86,8 +86,9 @@ internal sealed class UpgradedManifests(
             )
             .Single(p => p.Component == component);
 
-    /// <summary>A manifest that names no program means the kubelet's own: as long as that is the one to get to, it need not name
-    /// one.</summary>
+    /// <summary>
+    /// A manifest that names no program means the kubelet's own: as long as that is the one to get to, it need not name one.
+    /// </summary>
     private StaticPod WithProgram(StaticPod pod, V1Pod old) =>
         ManifestDifference.ProgramOf(old) is null && KubeletProgram == program ? pod : pod with { Program = program };
 

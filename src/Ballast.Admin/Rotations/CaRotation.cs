@@ -14,12 +14,12 @@ using Ballast.Client;
 namespace Ballast.Admin.Rotations;
 
 /// <summary>
-/// Replaces the CAs of a cluster and the key of service-account tokens, while everything goes on. A run takes the hosts that can be reached
-/// through their next <see cref="RotationStage"/>, when all others have done the one before; and through all stages, where no others are
-/// left. It can be repeated and killed at any moment. See docs/decisions/0016.
+/// Replaces the CAs of a cluster and the key of service-account tokens, without downtime. A run takes the hosts that can be reached through
+/// their next <see cref="RotationStage"/>, when all others have done the one before; and through all stages, if no others are left. It can
+/// be repeated and killed at any moment. See docs/decisions/0016.
 /// </summary>
 /// <param name="site">The hosts that can be reached.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
 {
@@ -34,7 +34,7 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
     public static IReadOnlyList<string> StepNames { get; } =
     [Generation, .. Enum.GetValues<RotationStage>().SelectMany(stage => new[] { stage.Name, stage.RestartName })];
 
-    /// <summary>The last step to be done now, where one run does them all; null for no such.</summary>
+    /// <summary>The last step to be done now, if one run does them all; null for no such.</summary>
     public string? Until { get; init; }
 
     /// <summary>Decrypts the new CAs' keys, on a control plane that has not got them; with <see cref="Upload"/>, encrypts them.</summary>
@@ -48,8 +48,8 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
 
     private RotationKeyExchange Exchange => new(site.First, _keys, CertificateKey, steps, time);
 
-    /// <returns>Null where no rotation was under way, and none was wanted.</returns>
-    /// <exception cref="ClusterException">Something is missing, or not well enough to go on.</exception>
+    /// <returns>Null if no rotation was in progress, and none was wanted.</returns>
+    /// <exception cref="ClusterException">Something is missing, or not healthy enough to continue.</exception>
     public async Task<RotationOutcome?> RunAsync(CancellationToken cancel)
     {
         RefuseForeignOptions();
@@ -76,7 +76,7 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
             );
     }
 
-    /// <summary>Nobody has to wait with the lock until somebody has made up his mind.</summary>
+    /// <summary>Do not hold the lock while waiting for the operator to confirm.</summary>
     private async Task<RotationOutcome?> ControlPlaneAsync(ApiClient api, CancellationToken cancel)
     {
         var record = new RotationRecord(api);
@@ -153,8 +153,9 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
         );
     }
 
-    /// <summary>Keys that were made here for a rotation that is not known go on being those that follow, but where it is over on this host:
-    /// then they are in use.</summary>
+    /// <summary>
+    /// Reuses keys generated here for an unrecorded rotation, unless that rotation has finished on this host and they are in use.
+    /// </summary>
     private async Task<NewAuthorities> BeginAsync(RotationRecord record, ClusterConfiguration cluster, CancellationToken cancel)
     {
         var authorities = HostCertificate.Authorities.Where(a => cluster.ExternalEtcd is null || a != "etcd/ca").ToList();
@@ -181,11 +182,11 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
         return made;
     }
 
-    /// <summary>One stage; where no host is out of reach, all that are left.</summary>
+    /// <summary>One stage; if no host is out of reach, all that are left.</summary>
     /// <param name="record">Who has done what.</param>
-    /// <param name="next">What follows.</param>
-    /// <param name="work">Takes hosts through a stage. False where it ended in the middle of it, as it was asked to.</param>
-    /// <param name="cancel">Stops it; a later run goes on from there.</param>
+    /// <param name="next">The new CAs.</param>
+    /// <param name="work">Takes hosts through a stage. False if it ended in the middle of it, as it was asked to.</param>
+    /// <param name="cancel">Stops it; a later run continues from there.</param>
     private async Task<RotationOutcome> StagesAsync(
         RotationRecord record,
         NewAuthorities next,
@@ -205,7 +206,7 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
             var outcome = new RotationOutcome(nodes, done, progress);
             if (outcome.Next is not { } stage || outcome.WaitedFor.Count > 0 || (done is not null && !site.IsWhole))
                 return outcome;
-            // Nobody says what hosts have done that are no nodes: once more does no harm.
+            // Progress is not recorded for hosts that are not nodes. Repeating the stage is harmless.
             var due = site.Hosts.Where(h => nodes.Find(node => node.Name == h.Host.Name) is not { } node || node.Next == stage).ToList();
             if (EndsBefore(stage) || !await work(stage, due, cancel))
                 return outcome with { StoppedAfter = Until };
@@ -270,7 +271,7 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
             cancel
         );
 
-    /// <summary>The control planes' controllers sign it; with the new CA, for all of them have it by now.</summary>
+    /// <summary>The control planes' controllers sign it; with the new CA, because all of them have it by now.</summary>
     private async Task<KeyPair?> RequestAsync(
         ApiClient api,
         string node,

@@ -5,17 +5,18 @@ using Ballast.Client;
 
 namespace Ballast.Admin.Rotations;
 
-/// <summary>How the keys of the new CAs get from the control plane that made them to those that it cannot reach: encrypted, through the
-/// cluster.</summary>
+/// <summary>
+/// How the keys of the new CAs get from the control plane that made them to those that it cannot reach: encrypted, through the cluster.
+/// </summary>
 /// <param name="host">This control plane's files.</param>
 /// <param name="keys">The keys that it has.</param>
 /// <param name="key">What the operator carries from one to the other; null for none.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 internal sealed class RotationKeyExchange(HostPaths host, CaRotationKeys keys, CertificateKey? key, ISteps steps, TimeProvider time)
 {
     /// <summary>Gets the keys, unless they are here.</summary>
-    /// <exception cref="ClusterException">They are not to be had.</exception>
+    /// <exception cref="ClusterException">The keys are unavailable.</exception>
     public async Task HaveKeysAsync(ApiClient api, NewAuthorities next, CancellationToken cancel)
     {
         if (!keys.Has(next))
@@ -55,14 +56,13 @@ internal sealed class RotationKeyExchange(HostPaths host, CaRotationKeys keys, C
         );
     }
 
-    /// <summary>For the control planes that have not got them, where nobody else has uploaded them; or because somebody lost the
-    /// key.</summary>
+    /// <summary>For the control planes that have not got them, if nobody else has uploaded them; or because someone lost the key.</summary>
     /// <param name="api">As an administrator.</param>
-    /// <param name="next">What follows.</param>
+    /// <param name="next">The new CAs.</param>
     /// <param name="others">The hosts that cannot be reached from here.</param>
-    /// <param name="anew">Whatever is there already.</param>
-    /// <param name="cancel">Gives up.</param>
-    /// <returns>What decrypts them; null where nothing was uploaded.</returns>
+    /// <param name="anew">Upload even if they were uploaded before.</param>
+    /// <param name="cancel">Cancels the operation.</param>
+    /// <returns>What decrypts them; null if nothing was uploaded.</returns>
     public async Task<CertificateKey?> UploadAsync(
         ApiClient api,
         NewAuthorities next,

@@ -3,19 +3,19 @@ using Ballast.Admin.Tokens;
 
 namespace Ballast.Admin.Rotations;
 
-/// <summary>What a run of a rotation came to.</summary>
+/// <summary>The result of one rotation run.</summary>
 /// <param name="Hosts">The nodes that the run reached.</param>
-/// <param name="Done">The last stage that it took them through; null where there was nothing to do now.</param>
+/// <param name="Done">The last stage that it took them through; null if there was nothing to do now.</param>
 /// <param name="Progress">How far all hosts are.</param>
 public sealed record RotationOutcome(IReadOnlyList<RotationHost> Hosts, RotationStage? Done, RotationProgress Progress)
 {
-    /// <summary>The step that it was asked to end after, where it could have done more; null otherwise.</summary>
+    /// <summary>The step that it was asked to end after, if it could have done more; null otherwise.</summary>
     public string? StoppedAfter { get; init; }
 
-    /// <summary>Decrypts the new CAs' keys, where this run brought them to the cluster. It is shown once.</summary>
+    /// <summary>Decrypts the new CAs' keys, if this run brought them to the cluster. It is shown once.</summary>
     public CertificateKey? Uploaded { get; init; }
 
-    /// <summary>The first stage that these hosts have not all done; null where they have done all.</summary>
+    /// <summary>The first stage that these hosts have not all done; null if they have done all.</summary>
     public RotationStage? Next => Hosts.Select(h => h.Next).Min();
 
     /// <summary>Those that need runs of their own.</summary>

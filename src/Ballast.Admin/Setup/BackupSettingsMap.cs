@@ -12,8 +12,8 @@ public static class BackupSettingsMap
     private const string Namespace = "kube-system";
     private const string Name = BackupSettings.Component;
 
-    /// <summary>Null where backups are not scheduled.</summary>
-    /// <exception cref="ClusterException">Somebody has damaged it.</exception>
+    /// <summary>Null if backups are not scheduled.</summary>
+    /// <exception cref="ClusterException">Someone has damaged it.</exception>
     public static async Task<BackupSettings?> FindAsync(ApiClient api, CancellationToken cancel)
     {
         if (await api.Resources<V1ConfigMap>().FindAsync(Namespace, Name, cancel) is not { } map)
@@ -54,7 +54,7 @@ public static class BackupSettingsMap
             await maps.UpdateAsync(map with { Data = data }, cancel);
     }
 
-    /// <returns>False where there was none.</returns>
+    /// <returns>False if there was none.</returns>
     public static async Task<bool> DeleteAsync(ApiClient api, CancellationToken cancel)
     {
         try

@@ -5,9 +5,10 @@ using k8s.Models;
 
 namespace Ballast.Admin.Setup;
 
-/// <summary>Who may do what in a cluster: roles, and bindings of the same name. What exists stays as it is: somebody may have changed it on
-/// purpose.</summary>
-/// <param name="client">An administrator's.</param>
+/// <summary>
+/// Who may do what in a cluster: roles, and bindings of the same name. What exists stays as it is: someone may have changed it on purpose.
+/// </summary>
+/// <param name="client">Has administrator credentials.</param>
 internal sealed class ClusterAccess(ApiClient client)
 {
     private const string Rbac = "rbac.authorization.k8s.io";
@@ -86,7 +87,7 @@ internal sealed class ClusterAccess(ApiClient client)
             cancel
         );
 
-    /// <summary>Makes an object, where there is none of its name.</summary>
+    /// <summary>Creates an object, if there is none of its name.</summary>
     public async Task EnsureAsync<T>(T item, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {

@@ -10,8 +10,7 @@ namespace Ballast.Admin.Setup;
 
 /// <summary>
 /// The objects in the API that make a set of hosts a cluster: what administrators, nodes and the load balancer may do, the control planes'
-/// labels and
-/// taint, and the cluster's configuration for whoever comes later. Safe to run again: what exists stays as it is.
+/// labels and taint, and the cluster's configuration for hosts that join later. Safe to run again: what exists stays as it is.
 /// </summary>
 public static class ClusterObjects
 {
@@ -29,8 +28,9 @@ public static class ClusterObjects
         await JoinAccess.EnsureKubeletConfigurationAsync(client, cancel);
     }
 
-    /// <summary>The administrators' role, those of Ballast's own components, and the cluster's configuration where kubeadm keeps it, in its
-    /// format.</summary>
+    /// <summary>
+    /// The administrators' role, those of Ballast's own components, and the cluster's configuration where kubeadm keeps it, in its format.
+    /// </summary>
     public static async Task EnsureKubeadmConfigurationAsync(ApiClient client, ClusterConfiguration cluster, CancellationToken cancel)
     {
         var access = new ClusterAccess(client);
@@ -69,14 +69,13 @@ public static class ClusterObjects
         );
     }
 
-    /// <summary>Whoever takes backups asks etcd; of the API it needs the Lease to be elected with, and Events to tell how it
-    /// went.</summary>
+    /// <summary>The backup controller reads etcd directly. From the API it needs only its election Lease and Events.</summary>
     public static Task EnsureBackupControllerRoleAsync(ApiClient client, CancellationToken cancel)
     {
         var own = Rule("coordination.k8s.io", "leases", "get", "update");
         own.ResourceNames = [BackupSettings.Component];
         var name = BackupSettings.User.CommonName;
-        // Nobody can be allowed to create by name.
+        // RBAC cannot restrict create by resource name.
         return new ClusterAccess(client).AllowAsync(
             "kube-system",
             name,
@@ -112,7 +111,7 @@ public static class ClusterObjects
             };
     }
 
-    /// <summary>Replaces it, unless somebody else does at the same moment.</summary>
+    /// <summary>Replaces it, unless someone else does at the same moment.</summary>
     public static async Task ChangeConfigurationAsync(ApiClient client, ClusterConfiguration cluster, CancellationToken cancel)
     {
         var maps = client.Resources<V1ConfigMap>();

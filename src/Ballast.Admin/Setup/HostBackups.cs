@@ -4,25 +4,25 @@ using Ballast.Admin.Manifests;
 
 namespace Ballast.Admin.Setup;
 
-/// <summary>What a control plane takes part in scheduled backups with: the manifest of its backup-controller, and the files that this
-/// names.</summary>
+/// <summary>A control plane's files for scheduled backups: the backup-controller manifest and the files it references.</summary>
 /// <param name="host">The control plane's files.</param>
 public sealed class HostBackups(HostPaths host)
 {
-    /// <summary>The operator's key; null where it is not there.</summary>
+    /// <summary>The operator's key; null if it is not there.</summary>
     public string? KeyFile => Existing(BackupSettings.KeyOn(host));
 
-    /// <summary>The S3 credentials; null where they are not there.</summary>
+    /// <summary>The S3 credentials; null if they are not there.</summary>
     public string? S3CredentialsFile => Existing(BackupSettings.S3CredentialsOn(host));
 
-    /// <summary>Makes the control plane run a backup-controller with these settings, or the one that it runs start again with
-    /// them.</summary>
+    /// <summary>
+    /// Makes the control plane run a backup-controller with these settings, or the one that it runs start again with them.
+    /// </summary>
     /// <param name="settings">When, how many, and where.</param>
     /// <param name="files">What makes the host's files.</param>
     /// <param name="etcdUrls">The client URL of every member.</param>
     /// <param name="key">The text of the operator's key.</param>
     /// <param name="s3Credentials">The text of the S3 credentials; null for a folder.</param>
-    /// <returns>False where it was so already.</returns>
+    /// <returns>False if nothing changed.</returns>
     public bool Apply(BackupSettings settings, HostFiles files, IReadOnlyList<string> etcdUrls, string key, string? s3Credentials)
     {
         var manifest = files.BackupControllerPod(settings, etcdUrls, s3Credentials is not null).Render();
@@ -38,8 +38,8 @@ public sealed class HostBackups(HostPaths host)
     /// <param name="settings">What the others have.</param>
     /// <param name="files">What makes the host's files.</param>
     /// <param name="etcdUrls">The client URL of every member.</param>
-    /// <param name="from">The control plane that has the key; this one, where it has come with the other files that they share.</param>
-    /// <returns>False where the key is not there, or the credentials that it takes.</returns>
+    /// <param name="from">The control plane that has the key; this one, if it has come with the other files that they share.</param>
+    /// <returns>False if the key is not there, or the credentials that it takes.</returns>
     public bool TakePart(BackupSettings settings, HostFiles files, IReadOnlyList<string> etcdUrls, HostBackups? from = null)
     {
         from ??= this;
@@ -50,7 +50,7 @@ public sealed class HostBackups(HostPaths host)
     }
 
     /// <summary>Ends the backup-controller; backups that were taken stay.</summary>
-    /// <returns>False where there was none.</returns>
+    /// <returns>False if there was none.</returns>
     public bool Remove()
     {
         var was = File.Exists(host.Manifest(BackupSettings.Component));

@@ -11,8 +11,7 @@ namespace Ballast.Admin.Setup;
 
 /// <summary>
 /// The files that make a machine a host of the cluster: certificates, kubeconfigs, manifests, the kubelet's configuration. What exists is
-/// kept, so each
-/// method can be run again after a failure.
+/// kept, so each method can be run again after a failure.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="host">The host.</param>
@@ -21,7 +20,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
 {
     private readonly HostPaths _paths = host.Paths;
 
-    /// <summary>People take it along to where the endpoint leads to the cluster; whoever has another one stays on the host.</summary>
+    /// <summary>Users copy this kubeconfig to other machines, so it uses the endpoint. The others are used on the host only.</summary>
     private const string Portable = "admin.conf";
 
     /// <summary>The kubeconfigs of a control plane, and for whom they are.</summary>
@@ -46,7 +45,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
                 : [],
         ];
 
-    /// <summary>As <see cref="Shared"/>, of what a control plane may have or not.</summary>
+    /// <summary>Like <see cref="Shared"/>, of what a control plane may have or not.</summary>
     public IReadOnlyList<(string Key, string Path)> SharedWhereThere =>
         [("backup-key", BackupSettings.KeyOn(_paths)), ("backup-s3-credentials", BackupSettings.S3CredentialsOn(_paths))];
 
@@ -65,7 +64,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
         };
 
     /// <summary>A certificate; its CA is there by then.</summary>
-    /// <param name="name">As <see cref="ControlPlanePki.Ensure(string, PkiNames)"/> takes it.</param>
+    /// <param name="name">Like <see cref="ControlPlanePki.Ensure(string, PkiNames)"/> takes it.</param>
     public void Certificate(string name) => Pki.Ensure(name, Names);
 
     public void ControlPlaneKubeconfigs()
@@ -158,7 +157,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
             cluster.ApiServerArguments.LastOrDefault(a => a.Key == "etcd-prefix").Value ?? ControlPlaneManifests.DefaultEtcdPrefix
         );
 
-    /// <param name="shared">What all hosts of the cluster have in common, where there is an API server to register with.</param>
+    /// <param name="shared">What all hosts of the cluster have in common, if there is an API server to register with.</param>
     public void KubeletConfiguration(string shared = SharedKubeletConfiguration.Default)
     {
         AtomicFile.Folder(_paths.Manifests);

@@ -4,8 +4,9 @@ using k8s.Models;
 
 namespace Ballast.Admin.Setup;
 
-/// <summary>What a token's holder may do, and what a new node's certificate rests on: kubeadm's roles and bindings. What exists stays as it
-/// is.</summary>
+/// <summary>
+/// What a token's holder may do, and what a new node's certificate rests on: kubeadm's roles and bindings. What exists stays as it is.
+/// </summary>
 public static class JoinAccess
 {
     private static readonly Rbacv1Subject Joining = ClusterAccess.Group(BootstrapToken.JoinGroup);
@@ -68,17 +69,17 @@ public static class JoinAccess
         );
 
     /// <summary>Lets nodes, and the holders of join tokens, read one more ConfigMap of kube-system.</summary>
-    /// <param name="client">An administrator's.</param>
+    /// <param name="client">Has administrator credentials.</param>
     /// <param name="role">The name of the role that allows it.</param>
     /// <param name="map">The ConfigMap.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public static Task EnsureReadAsync(ApiClient client, string role, string map, CancellationToken cancel) =>
         new ClusterAccess(client).AllowAsync("kube-system", role, [Get("configmaps", map)], [Joining, Nodes], cancel);
 
     /// <summary>Lets each node read all nodes.</summary>
-    /// <param name="client">An administrator's.</param>
+    /// <param name="client">Has administrator credentials.</param>
     /// <param name="role">The name of the role that allows it.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public static Task EnsureNodesAsync(ApiClient client, string role, CancellationToken cancel) =>
         new ClusterAccess(client).AllowAsync(
             role,

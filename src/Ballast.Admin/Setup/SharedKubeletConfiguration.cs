@@ -6,8 +6,10 @@ using YamlDotNet.RepresentationModel;
 
 namespace Ballast.Admin.Setup;
 
-/// <summary>What the kubelets of a cluster have in common: the ConfigMap <c>kube-system/kubelet-config</c>, with the paths of a machine of
-/// its own. A host that joins takes it, and adds what is its own.</summary>
+/// <summary>
+/// What the kubelets of a cluster have in common: the ConfigMap <c>kube-system/kubelet-config</c>, with the paths of a machine of its own.
+/// A host that joins takes it, and adds what is its own.
+/// </summary>
 public static class SharedKubeletConfiguration
 {
     public const string MapName = "kubelet-config";
@@ -36,14 +38,14 @@ public static class SharedKubeletConfiguration
             Data = new Dictionary<string, string> { [Key] = Default },
         };
 
-    /// <summary>Null where the cluster has none.</summary>
+    /// <summary>Null if the cluster has none.</summary>
     internal static async Task<string?> FindAsync(ApiClient client, CancellationToken cancel) =>
         (await client.Resources<V1ConfigMap>().FindAsync("kube-system", MapName, cancel))?.Data?.TryGetValue(Key, out var text) == true
             ? text
             : null;
 
     /// <summary>The file of a host.</summary>
-    /// <exception cref="ClusterException">It is no configuration of a kubelet.</exception>
+    /// <exception cref="ClusterException">It is not a kubelet configuration.</exception>
     internal static string On(Host host, string shared)
     {
         var yaml = new YamlStream();

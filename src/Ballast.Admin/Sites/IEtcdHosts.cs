@@ -4,8 +4,8 @@ using Ballast.Admin.Hosts;
 namespace Ballast.Admin.Sites;
 
 /// <summary>
-/// The hosts with etcd that can be reached from here, for what changes its members or their data. What is to be done on other machines is
-/// told.
+/// The hosts with etcd that can be reached from here, for what changes its members or their data. Steps needed on other machines are
+/// reported to the operator.
 /// </summary>
 public interface IEtcdHosts
 {
@@ -21,7 +21,7 @@ public interface IEtcdHosts
     /// <summary>Where the API servers keep their objects in etcd.</summary>
     string Prefix { get; }
 
-    /// <summary>An administrator's.</summary>
+    /// <summary>Has administrator credentials.</summary>
     string Kubeconfig { get; }
 
     /// <summary>Where the journal is, and the working folder.</summary>
@@ -29,33 +29,35 @@ public interface IEtcdHosts
 
     RestoreJournals Journals { get; }
 
-    /// <summary>What a further command must be given to mean the same: nothing, or options with a space before them.</summary>
+    /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
     string Again { get; }
 
-    /// <summary>Keeps every other command from changing these hosts until it is disposed of.</summary>
-    /// <exception cref="ClusterException">Another command is at it.</exception>
+    /// <summary>Prevents other commands from changing these hosts until it is disposed.</summary>
+    /// <exception cref="ClusterException">Another command holds the lock.</exception>
     IDisposable LockWhileRestoring();
 
-    /// <summary>The members of the quorum that other machines have; none where there is no quorum, or every host is in reach.</summary>
+    /// <summary>The members of the quorum that other machines have; none if there is no quorum, or every host is in reach.</summary>
     /// <exception cref="ClusterException">The quorum cannot do without them.</exception>
     Task<IReadOnlyList<MemberStatus>> ElsewhereAsync(CancellationToken cancel);
 
-    /// <summary>Takes those out of the quorum: they end, and never go on with the old state.</summary>
+    /// <summary>Removes those members from the cluster, so that they exit and never continue with the old state.</summary>
     Task RemoveElsewhereAsync(ISteps steps, CancellationToken cancel);
 
-    /// <summary>Where the members are a quorum: the hosts in reach that have yet to join, as after a recovery that was interrupted. Null
-    /// where there is no quorum.</summary>
+    /// <summary>
+    /// If the members are a quorum: the hosts in reach that have yet to join, as after a recovery that was interrupted.
+    /// Null if there is no quorum.
+    /// </summary>
     /// <exception cref="ClusterException">There is a quorum, and something else to be done than a recovery.</exception>
     Task<IReadOnlyList<Host>?> AbsentAsync(CancellationToken cancel);
 
-    /// <summary>Ends every process of the hosts, so that none remembers the old state. A frozen one is not let go on for it.</summary>
+    /// <summary>Stops every process on the hosts, so that none remembers the old state. Frozen processes are not resumed first.</summary>
     /// <returns>A few words on what was ended.</returns>
     Task<string> StopAsync(CancellationToken cancel);
 
     /// <returns>A few words on what was started.</returns>
     string Start();
 
-    /// <summary>Writes the manifest of a host's member where it has none.</summary>
+    /// <summary>Writes the manifest of a host's member if it has none.</summary>
     void EnsureManifest(Host host, IReadOnlyList<(string Name, string PeerUrl)> members);
 
     /// <summary>Until the API is served by these hosts again.</summary>
@@ -65,10 +67,10 @@ public interface IEtcdHosts
     /// <summary>Gives a host a new member, in place of a dead one or of none.</summary>
     Task ReplaceMemberAsync(Host host, ISteps steps, CancellationToken cancel);
 
-    /// <summary>As above, while nobody changes another host.</summary>
+    /// <summary>As above, under the change lock.</summary>
     /// <param name="named">The host as the user named it; null for the one that this machine is.</param>
-    /// <param name="steps">Told of the progress.</param>
-    /// <param name="cancel">Stops it; run again it goes on.</param>
+    /// <param name="steps">Receives progress reports.</param>
+    /// <param name="cancel">Stops it; a rerun resumes.</param>
     /// <exception cref="ClusterException">It cannot be reached, its member is healthy, or nobody has a quorum.</exception>
     Task ReplaceMemberAsync(string? named, ISteps steps, CancellationToken cancel);
 }

@@ -16,17 +16,17 @@ public interface ISite
     /// <summary>Whether these are all hosts of the cluster.</summary>
     bool IsWhole { get; }
 
-    /// <summary>What the operator has to do where nobody can reach from here; nothing where every host can be reached.</summary>
+    /// <summary>Manual steps for hosts that cannot be reached from here; empty if all can.</summary>
     /// <param name="todo">Sentences.</param>
     IEnumerable<string> Elsewhere(string todo) => IsWhole ? [] : [todo];
 
-    /// <summary>What a further command must be given to mean the same: nothing, or options with a space before them.</summary>
+    /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
     string Again { get; }
 
     /// <summary>What commands ask the API with.</summary>
     string Kubeconfig { get; }
 
-    /// <summary>The files of the first control plane; of the one host, where that is all there is.</summary>
+    /// <summary>The files of the first control plane; of the one host, if that is all there is.</summary>
     HostPaths First { get; }
 
     /// <summary>In the order in which they are changed.</summary>
@@ -41,7 +41,7 @@ public interface ISite
     /// <exception cref="ClusterException">There is no control plane.</exception>
     IStatusSource StatusSource { get; }
 
-    /// <summary>Whether etcd is on hosts that somebody else looks after.</summary>
+    /// <summary>Whether etcd is on hosts that someone else looks after.</summary>
     /// <exception cref="ClusterException">There is no control plane.</exception>
     bool HasExternalEtcd { get; }
 
@@ -49,8 +49,8 @@ public interface ISite
     /// <exception cref="ClusterException">There is no control plane.</exception>
     Task<EtcdClient> ConnectEtcdAsync(CancellationToken cancel);
 
-    /// <summary>Keeps every other command from changing these hosts until it is disposed of.</summary>
-    /// <exception cref="ClusterException">Another command is at it, or a restore has to be finished first.</exception>
+    /// <summary>Prevents other commands from changing these hosts until it is disposed.</summary>
+    /// <exception cref="ClusterException">Another command holds the lock, or a restore has to be finished first.</exception>
     IDisposable Lock();
 
     /// <summary>What a change of these hosts has to know of the cluster around them.</summary>

@@ -10,9 +10,8 @@ namespace Ballast.Admin.Sites;
 
 /// <summary>
 /// A control plane that <c>init</c> or <c>join</c> made, on it. Its member becomes a quorum of one; what other machines have is taken out
-/// of the old quorum first, where there is one, so that nobody
-/// goes on with the old state. On each of those, <see cref="ReplaceMemberAsync(Host, ISteps, CancellationToken)"/> then brings a new member
-/// in.
+/// of the old quorum first, if there is one, so that nobody continues with the old state. On each of those,
+/// <see cref="ReplaceMemberAsync(Host, ISteps, CancellationToken)"/> then brings a new member in.
 /// </summary>
 public sealed class MachineEtcdHosts : IEtcdHosts
 {
@@ -28,7 +27,7 @@ public sealed class MachineEtcdHosts : IEtcdHosts
     /// <param name="paths">The host's files.</param>
     /// <param name="program">Full path of the ballast executable.</param>
     /// <param name="time">The clock.</param>
-    /// <exception cref="ClusterException">It is no control plane with a member of its own.</exception>
+    /// <exception cref="ClusterException">It is not a control plane with a member of its own.</exception>
     public MachineEtcdHosts(HostPaths paths, string program, TimeProvider time)
     {
         (_host, _program, _time) = (HostIdentity.Read(paths), program, time);
@@ -123,8 +122,7 @@ public sealed class MachineEtcdHosts : IEtcdHosts
         return _host.Name;
     }
 
-    /// <summary>Without further flags: they are in the API, which does not answer, and come back with the next <c>upgrade
-    /// node</c>.</summary>
+    /// <summary>Without extra flags: they are in the API, which does not answer, and come back with the next <c>upgrade node</c>.</summary>
     public void EnsureManifest(Host host, IReadOnlyList<(string Name, string PeerUrl)> members) =>
         new HostFiles(new ClusterConfiguration(), host, _time).Etcd(members);
 
@@ -207,7 +205,7 @@ public sealed class MachineEtcdHosts : IEtcdHosts
         Kubelet.EnsureRunning(Paths);
     }
 
-    /// <summary>The members, where they are a quorum; null where they are not, or none answers.</summary>
+    /// <summary>The members, if they are a quorum; null if they are not, or none answers.</summary>
     private async Task<IReadOnlyList<MemberStatus>?> QuorumAsync(CancellationToken cancel)
     {
         using var etcd = await _etcd.ConnectAsync(cancel);
@@ -223,8 +221,8 @@ public sealed class MachineEtcdHosts : IEtcdHosts
     }
 
     /// <summary>
-    /// The members that know a leader, this host's among them only where it is one of theirs. One that has lost its quorum still answers
-    /// what it knew last, and must not be asked.
+    /// The members that know a leader, this host's among them only if it is one of theirs. One that has lost its quorum still answers what
+    /// it knew last, and must not be asked.
     /// </summary>
     private async Task<IReadOnlyList<Uri>> QuorumToJoinAsync(ApiClient api, CancellationToken cancel)
     {

@@ -5,7 +5,7 @@ namespace Ballast.Admin.Sites;
 /// <summary>A host that can be reached.</summary>
 /// <param name="Host">The host.</param>
 /// <param name="Daemon">What starts everything on it: the kubelet, or the load balancer.</param>
-/// <param name="IsNode">False where the API knows no node of it.</param>
+/// <param name="IsNode">False if the API knows no node of it.</param>
 /// <param name="EtcdUrls">The members that its API server is to ask; null for those that it asks.</param>
 public sealed record SiteHost(Host Host, Daemon Daemon, bool IsNode, IReadOnlyList<string>? EtcdUrls)
 {

@@ -6,8 +6,10 @@ using Ballast.Admin.LoadBalancers;
 
 namespace Ballast.Admin.Status;
 
-/// <summary>Where clients are sent, as the load balancer in front says it; an external one is not asked, but the one that a control plane
-/// has for itself. Where that one cannot be reached from here, the API servers themselves are asked.</summary>
+/// <summary>
+/// If clients are sent, as the load balancer in front says it; an external one is not asked, but the one that a control plane has for
+/// itself. If that one cannot be reached from here, the API servers themselves are asked.
+/// </summary>
 internal sealed class BackendReader(ClusterSpec spec, ClusterDirectory directory)
 {
     public async Task<IReadOnlyList<BackendStatus>> ReadAsync(CancellationToken cancel)

@@ -8,7 +8,7 @@ namespace Ballast.Admin.Status;
 
 /// <param name="Host">Where it is.</param>
 /// <param name="Name"><c>apiserver</c>, <c>etcd/peer</c>, <c>admin.conf</c> …</param>
-/// <param name="NotAfter">When it ends.</param>
+/// <param name="NotAfter">When it expires.</param>
 public sealed record CertificateStatus(string Host, string Name, DateTimeOffset NotAfter)
 {
     /// <summary>Every certificate among a host's files.</summary>
@@ -29,8 +29,10 @@ public sealed record CertificateStatus(string Host, string Name, DateTimeOffset 
     private static IEnumerable<string> Files(string folder, string pattern, SearchOption depth) =>
         Directory.Exists(folder) ? Directory.EnumerateFiles(folder, pattern, depth) : [];
 
-    /// <summary>An unreadable certificate has ended, as far as anyone who needs it can tell. Null where there is none: a kubeconfig may
-    /// hold a token instead.</summary>
+    /// <summary>
+    /// An unreadable certificate has expired, as far as anyone who needs it can tell. Null if there is none: a kubeconfig may
+    /// hold a token instead.
+    /// </summary>
     private static DateTimeOffset? EndOf(Func<string?> pem)
     {
         try

@@ -8,7 +8,7 @@ namespace Ballast.Admin.Status;
 /// <summary>What a cluster looks like now. What could not be asked is empty and named in <see cref="Problems"/>.</summary>
 public sealed record ClusterStatus(string Name, string Topology, string Endpoint, string Kubeconfig)
 {
-    /// <summary><c>builtin</c>, <c>haproxy</c> or <c>external</c>; empty where nobody knows what is in front.</summary>
+    /// <summary><c>builtin</c>, <c>haproxy</c> or <c>external</c>; empty if nobody knows what is in front.</summary>
     public string LoadBalancer { get; init; } = "";
 
     public IReadOnlyList<HostStatus> Hosts { get; init; } = [];
@@ -32,15 +32,17 @@ public sealed record ClusterStatus(string Name, string Topology, string Endpoint
 /// <param name="Role"><c>control-plane</c>, <c>etcd</c>, <c>worker</c>, <c>load-balancer</c>.</param>
 /// <param name="Address">Its address.</param>
 /// <param name="Zone">Its zone; empty for the load balancer.</param>
-/// <param name="State"><c>running</c>, <c>paused</c>, <c>stopped</c>, <c>cut off</c>, or <c>unknown</c> where it could
-/// not be asked in time.</param>
-/// <param name="Node">The Node's Ready condition: <c>Ready</c>, <c>NotReady</c>, <c>Unknown</c>; empty where the host is no node or the API
-/// cannot be asked.</param>
+/// <param name="State">
+/// <c>running</c>, <c>paused</c>, <c>stopped</c>, <c>cut off</c>, or <c>unknown</c> if it could not be asked in time.
+/// </param>
+/// <param name="Node">
+/// The Node's Ready condition: <c>Ready</c>, <c>NotReady</c>, <c>Unknown</c>; empty if the host is no node or the API cannot be asked.
+/// </param>
 public sealed record HostStatus(string Name, string Role, string Address, string Zone, string State, string Node)
 {
     public IReadOnlyList<ComponentStatus> Components { get; init; } = [];
 
-    /// <summary>It goes on, and nobody hears of it.</summary>
+    /// <summary>Running, but unreachable.</summary>
     internal const string CutOff = "cut off";
 
     internal bool Runs(string component) => Components.Any(c => c.Name == component && c.State == "running");
@@ -53,15 +55,16 @@ public sealed record HostStatus(string Name, string Role, string Address, string
 public sealed record ComponentStatus(string Name, int ProcessId, string State, long MemoryBytes);
 
 /// <param name="Lease"><c>kube-scheduler</c>.</param>
-/// <param name="Holder">Who leads; empty where nobody does.</param>
+/// <param name="Holder">Who leads; empty if nobody does.</param>
 /// <param name="RenewedAt">By the leader's clock.</param>
 /// <param name="Transitions">How often leadership changed hands.</param>
 public sealed record LeaderStatus(string Lease, string Holder, DateTimeOffset? RenewedAt, int Transitions)
 {
     private static readonly string[] Always = ["kube-controller-manager", "kube-scheduler"];
 
-    /// <summary>Of every component that elects a leader, given the leases of kube-system and the hosts. Backups need not be
-    /// scheduled.</summary>
+    /// <summary>
+    /// Of every component that elects a leader, given the leases of kube-system and the hosts. Backups need not be scheduled.
+    /// </summary>
     internal static IReadOnlyList<LeaderStatus> Of(IEnumerable<V1Lease> leases, IEnumerable<HostStatus> hosts) =>
         [
             .. Always
@@ -80,7 +83,7 @@ public sealed record LeaderStatus(string Lease, string Holder, DateTimeOffset? R
 /// <param name="Leader">It leads.</param>
 /// <param name="Revision">Newest revision it has.</param>
 /// <param name="DatabaseBytes">Size of its file.</param>
-/// <param name="Error">Why it is not healthy; empty where it is.</param>
+/// <param name="Error">Why it is not healthy; empty if it is.</param>
 public sealed record EtcdMemberStatus(
     string Name,
     string Endpoint,
@@ -94,7 +97,7 @@ public sealed record EtcdMemberStatus(
     /// <summary>It could not be asked in time: it may be healthy or not.</summary>
     public bool Unknown { get; init; }
 
-    /// <summary>What a member says of itself; that it refuses to answer is an answer too.</summary>
+    /// <summary>The member's own status. A refusal counts as a result too.</summary>
     internal static async Task<EtcdMemberStatus> AskAsync(
         EtcdClient etcd,
         string name,

@@ -5,23 +5,25 @@ namespace Ballast.Admin.Status;
 
 /// <param name="Name"><c>etcd</c>, <c>kube-apiserver</c> …</param>
 /// <param name="Members">How many there are.</param>
-/// <param name="Healthy">How many of them are well.</param>
+/// <param name="Healthy">How many of them are healthy.</param>
 /// <param name="MayFail">How many of those may fail before it stops.</param>
 /// <param name="Meaning">In words.</param>
 public sealed record PartBudget(string Name, int Members, int Healthy, int MayFail, string Meaning);
 
 /// <param name="Host">What would be lost.</param>
-/// <param name="Survives">The API goes on at its endpoint, for reads and writes.</param>
+/// <param name="Survives">The endpoint keeps serving reads and writes.</param>
 /// <param name="Effect">What would happen, in words.</param>
 public sealed record HostLoss(string Host, bool Survives, string Effect);
 
-/// <summary>What may fail now before something stops, and what the loss of each host would do: arithmetic on what <c>status</c> saw, and
-/// nothing else.</summary>
+/// <summary>
+/// What may fail now before something stops, and what the loss of each host would do: arithmetic on what <c>status</c>
+/// saw, and nothing else.
+/// </summary>
 /// <param name="Parts">Each part of the control plane.</param>
 /// <param name="Losses">Each host.</param>
 public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyList<HostLoss> Losses)
 {
-    /// <summary>A leader that dies with its host: its lease (15 s) runs out, and a candidate looks every 2 s.</summary>
+    /// <summary>A leader that dies with its host: its lease (15 s) expires, and a candidate polls every 2 s.</summary>
     public const int FailoverSeconds = 17;
 
     private static readonly string[] Elected = ["kube-controller-manager", "kube-scheduler"];
@@ -71,7 +73,7 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
         return new(name, members, running, Math.Max(0, running - 1), leader is null ? "no leader" : $"{leader} leads");
     }
 
-    /// <summary>None where somebody else looks after the endpoint.</summary>
+    /// <summary>None if someone else looks after the endpoint.</summary>
     private static IEnumerable<PartBudget> LoadBalancers(ClusterStatus status)
     {
         var healthy = Fronts(status).Count(h => LeadsClients(status, h));
@@ -161,7 +163,7 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     internal static QuorumSize SizeOf(ClusterStatus status) =>
         new(status.Etcd.Count, status.Etcd.Count(m => m.Healthy)) { Unknown = status.Etcd.Count(m => m.Unknown) };
 
-    /// <summary>The hosts whose API server the load balancer sends clients to; where it cannot be asked, those where one runs.</summary>
+    /// <summary>The hosts whose API server the load balancer sends clients to; if it cannot be asked, those where one runs.</summary>
     private static HashSet<string> Serving(ClusterStatus status) =>
         [
             .. status

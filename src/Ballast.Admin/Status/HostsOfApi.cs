@@ -10,7 +10,7 @@ namespace Ballast.Admin.Status;
 
 /// <summary>
 /// A cluster of machines, as one of its control planes sees it: nodes and static pods from the API, every etcd member asked itself. What
-/// runs in front of the API servers is somebody else's, and is not judged; what each host has for itself is.
+/// runs in front of the API servers is someone else's, and is not judged; what each host has for itself is.
 /// </summary>
 public sealed class HostsOfApi : IStatusSource
 {
@@ -19,7 +19,7 @@ public sealed class HostsOfApi : IStatusSource
 
     /// <param name="paths">The control plane's files.</param>
     /// <param name="time">The clock.</param>
-    /// <exception cref="ClusterException">It is no control plane.</exception>
+    /// <exception cref="ClusterException">It is not a control plane.</exception>
     public HostsOfApi(HostPaths paths, TimeProvider time)
     {
         (_host, _time) = (HostIdentity.Read(paths), time);
@@ -118,7 +118,7 @@ public sealed class HostsOfApi : IStatusSource
             Components = member.Healthy ? [new("etcd", 0, "running", 0)] : [],
         };
 
-    /// <summary>An external member is called by its host, for the API knows no other name of it.</summary>
+    /// <summary>An external member is called by its host, because the API knows no other name of it.</summary>
     private async Task<IReadOnlyList<EtcdMemberStatus>> MembersAsync(
         ClusterConfiguration cluster,
         IEnumerable<V1Pod> pods,

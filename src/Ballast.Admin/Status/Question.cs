@@ -5,13 +5,11 @@ internal static class Question
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
 
-    /// <summary>For clients that have limits of their own: so long that a question's is the only one.</summary>
+    /// <summary>For clients with their own timeouts: long enough that only the question's timeout applies.</summary>
     public static readonly TimeSpan ClientPatience = 2 * Patience;
 
     /// <summary>
-    /// The time counts from when the question is sent. What this process does before, such as to start on a busy machine, is no silence of
-    /// the
-    /// other side.
+    /// The timeout starts when the request is sent, so that local delays, such as starting on a busy machine, are not blamed on the peer.
     /// </summary>
     /// <exception cref="TimeoutException">There was no answer in time.</exception>
     public static async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> ask, TimeProvider time, CancellationToken cancel)

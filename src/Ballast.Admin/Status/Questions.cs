@@ -5,7 +5,7 @@ namespace Ballast.Admin.Status;
 
 /// <summary>Asks the parts of a cluster, and remembers who did not answer.</summary>
 /// <param name="time">The clock.</param>
-/// <param name="cancel">Gives up.</param>
+/// <param name="cancel">Cancels the operation.</param>
 public sealed class Questions(TimeProvider time, CancellationToken cancel)
 {
     private readonly List<string> _unanswered = [];

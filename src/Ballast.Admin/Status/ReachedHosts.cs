@@ -117,8 +117,9 @@ public sealed class ReachedHosts(ClusterDirectory directory, TimeProvider time) 
         );
     }
 
-    /// <summary>An external load balancer is somebody else's, but clients of this cluster depend on it. Null where it leads to an API
-    /// server.</summary>
+    /// <summary>
+    /// An external load balancer is someone else's, but clients of this cluster depend on it. Null if it leads to an API server.
+    /// </summary>
     private async Task<string?> EndpointTroubleAsync(CancellationToken cancel)
     {
         using var readiness = new ClusterReadiness(_spec, directory, time);

@@ -5,7 +5,7 @@ using k8s.Models;
 
 namespace Ballast.Admin.Status;
 
-/// <summary>Who sees the hosts of a cluster: their own files and processes, or what the API says of them.</summary>
+/// <summary>A source of host status: their own files and processes, or what the API says of them.</summary>
 public interface IStatusSource
 {
     /// <summary>What the API is asked with.</summary>
@@ -22,8 +22,8 @@ public interface IStatusSource
 }
 
 /// <summary>
-/// Looks at every part of a cluster at once and says what it sees. A part that does not answer is a sentence among the problems, never a
-/// failure of the whole: the status is asked for when something is broken.
+/// Queries every part of a cluster concurrently. An unresponsive part is listed as a problem and never fails the whole read, because status
+/// is most needed when something is broken.
 /// </summary>
 /// <param name="source">Who sees the hosts.</param>
 /// <param name="time">The clock.</param>

@@ -5,8 +5,7 @@ namespace Ballast.Admin.Tokens;
 
 /// <summary>
 /// What a new host joins with: <c>ID.SECRET</c>. The id may be shown; the secret is for those who join alone, and <see cref="ToString"/>
-/// leaves it out so that it
-/// does not end up in a log.
+/// leaves it out so that it does not end up in a log.
 /// </summary>
 public sealed partial record BootstrapToken(string Id, string Secret)
 {
@@ -19,7 +18,7 @@ public sealed partial record BootstrapToken(string Id, string Secret)
 
     public string Description { get; init; } = "";
 
-    /// <summary>Zero for ever.</summary>
+    /// <summary>Zero means that it never expires.</summary>
     public TimeSpan Lifetime { get; init; } = DefaultLifetime;
 
     /// <summary><c>signing</c> and <c>authentication</c>.</summary>
@@ -27,13 +26,13 @@ public sealed partial record BootstrapToken(string Id, string Secret)
 
     public IReadOnlyList<string> Groups { get; init; } = [JoinGroup];
 
-    /// <summary>The whole token, to be given to whoever joins.</summary>
+    /// <summary>The whole token, to be given to a joining host.</summary>
     public string Text => $"{Id}.{Secret}";
 
     public static BootstrapToken Generate() =>
         new(RandomNumberGenerator.GetString(Alphabet, 6), RandomNumberGenerator.GetString(Alphabet, 16));
 
-    /// <exception cref="ClusterException">It is no token; the message does not repeat it.</exception>
+    /// <exception cref="ClusterException">It is not a valid token; the message does not repeat it.</exception>
     public static BootstrapToken Parse(string text) =>
         Form().Match(text) is { Success: true } match
             ? new(match.Groups["id"].Value, match.Groups["secret"].Value)

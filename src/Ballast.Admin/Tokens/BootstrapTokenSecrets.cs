@@ -29,7 +29,7 @@ public sealed partial class BootstrapTokenSecrets(ApiClient client, TimeProvider
     /// <summary>The secret of the token's name.</summary>
     public static string NameOf(string id) => $"bootstrap-token-{id}";
 
-    /// <exception cref="ClusterException">There is one with this id, or a usage or group is none.</exception>
+    /// <exception cref="ClusterException">A token with this id exists, or a usage or group is invalid.</exception>
     public async Task<V1Secret> CreateAsync(BootstrapToken token, CancellationToken cancel)
     {
         if (token.Usages.FirstOrDefault(u => !Usages.Contains(u)) is { } usage)
@@ -62,7 +62,7 @@ public sealed partial class BootstrapTokenSecrets(ApiClient client, TimeProvider
                 .OrderBy(t => t.Id, StringComparer.Ordinal),
         ];
 
-    /// <summary>False where there is none with this id.</summary>
+    /// <summary>False if there is none with this id.</summary>
     public async Task<bool> DeleteAsync(string id, CancellationToken cancel)
     {
         try

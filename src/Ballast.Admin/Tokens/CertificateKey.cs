@@ -4,8 +4,7 @@ namespace Ballast.Admin.Tokens;
 
 /// <summary>
 /// The key that the control planes' shared certificates are encrypted with while they wait in the cluster: AES-256-GCM, the nonce in front.
-/// It is printed once, by
-/// the command that makes it, and kept nowhere.
+/// It is printed once, by the command that makes it, and kept nowhere.
 /// </summary>
 public sealed class CertificateKey
 {
@@ -16,12 +15,12 @@ public sealed class CertificateKey
 
     private CertificateKey(byte[] key) => _key = key;
 
-    /// <summary>In hexadecimal, to be given to whoever joins.</summary>
+    /// <summary>In hexadecimal, to be given to a joining host.</summary>
     public string Text => Convert.ToHexStringLower(_key);
 
     public static CertificateKey Generate() => new(RandomNumberGenerator.GetBytes(32));
 
-    /// <exception cref="ClusterException">It is no key; the message does not repeat it.</exception>
+    /// <exception cref="ClusterException">It is not a valid key; the message does not repeat it.</exception>
     public static CertificateKey Parse(string text)
     {
         if (text.Length != 64 || !text.All(char.IsAsciiHexDigit))

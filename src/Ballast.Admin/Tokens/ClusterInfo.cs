@@ -5,8 +5,10 @@ using YamlDotNet.RepresentationModel;
 
 namespace Ballast.Admin.Tokens;
 
-/// <summary>What a cluster says about itself to those who do not know it yet: its CA and its endpoint, in the ConfigMap
-/// <c>kube-public/cluster-info</c>.</summary>
+/// <summary>
+/// What a cluster says about itself to those who do not know it yet: its CA and its endpoint, in the ConfigMap
+/// <c>kube-public/cluster-info</c>.
+/// </summary>
 /// <param name="Server"><c>https://HOST:PORT</c>.</param>
 /// <param name="CaPem">The cluster's CA.</param>
 public sealed record ClusterInfo(string Server, string CaPem)
@@ -37,7 +39,7 @@ public sealed record ClusterInfo(string Server, string CaPem)
     /// <summary>The ConfigMap's key with the signature of a token.</summary>
     public static string SignatureKey(BootstrapToken token) => $"jws-kubeconfig-{token.Id}";
 
-    /// <summary>Was the text signed by somebody who knows the token? Compared in constant time.</summary>
+    /// <summary>Was the text signed by someone who knows the token? Compared in constant time.</summary>
     public static bool IsSigned(string content, string signature, BootstrapToken token)
     {
         var header = Base64Url.EncodeToString(Encoding.UTF8.GetBytes($$"""{"alg":"HS256","kid":"{{token.Id}}"}"""));

@@ -18,7 +18,7 @@ public static class PublicKeyPin
         return Of(certificate);
     }
 
-    /// <exception cref="ClusterException">It is no pin.</exception>
+    /// <exception cref="ClusterException">It is not a valid pin.</exception>
     public static string Check(string pin) =>
         pin.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)
         && pin.Length == Prefix.Length + 64

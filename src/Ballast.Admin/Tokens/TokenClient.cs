@@ -2,8 +2,7 @@ using Ballast.Client;
 
 namespace Ballast.Admin.Tokens;
 
-/// <summary>Asks a cluster, by its endpoint, in the name of a join token. The token is in memory alone: whoever is killed leaves
-/// nothing.</summary>
+/// <summary>Calls a cluster's endpoint with a join token. The token stays in memory, so a killed process leaves nothing behind.</summary>
 internal static class TokenClient
 {
     /// <summary>The caller disposes of it.</summary>

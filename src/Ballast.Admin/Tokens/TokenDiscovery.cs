@@ -8,9 +8,8 @@ using k8s.Models;
 namespace Ballast.Admin.Tokens;
 
 /// <summary>
-/// Finds out the CA of a cluster of which nothing but an endpoint and a token is known. It asks without credentials and without trust,
-/// believes only what is signed
-/// with the token and whose CA has an expected hash, and then asks once more over that CA. The token itself is never sent.
+/// Discovers a cluster's CA from only an endpoint and a token. It connects anonymously and unverified, accepts only data signed with the
+/// token whose CA matches an expected hash, then fetches it again verified by that CA. The token itself is never sent.
 /// </summary>
 /// <param name="endpoint"><c>HOST:PORT</c>.</param>
 /// <param name="token">Whose signature is believed.</param>
@@ -24,7 +23,7 @@ public sealed class TokenDiscovery(string endpoint, BootstrapToken token, IReadO
     public TimeSpan ClockDifference { get; private set; }
 
     /// <param name="patience">The endpoint may be busy, and a new token's signature takes a moment.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">No answer in time, or one that cannot be believed.</exception>
     public async Task<ClusterInfo> RunAsync(TimeSpan patience, CancellationToken cancel)
     {

@@ -8,8 +8,8 @@ using k8s.Models;
 namespace Ballast.Admin.Tokens;
 
 /// <summary>
-/// Files that control planes share, in a secret, encrypted with a key that is not in the cluster. The secret belongs to a token of two
-/// hours: it goes with it.
+/// Files that control planes share, in a secret, encrypted with a key that is not in the cluster. The secret is owned by a two-hour token
+/// and is deleted with it.
 /// </summary>
 /// <param name="kind">Which of them.</param>
 /// <param name="client">The API.</param>
@@ -25,7 +25,7 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
     public static Kind Certificates { get; } =
         new("kubeadm-certs", "the control planes' certificates", "on a control plane: ballast init phase upload-certs --upload-certs");
 
-    /// <summary>The keys of the CAs that are to follow, for the other control planes.</summary>
+    /// <summary>The keys of the replacement CAs, for the other control planes.</summary>
     public static Kind NewAuthorities { get; } =
         new("ballast-ca-rotation", "the new CAs' keys", "on a control plane that has them: ballast certs rotate-ca --upload-certs");
 
@@ -40,7 +40,7 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
     /// <summary>Puts this host's there, in place of what was there.</summary>
     /// <param name="shared">Its name in the secret, and the file.</param>
     /// <param name="key">Encrypts them.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public async Task UploadAsync(IReadOnlyList<(string Key, string Path)> shared, CertificateKey key, CancellationToken cancel)
     {
         var owner = await new BootstrapTokenSecrets(client, time).CreateAsync(
@@ -84,12 +84,12 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
         }
     }
 
-    /// <summary>Brings them to this host, but those that it has.</summary>
+    /// <summary>Brings them to this host, except those that it has.</summary>
     /// <param name="shared">What has to be among them: its name in the secret, and the file.</param>
     /// <param name="whereThere">What may be.</param>
     /// <param name="key">Decrypts them.</param>
-    /// <param name="cancel">Gives up.</param>
-    /// <exception cref="ClusterException">They are not there, or the key is another.</exception>
+    /// <param name="cancel">Cancels the operation.</param>
+    /// <exception cref="ClusterException">They are not there, or the key is wrong.</exception>
     public async Task DownloadAsync(
         IReadOnlyList<(string Key, string Path)> shared,
         IReadOnlyList<(string Key, string Path)> whereThere,

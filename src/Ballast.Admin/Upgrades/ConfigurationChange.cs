@@ -3,9 +3,8 @@ using Ballast.ComponentBase.Commands;
 
 namespace Ballast.Admin.Upgrades;
 
-/// <summary>What is to be different in the cluster's configuration: the flags of components, from a file of kubeadm's or one by
-/// one.</summary>
-/// <param name="File">Its flags take the place of those that are there; null for none.</param>
+/// <summary>A change to the cluster's configuration: the flags of components, from a kubeadm file or one by one.</summary>
+/// <param name="File">Its flags replace those that are there; null for none.</param>
 /// <param name="Arguments"><c>kube-apiserver:v=2</c> sets a flag, <c>kube-apiserver:v-</c> takes it back.</param>
 public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyList<string> Arguments)
 {
@@ -22,8 +21,9 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
         return Arguments.Aggregate(wanted, With);
     }
 
-    /// <summary>Names in certificates, addresses and networks are what clients and pods rely on: another program or flag does not change
-    /// them.</summary>
+    /// <summary>
+    /// Names in certificates, addresses and networks are what clients and pods rely on: another program or flag does not change them.
+    /// </summary>
     private static ClusterConfiguration Agreeing(ClusterConfiguration current, ClusterConfiguration file)
     {
         var unset = new ClusterConfiguration();

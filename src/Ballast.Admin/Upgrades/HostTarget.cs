@@ -10,7 +10,7 @@ namespace Ballast.Admin.Upgrades;
 /// <param name="Host">The host.</param>
 /// <param name="Manifests">Of its static pods.</param>
 /// <param name="Daemon">The kubelet, or the load balancer.</param>
-/// <param name="IsNode">False where the API knows no node of it, and nothing can be drained.</param>
+/// <param name="IsNode">False if the API knows no node of it, and nothing can be drained.</param>
 internal sealed record HostTarget(Host Host, UpgradedManifests Manifests, Daemon Daemon, bool IsNode)
 {
     /// <summary>Every component, also those that stay as they are.</summary>
@@ -21,7 +21,7 @@ internal sealed record HostTarget(Host Host, UpgradedManifests Manifests, Daemon
             DaemonChange(versions),
         ];
 
-    /// <summary>The command of the daemon that runs; empty where it does not.</summary>
+    /// <summary>The command of the daemon that runs; empty if it does not.</summary>
     private IReadOnlyList<string> Running =>
         new HostProcesses(Host.Paths).List().FirstOrDefault(p => p.Component == Daemon.Name)?.Command() ?? [];
 
@@ -42,7 +42,7 @@ internal sealed record HostTarget(Host Host, UpgradedManifests Manifests, Daemon
 
     private ComponentChange DaemonChange(IReadOnlyDictionary<(string, string), string> versions)
     {
-        // An upstream program in the place of ours has its version from Debian.
+        // An upstream program in place of ours has its version from Debian.
         var target =
             Daemon.Name == "kubelet" ? ClusterConfiguration.Version
             : Daemon.Command is [_, HostBalancer.Component, ..] ? BallastVersion.Text

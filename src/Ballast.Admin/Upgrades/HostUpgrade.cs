@@ -6,9 +6,8 @@ using k8s.Models;
 namespace Ballast.Admin.Upgrades;
 
 /// <summary>
-/// Takes one host to its target: drains its node, replaces its static pods one after the other, starts its kubelet again, and lets pods
-/// back. Whatever does not get healthy gets its old
-/// manifests back. Run again it goes on where it was, and leaves a host alone that is done.
+/// Upgrades one host: drains its node, replaces its static pods one at a time, restarts its kubelet, and uncordons it. Components that do
+/// not become healthy are rolled back. A rerun resumes, and skips a host that is done.
 /// </summary>
 internal sealed class HostUpgrade(
     HostTarget target,
@@ -25,8 +24,8 @@ internal sealed class HostUpgrade(
 
     private string Name => target.Host.Name;
 
-    /// <returns>False where it was done already.</returns>
-    /// <exception cref="ClusterException">Something did not get well; what was changed on the host is undone.</exception>
+    /// <returns>False if it was done already.</returns>
+    /// <exception cref="ClusterException">Something did not become healthy; what was changed on the host is undone.</exception>
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         using var api = ClientFactory.Create(kubeconfig, "ballast", fence);
@@ -61,7 +60,7 @@ internal sealed class HostUpgrade(
         }
         catch (Exception silent) when (silent is HttpRequestException or HttpOperationException)
         {
-            // What went wrong before is the sentence to end with.
+            // Report the original error.
             steps.Warn($"{Name} stays cordoned until you run the same command again: {silent.ApiMessage}");
         }
     }
@@ -107,7 +106,7 @@ internal sealed class HostUpgrade(
         }
     }
 
-    /// <summary>Well again means that the endpoint answers and, on a node, that the kubelet writes to it.</summary>
+    /// <summary>Healthy again means that the endpoint answers and, on a node, that the kubelet writes to it.</summary>
     private async Task<string> RestartDaemonAsync(ApiClient api, CancellationToken cancel)
     {
         var before = await RenewedAsync(api, cancel);
@@ -140,7 +139,7 @@ internal sealed class HostUpgrade(
         }
     }
 
-    /// <summary>Null where it is no node.</summary>
+    /// <summary>Null if it is not a node.</summary>
     private async Task<DateTime?> RenewedAsync(ApiClient api, CancellationToken cancel) =>
         (await api.Resources<V1Lease>().FindAsync("kube-node-lease", Name, cancel))?.Spec?.RenewTime;
 

@@ -7,7 +7,7 @@ using k8s.Models;
 namespace Ballast.Admin.Upgrades;
 
 /// <summary>The hosts that cannot be reached: their programs are where they have them; their versions and flags are in the API.</summary>
-/// <param name="api">An administrator's.</param>
+/// <param name="api">Has administrator credentials.</param>
 /// <param name="reached">The names of the others.</param>
 internal sealed class OtherHosts(ApiClient api, IReadOnlyList<string> reached)
 {

@@ -10,17 +10,17 @@ namespace Ballast.Admin.Upgrades;
 
 /// <summary>What an upgrade changed.</summary>
 /// <param name="Hosts">Hosts, by name.</param>
-/// <param name="Configuration">Whether the cluster's configuration is another one.</param>
+/// <param name="Configuration">Whether the cluster's configuration changed.</param>
 public sealed record UpgradeOutcome(IReadOnlyList<string> Hosts, bool Configuration);
 
 /// <summary>
-/// Takes the hosts that can be reached to another build of the program and to other flags, one after the other. The first failure stops
-/// it. The cluster's configuration changes when the first control plane is well with it. As with kubeadm, machines that cannot be reached
+/// Takes the hosts that can be reached to another build of the program and to other flags, one after the other. The first failure stops it.
+/// The cluster's configuration changes when the first control plane is healthy with it. As with kubeadm, machines that cannot be reached
 /// follow that by a command of their own: <see cref="FollowAsync"/>.
 /// </summary>
 /// <param name="site">The hosts.</param>
 /// <param name="program">Full path of the executable to get to.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 public sealed class SiteUpgrade(ISite site, string program, ISteps steps, TimeProvider time)
 {
@@ -28,7 +28,7 @@ public sealed class SiteUpgrade(ISite site, string program, ISteps steps, TimePr
 
     private bool HasControlPlane => site.Hosts.Any(h => h.IsControlPlane);
 
-    /// <summary>Every component of these hosts, and what can be told of the others; changes nothing.</summary>
+    /// <summary>Every component of these hosts, and what can be determined about the others; changes nothing.</summary>
     public Task<IReadOnlyList<ComponentChange>> PlanAsync(ConfigurationChange change, CancellationToken cancel) =>
         ApiAnswers.OrSentenceAsync<IReadOnlyList<ComponentChange>>(async () =>
         {
@@ -42,8 +42,9 @@ public sealed class SiteUpgrade(ISite site, string program, ISteps steps, TimePr
         });
 
     /// <summary>These hosts, and the cluster's configuration.</summary>
-    /// <exception cref="ClusterException">A host did not get well, and the ones after it were not touched; or there is no control
-    /// plane.</exception>
+    /// <exception cref="ClusterException">
+    /// A host did not become healthy, and the ones after it were not touched; or there is no control plane.
+    /// </exception>
     public Task<UpgradeOutcome> ApplyAsync(ConfigurationChange change, CancellationToken cancel) =>
         ApiAnswers.OrSentenceAsync(async () =>
         {
@@ -75,7 +76,7 @@ public sealed class SiteUpgrade(ISite site, string program, ISteps steps, TimePr
 
     /// <summary>These hosts, with the configuration that the cluster has.</summary>
     /// <returns>Those that were changed.</returns>
-    /// <exception cref="ClusterException">A host did not get well.</exception>
+    /// <exception cref="ClusterException">A host did not become healthy.</exception>
     public Task<IReadOnlyList<string>> FollowAsync(CancellationToken cancel) =>
         ApiAnswers.OrSentenceAsync(async () =>
         {
@@ -95,8 +96,8 @@ public sealed class SiteUpgrade(ISite site, string program, ISteps steps, TimePr
 
     /// <param name="api">The API.</param>
     /// <param name="wanted">The configuration to get to.</param>
-    /// <param name="fence">Of the lock; null where none is held.</param>
-    /// <param name="done">Told of each host that is well.</param>
+    /// <param name="fence">Of the lock; null if none is held.</param>
+    /// <param name="done">Notified of each host that is healthy.</param>
     /// <param name="cancel">Stops it.</param>
     /// <returns>Those that were changed.</returns>
     private async Task<IReadOnlyList<string>> OneByOneAsync(

@@ -6,18 +6,18 @@ using Ballast.Admin.Pki;
 
 namespace Ballast.Admin.Certificates.Rotation;
 
-/// <summary>The CAs that are to follow, and the key of service-account tokens that is, with their private keys: a folder that only its
-/// owner may enter.</summary>
+/// <summary>The new CAs and the new service-account key, with their private keys, in a directory that only its owner can access.</summary>
 internal sealed class CaRotationKeys(string folder)
 {
     private const string ServiceAccount = "sa";
 
-    /// <summary>The private keys of these CAs and of tokens, by the names they are brought to other hosts under, and where they
-    /// are.</summary>
+    /// <summary>
+    /// The private keys of these CAs and of tokens, by the names they are brought to other hosts under, and where they are.
+    /// </summary>
     public IReadOnlyList<(string Key, string Path)> PrivateKeys(IEnumerable<string> authorities) =>
         [.. authorities.Append(ServiceAccount).Select(name => (HostCertificate.AuthorityName(name) + ".key", PathOf(name) + ".key"))];
 
-    /// <summary>Makes those that are missing, like the ones that are in use on a host.</summary>
+    /// <summary>Generates the missing ones, modelled on those that a host currently uses.</summary>
     public void Generate(HostPaths host, IEnumerable<string> authorities, TimeProvider time)
     {
         foreach (var authority in authorities.Where(a => !File.Exists(PathOf(a) + ".crt")))
@@ -29,7 +29,7 @@ internal sealed class CaRotationKeys(string folder)
             Write(ServiceAccount, ".pub", NewServiceAccountKey(File.ReadAllText(host.Pki("sa.pub"))));
     }
 
-    /// <summary>What others have to know of them.</summary>
+    /// <summary>The public parts, for other hosts.</summary>
     public NewAuthorities Announce(string id, IEnumerable<string> authorities) =>
         new(id, authorities.ToDictionary(a => a, a => Authority(a).CertificatePem), ServiceAccountKey.CertificatePem);
 
@@ -53,13 +53,13 @@ internal sealed class CaRotationKeys(string folder)
         }
     }
 
-    /// <summary>Are they no longer to follow, but what a host accepts and nothing else?</summary>
+    /// <summary>Whether a host already trusts these CAs and no others.</summary>
     public bool AreInUse(HostPaths host) =>
         File.Exists(PathOf("ca") + ".crt")
         && PemText.Blocks(File.ReadAllText(host.Pki("ca.crt"))) is [var only]
         && only == Authority("ca").CertificatePem;
 
-    /// <summary>Takes them from a host where they are in use already: its cluster went back to a snapshot of the time before.</summary>
+    /// <summary>Copies them from a host that already uses them, after its cluster was restored to an earlier snapshot.</summary>
     public void Adopt(HostPaths host, NewAuthorities announced)
     {
         if (!announced.Certificates.All(c => PemText.Blocks(File.ReadAllText(host.Pki(c.Key) + ".crt")) is [var own, ..] && own == c.Value))

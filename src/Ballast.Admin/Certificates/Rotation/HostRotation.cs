@@ -12,12 +12,11 @@ namespace Ballast.Admin.Certificates.Rotation;
 
 /// <summary>
 /// Takes one host through a stage of a rotation: every file of it that holds a CA, a certificate, or the key of service-account tokens;
-/// then whatever reads its files at
-/// its start only. Each part can be done again.
+/// then restarts the components that read their files only at startup. Each step is idempotent.
 /// </summary>
 /// <param name="paths">The host's files.</param>
-/// <param name="next">What follows.</param>
-/// <param name="keys">The keys of that; empty for a host that has no CA's key.</param>
+/// <param name="next">The new CAs.</param>
+/// <param name="keys">Their keys; empty on a host without CA keys.</param>
 /// <param name="time">The clock.</param>
 internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotationKeys keys, TimeProvider time)
 {
@@ -31,13 +30,15 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
             throw new ClusterException($"{host.Pki(authority + ".key")} is missing: it has to prove which certificates may be replaced");
     }
 
-    /// <summary>Gets a certificate reissued; null where nobody can for this host. By default, with the new CA's key.</summary>
+    /// <summary>Gets a certificate reissued; null if nobody can for this host. By default, with the new CA's key.</summary>
     public Func<HostCertificate, X509Certificate2, CancellationToken, Task<KeyPair?>> ReissueAsync { get; init; } =
         (certificate, current, _) => Task.FromResult<KeyPair?>(keys.Reissue(certificate, current, time));
 
     /// <summary>Changes the files.</summary>
     /// <returns>The certificates that should be signed by the new CAs, and that nobody can have signed for this host.</returns>
-    /// <exception cref="ClusterException">Somebody else is at the host's certificates, or a kubeconfig cannot be changed.</exception>
+    /// <exception cref="ClusterException">
+    /// Another command has locked the host's certificates, or a kubeconfig cannot be changed.
+    /// </exception>
     /// <exception cref="PkiException">A file is missing or damaged.</exception>
     public async Task<IReadOnlyList<HostCertificate>> DistributeAsync(RotationStage stage, CancellationToken cancel)
     {
@@ -54,11 +55,13 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
         return left;
     }
 
-    /// <summary>Restarts the static pods of a control plane, as <c>kubectl rollout restart</c> does it: the kubelet restarts a pod whose
-    /// manifest has changed. The host's load balancer follows its files.</summary>
+    /// <summary>
+    /// Restarts the static pods of a control plane, as <c>kubectl rollout restart</c> does it: the kubelet restarts a pod whose manifest
+    /// has changed. The host's load balancer follows its files.
+    /// </summary>
     /// <param name="rollout">Of the host.</param>
-    /// <param name="at">Which restart it is: what has been restarted in it is left alone.</param>
-    /// <param name="cancel">Stops it after the component that is under way.</param>
+    /// <param name="at">Identifies the restart. Components already restarted under it are skipped.</param>
+    /// <param name="cancel">Stops it after the component that is in progress.</param>
     public static Task<IReadOnlyList<string>> RestartAsync(HostRollout rollout, string at, CancellationToken cancel) =>
         rollout.RunAsync((component, current) => component == HostBalancer.Component ? current : Restarted(current, at), cancel);
 
@@ -93,7 +96,7 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
             AtomicFile.Write(paths.Pki("sa.key"), keys.ServiceAccountKey.KeyPem, AtomicFile.Secret);
     }
 
-    /// <returns>False where it should be reissued, and is not.</returns>
+    /// <returns>False if it should be reissued, and is not.</returns>
     private async Task<bool> DistributeCertificateAsync(HostCertificate certificate, RotationStage stage, CancellationToken cancel)
     {
         var kubeconfig = certificate.IsKubeconfig ? EmbeddedCredentials.Read(paths.Kubeconfig(certificate.File)) : null;

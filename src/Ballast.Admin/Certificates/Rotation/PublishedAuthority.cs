@@ -4,10 +4,10 @@ using k8s.Models;
 
 namespace Ballast.Admin.Certificates.Rotation;
 
-/// <summary>The CA that hosts find that are to join: in the ConfigMap <c>kube-public/cluster-info</c>.</summary>
+/// <summary>The CA published for joining hosts in the ConfigMap <c>kube-public/cluster-info</c>.</summary>
 internal static class PublishedAuthority
 {
-    /// <summary>Where it is published at all.</summary>
+    /// <summary>Updates the published CA, if there is one.</summary>
     public static async Task FollowAsync(ApiClient api, NewAuthorities next, RotationStage stage, CancellationToken cancel)
     {
         var maps = api.Resources<V1ConfigMap>();

@@ -10,7 +10,7 @@ public sealed record RotationHost(string Name, bool IsControlPlane, RotationStag
 {
     private const string ControlPlaneLabel = "node-role.kubernetes.io/control-plane";
 
-    /// <summary>The stage that it has to do; null where it has done all.</summary>
+    /// <summary>The stage that it has to do; null if it has done all.</summary>
     public RotationStage? Next =>
         Done switch
         {
@@ -54,11 +54,13 @@ public sealed record RotationHost(string Name, bool IsControlPlane, RotationStag
 /// <param name="Hosts">All nodes that there are now.</param>
 public sealed record RotationProgress(IReadOnlyList<RotationHost> Hosts)
 {
-    /// <summary>The first stage that not all have done; null where all have done all.</summary>
+    /// <summary>The first stage that some host has not completed; null if all are done.</summary>
     public RotationStage? Current => Hosts.Select(h => h.Next).Min();
 
-    /// <summary>Those that have to do <see cref="Current"/>, in the order that suits it: control planes first, but that the last of all,
-    /// which clears up, has to be one.</summary>
+    /// <summary>
+    /// Those that have to do <see cref="Current"/>, in order: control planes first, except that the very last host cleans up and
+    /// must be a control plane.
+    /// </summary>
     public IReadOnlyList<RotationHost> Left =>
         [
             .. Hosts
@@ -67,6 +69,6 @@ public sealed record RotationProgress(IReadOnlyList<RotationHost> Hosts)
                 .ThenBy(h => h.Name, StringComparer.Ordinal),
         ];
 
-    /// <summary>Whom a host has to wait for before it does its next stage.</summary>
+    /// <summary>The hosts that a host must wait for before its next stage.</summary>
     public IReadOnlyList<RotationHost> WaitedForBy(RotationHost host) => [.. Hosts.Where(host.WaitsFor)];
 }

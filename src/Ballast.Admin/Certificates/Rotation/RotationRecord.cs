@@ -8,9 +8,8 @@ namespace Ballast.Admin.Certificates.Rotation;
 
 /// <summary>
 /// What a cluster of machines knows of a rotation of its CAs: the ConfigMap <c>kube-system/ballast-ca-rotation</c> has the new CAs and is
-/// never changed; each host's node
-/// says, in an annotation, what the host has done. A node may write that of itself alone, and the ConfigMap not at all: what all hosts are
-/// to trust is an administrator's to say.
+/// never changed; each host's node says, in an annotation, what the host has done. A node can write only its own annotation and not the
+/// ConfigMap: only an administrator decides what all hosts trust.
 /// </summary>
 internal sealed class RotationRecord(ApiClient api)
 {
@@ -25,7 +24,7 @@ internal sealed class RotationRecord(ApiClient api)
     private readonly ResourceClient<V1ConfigMap> _maps = api.Resources<V1ConfigMap>();
     private readonly ResourceClient<V1Node> _nodes = api.Resources<V1Node>();
 
-    /// <summary>Null where no rotation is under way.</summary>
+    /// <summary>Null if no rotation is in progress.</summary>
     /// <exception cref="ClusterException">It is damaged.</exception>
     public async Task<NewAuthorities?> FindAsync(CancellationToken cancel)
     {
@@ -35,13 +34,13 @@ internal sealed class RotationRecord(ApiClient api)
         }
         catch (HttpOperationException forbidden) when (forbidden.IsForbidden)
         {
-            // That it may be read comes before it, and goes after it.
+            // Read access is granted before the record is created and revoked after it is deleted.
             return null;
         }
     }
 
-    /// <summary>Makes the new CAs known.</summary>
-    /// <returns>False where another rotation was faster.</returns>
+    /// <summary>Creates the new CAs known.</summary>
+    /// <returns>False if another rotation was faster.</returns>
     public async Task<bool> BeginAsync(NewAuthorities next, CancellationToken cancel)
     {
         await JoinAccess.EnsureReadAsync(api, RoleName, Name, cancel);
@@ -68,12 +67,13 @@ internal sealed class RotationRecord(ApiClient api)
     public async Task<RotationProgress> ProgressAsync(string id, CancellationToken cancel) =>
         new([.. (await _nodes.ListAsync(ListScope.All, cancel)).Items.Select(n => RotationHost.Of(n, id))]);
 
-    /// <summary>Has a node say what its host has done.</summary>
+    /// <summary>Records a host's progress on its node.</summary>
     public Task RecordAsync(string id, string node, RotationStage done, CancellationToken cancel) =>
         AnnotateAsync(node, $"\"{RotationHost.Said(id, done)}\"", cancel);
 
-    /// <summary>Takes away what the rotation left, and what control planes could still join with that has the old CAs. Whoever dies in
-    /// between leaves nothing that the next rotation minds.</summary>
+    /// <summary>
+    /// Removes the rotation's leftovers and any join material that contains the old CAs. A crash partway does not affect the next rotation.
+    /// </summary>
     public async Task EndAsync(CancellationToken cancel)
     {
         foreach (var secret in new[] { UploadedCertificates.NewAuthorities.Name, UploadedCertificates.Certificates.Name })

@@ -1,7 +1,8 @@
 namespace Ballast.Admin.Certificates.Rotation;
 
-/// <summary>What every host of a cluster does when its CAs are replaced, in this order. No host begins one before all have done the one
-/// before.</summary>
+/// <summary>
+/// What every host of a cluster does when its CAs are replaced, in this order. No host begins one before all have done the one before.
+/// </summary>
 public enum RotationStage
 {
     /// <summary>Accept what the old CAs and the new ones sign.</summary>
@@ -14,7 +15,7 @@ public enum RotationStage
     DropOld,
 }
 
-/// <summary>How the stages are called.</summary>
+/// <summary>The stages' names and titles.</summary>
 public static class RotationStages
 {
     private static readonly string[] Names = ["accept-both", "reissue", "drop-old"];
@@ -42,6 +43,6 @@ public static class RotationStages
             stage == RotationStage.Reissue ? "Restart what reads its keys only at startup" : "Restart what reads its CA only at startup";
     }
 
-    /// <summary>Null where none is called so.</summary>
+    /// <summary>Null if no stage has that name.</summary>
     public static RotationStage? Find(string name) => Array.IndexOf(Names, name) is >= 0 and var at ? (RotationStage)at : null;
 }

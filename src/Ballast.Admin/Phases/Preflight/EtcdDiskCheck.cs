@@ -59,6 +59,6 @@ internal sealed class EtcdDiskCheck : IPreflightCheck
         return took.Order().ElementAt(took.Count * 99 / 100);
     }
 
-    /// <summary>The folder, or the nearest above it that is there: it is on the same disk, unless somebody mounts one later.</summary>
+    /// <summary>The folder, or the nearest above it that is there: it is on the same disk, unless someone mounts one later.</summary>
     private static string Existing(string folder) => Directory.Exists(folder) ? folder : Existing(Path.GetDirectoryName(folder)!);
 }

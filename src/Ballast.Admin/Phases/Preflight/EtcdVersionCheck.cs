@@ -22,7 +22,7 @@ internal sealed class EtcdVersionCheck(string program = "etcd") : IPreflightChec
     }
 
     /// <param name="version">As etcd names it: <c>3.5.24</c>.</param>
-    /// <returns>What is wrong with it; null where it will do.</returns>
+    /// <returns>What is wrong with it; null if it will do.</returns>
     internal static string? Trouble(string version) =>
         !Version.TryParse(version.Split('-')[0], out var parsed) ? $"has the version \"{version}\", which is not an etcd version"
         : parsed < Oldest ? $"is {version}: the API server needs {Oldest} or later"

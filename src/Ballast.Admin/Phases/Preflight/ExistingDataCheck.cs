@@ -4,9 +4,9 @@ using Ballast.Admin.LoadBalancers;
 namespace Ballast.Admin.Phases.Preflight;
 
 /// <summary>
-/// No data of another cluster is on the host. What an interrupted run of the same command left is not: it wrote a manifest for its etcd
-/// data, and its own endpoint into
-/// its kubeconfigs, or into the manifest of what they name.
+/// Checks that the host has no data from another cluster. Leftovers of an interrupted run of the same command are accepted. They are
+/// recognized by a manifest for the etcd data, and by this cluster's endpoint in the kubeconfigs or in the manifest of the load
+/// balancer they point to.
 /// </summary>
 internal sealed class ExistingDataCheck : IPreflightCheck
 {

@@ -4,8 +4,10 @@ using Grpc.Core;
 
 namespace Ballast.Admin.Phases.Preflight;
 
-/// <summary>The files for an external etcd are there, and with them each of its members answers, and is new enough. A control plane that
-/// joins gets the files a little later.</summary>
+/// <summary>
+/// The files for an external etcd are there, and with them each of its members answers, and is new enough. A control plane that joins gets
+/// the files a little later.
+/// </summary>
 internal sealed class ExternalEtcdCheck : IPreflightCheck
 {
     public async Task<IReadOnlyList<PreflightFinding>> RunAsync(PhaseContext context, CancellationToken cancel)

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Ballast.Admin.Phases.Preflight;
 
-/// <summary>The host's name can be a node's, and the endpoint's name leads somewhere.</summary>
+/// <summary>Checks that the host name is a valid node name and that the endpoint resolves.</summary>
 internal sealed partial class NameResolutionCheck : IPreflightCheck
 {
     public async Task<IReadOnlyList<PreflightFinding>> RunAsync(PhaseContext context, CancellationToken cancel)

@@ -2,7 +2,7 @@ using Ballast.Admin.Pki;
 
 namespace Ballast.Admin.Phases.Preflight;
 
-/// <summary>Keys that were brought here by hand may be open to others.</summary>
+/// <summary>Keys copied here by hand may be readable by other users.</summary>
 internal sealed class OpenKeysCheck : IPreflightCheck
 {
     public Task<IReadOnlyList<PreflightFinding>> RunAsync(PhaseContext context, CancellationToken cancel) =>

@@ -2,8 +2,9 @@ using Ballast.Admin.Hosts;
 
 namespace Ballast.Admin.Phases.Preflight;
 
-/// <summary>The unit that comes with Debian's package of etcd does not take the member's port when the machine starts the next
-/// time.</summary>
+/// <summary>
+/// The unit that comes with Debian's package of etcd does not take the member's port when the machine starts the next time.
+/// </summary>
 internal sealed class PackagedEtcdCheck : IPreflightCheck
 {
     public Task<IReadOnlyList<PreflightFinding>> RunAsync(PhaseContext context, CancellationToken cancel)

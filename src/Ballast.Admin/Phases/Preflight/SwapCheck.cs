@@ -1,6 +1,6 @@
 namespace Ballast.Admin.Phases.Preflight;
 
-/// <summary>Swap makes latencies that look like failures.</summary>
+/// <summary>Swap causes latencies that look like failures.</summary>
 internal sealed class SwapCheck(string swaps = "/proc/swaps") : IPreflightCheck
 {
     public Task<IReadOnlyList<PreflightFinding>> RunAsync(PhaseContext context, CancellationToken cancel)
