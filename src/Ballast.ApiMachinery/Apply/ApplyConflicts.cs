@@ -36,7 +36,7 @@ internal sealed class ApplyConflicts
             entries.Set(id, entries[id] with { Fields = entries[id].Fields.Difference(fields) });
     }
 
-    /// <summary>In upstream's words.</summary>
+    /// <summary>In upstream's wording.</summary>
     public StatusException ToException()
     {
         var all = _conflicts

@@ -9,7 +9,8 @@ public sealed record FieldManager(string Name, string ApiVersion, DateTimeOffset
     /// <summary>Empty for the resource itself.</summary>
     public string Subresource { get; init; } = "";
 
-    /// <summary>What this write may not touch and so never owns: <c>status</c> for a write of the resource itself, all else for one of its
-    /// status.</summary>
+    /// <summary>
+    /// What this write may not touch and so never owns: <c>status</c> for a write of the resource itself, all else for one of its status.
+    /// </summary>
     public FieldSet Ignored { get; init; } = FieldSet.Empty;
 }

@@ -5,9 +5,8 @@ namespace Ballast.ApiMachinery.Apply;
 
 /// <summary>
 /// A set of an object's fields, as <c>managedFields[].fieldsV1</c> writes it: a tree whose steps are <c>f:NAME</c> (a field), <c>k:{…}</c>
-/// (a list's item by its
-/// keys), <c>v:…</c> (a set's value). A node can be in the set itself, and have others below it. Immutable; the operations share what they
-/// do not change.
+/// (a list's item by its keys), <c>v:…</c> (a set's value). A node can be in the set itself, and have others below it. Immutable; the
+/// operations share what they do not change.
 /// </summary>
 public sealed class FieldSet
 {
@@ -150,7 +149,7 @@ public sealed class FieldSet
         Dictionary<string, FieldSet> children = new(json.Count);
         foreach (var (step, child) in json)
         {
-            // Kinds of steps that are not known yet are passed over, as upstream does.
+            // Kinds of steps that are not known yet are skipped, as upstream does.
             if (step.Length > 2 && step[1] == ':' && step[0] is 'f' or 'k' or 'v' or 'i')
                 children[step] = child is JsonObject inner ? Read(inner, isRoot: false) : Leaf;
         }

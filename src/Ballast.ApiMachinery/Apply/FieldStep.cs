@@ -16,7 +16,7 @@ internal static class FieldStep
 
     public static string Field(string name) => "f:" + name;
 
-    /// <summary>What identifies an item of a list that is a set or a map: its value, or its keys. Null where it lacks a key.</summary>
+    /// <summary>What identifies an item of a list that is a set or a map: its value, or its keys. Null if it lacks a key.</summary>
     public static string? Item(Schema list, JsonNode? item)
     {
         if (list.ListType == "set")

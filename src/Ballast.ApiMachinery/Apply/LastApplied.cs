@@ -9,8 +9,7 @@ namespace Ballast.ApiMachinery.Apply;
 
 /// <summary>
 /// The annotation in which <c>kubectl apply</c> remembers what it applied from the client's side, and which lets the same user go over to
-/// server-side apply: the
-/// fields that still are as it applied them are its own, whoever managedFields says made them.
+/// server-side apply: the fields that still are as it applied them are its own, whoever managedFields says made them.
 /// </summary>
 internal static class LastApplied
 {

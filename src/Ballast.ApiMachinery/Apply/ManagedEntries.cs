@@ -6,7 +6,7 @@ namespace Ballast.ApiMachinery.Apply;
 /// <summary>The entries of an object's <c>metadata.managedFields</c>, by manager.</summary>
 internal sealed class ManagedEntries : Dictionary<ManagerId, ManagedEntry>
 {
-    // Updates by ever new names would let the list grow without end.
+    // Updates under ever-changing manager names would grow the list without bound.
     private const int MaxUpdateManagers = 10;
     private const string AncientChanges = "ancient-changes";
 

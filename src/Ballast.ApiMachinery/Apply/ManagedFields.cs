@@ -34,15 +34,14 @@ public static class ManagedFields
 
     /// <summary>
     /// What the object becomes when <paramref name="applied"/> is laid over it: applied fields win, fields the manager applied before and
-    /// leaves out now are removed where nobody
-    /// else has them.
+    /// leaves out now are removed if nobody else has them.
     /// </summary>
-    /// <param name="live">The object as it is; null where there is none yet. Not changed.</param>
+    /// <param name="live">The object as it is; null if there is none yet. Not changed.</param>
     /// <param name="applied">What the client sent. Not changed.</param>
     /// <param name="manager">Who applies.</param>
     /// <param name="force">Take the fields that others have.</param>
     /// <param name="schema">The object's.</param>
-    /// <exception cref="StatusException">Conflict, with a cause a field; BadRequest where the client sends managedFields.</exception>
+    /// <exception cref="StatusException">Conflict, with one cause per field; BadRequest if the client sends managedFields.</exception>
     public static JsonObject Apply(JsonObject? live, JsonObject applied, FieldManager manager, bool force, Schema schema)
     {
         if (applied.MetadataOrNull?["managedFields"] is JsonArray { Count: > 0 })
@@ -74,11 +73,10 @@ public static class ManagedFields
 
     /// <summary>
     /// Records in <paramref name="document"/> who made it different from <paramref name="old"/>: the manager gets the fields that changed,
-    /// and who had them loses them.
-    /// An object whose managedFields were emptied is not tracked until it is next applied to.
+    /// and their previous owners lose them. An object whose managedFields were emptied is not tracked until it is next applied to.
     /// </summary>
     /// <param name="old">The object before; null on creation. Not changed.</param>
-    /// <param name="document">The object after; its managedFields, where the client sent some, are the ones to go on from.</param>
+    /// <param name="document">The object after; its managedFields, if the client sent some, are the ones to continue from.</param>
     /// <param name="manager">Who updates, patches or creates.</param>
     /// <param name="schema">The object's.</param>
     public static void TrackUpdate(JsonObject? old, JsonObject document, FieldManager manager, Schema schema)

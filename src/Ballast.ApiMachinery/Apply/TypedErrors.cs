@@ -8,19 +8,19 @@ namespace Ballast.ApiMachinery.Apply;
 
 /// <summary>
 /// What keeps a configuration from being applied: fields that its schema does not have, values of other types, list items that cannot be
-/// told apart. In the
-/// words of structured-merge-diff. A server-side apply fails on any of these, whatever <c>fieldValidation</c> says.
+/// told apart. In the words of structured-merge-diff. A server-side apply fails on any of these, whatever <c>fieldValidation</c> says.
 /// </summary>
 public static class TypedErrors
 {
-    /// <summary>One sentence an error, in the order of their paths: <c>.spec.replicas: expected numeric (int or float), got
-    /// string</c>.</summary>
+    /// <summary>
+    /// One message per error, in the order of their paths: <c>.spec.replicas: expected numeric (int or float), got string</c>.
+    /// </summary>
     public static IReadOnlyList<string> Find(JsonObject configuration, Schema schema)
     {
         var found = new FieldProblems();
         foreach (var (name, value) in configuration)
         {
-            // Every object has these, also where a custom resource's schema does not spell them out.
+            // Every object has these, even if a custom resource's schema does not spell them out.
             if (name is not ("apiVersion" or "kind"))
                 Walk(
                     value,

@@ -44,7 +44,7 @@ internal static class TypedRemoval
             return false;
         });
 
-    // True where the value itself goes: it was given up as a whole, or nothing is left in it that anyone asked for.
+    // True if the value itself goes: it was given up as a whole, or nothing is left in it that anyone asked for.
     private static bool RemoveFrom(JsonNode? value, Schema schema, FieldSet given, FieldSet? kept)
     {
         switch (value)

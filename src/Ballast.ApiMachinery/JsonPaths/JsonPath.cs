@@ -5,9 +5,8 @@ namespace Ballast.ApiMachinery.JsonPaths;
 
 /// <summary>
 /// A path into a document in kubectl's JSONPath, as printer columns and selectable fields use it: <c>.spec.replicas</c>,
-/// <c>.metadata.labels['a.b/c']</c>,
-/// <c>.metadata.annotations.example\.com/x</c>, <c>.items[0]</c>, <c>.items[-1:]</c>, <c>.spec.*</c>, <c>..name</c>,
-/// <c>.status.conditions[?(@.type=="Ready")].status</c>. Immutable.
+/// <c>.metadata.labels['a.b/c']</c>, <c>.metadata.annotations.example\.com/x</c>, <c>.items[0]</c>, <c>.items[-1:]</c>, <c>.spec.*</c>,
+/// <c>..name</c>, <c>.status.conditions[?(@.type=="Ready")].status</c>. Immutable.
 /// </summary>
 public sealed class JsonPath
 {
@@ -35,10 +34,10 @@ public sealed class JsonPath
         }
     }
 
-    /// <summary>The fields' names where the path is nothing but fields, else null.</summary>
+    /// <summary>The fields' names if the path is nothing but fields, else null.</summary>
     public IReadOnlyList<string>? Fields => _steps.All(s => s is FieldStep) ? [.. _steps.Cast<FieldStep>().Select(s => s.Name)] : null;
 
-    /// <summary>Every value the path leads to, in the document's order; none where something on the way is missing. Nulls count.</summary>
+    /// <summary>Every value the path leads to, in the document's order; none if something on the way is missing. Nulls count.</summary>
     public IEnumerable<JsonNode?> Find(JsonNode? document)
     {
         IEnumerable<JsonNode?> found = [document];

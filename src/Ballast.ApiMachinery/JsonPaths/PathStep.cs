@@ -35,7 +35,7 @@ internal sealed record DescentStep : PathStep
     public override IEnumerable<JsonNode?> From(JsonNode? value) => Children(value).SelectMany(From).Prepend(value);
 }
 
-/// <summary>An item, counted from the end where negative.</summary>
+/// <summary>An item, counted from the end if negative.</summary>
 internal sealed record IndexStep(int Index) : PathStep
 {
     public override IEnumerable<JsonNode?> From(JsonNode? value)
@@ -68,8 +68,10 @@ internal sealed record UnionStep(IReadOnlyList<PathStep> Steps) : PathStep
     public override IEnumerable<JsonNode?> From(JsonNode? value) => Steps.SelectMany(s => s.From(value));
 }
 
-/// <summary>The items for which <paramref name="Left"/> compares with <paramref name="Right"/> as asked; without an operator, those that
-/// <paramref name="Left"/> finds something in.</summary>
+/// <summary>
+/// The items for which <paramref name="Left"/> compares with <paramref name="Right"/> as asked; without an operator, those that
+/// <paramref name="Left"/> finds something in.
+/// </summary>
 internal sealed record FilterStep(FilterOperand Left, string Operator, FilterOperand Right) : PathStep
 {
     public override IEnumerable<JsonNode?> From(JsonNode? value) => Children(value).Where(Holds);

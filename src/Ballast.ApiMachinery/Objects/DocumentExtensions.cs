@@ -16,7 +16,7 @@ public static class DocumentExtensions
 
         public string Kind => document.StringAt("kind") ?? "";
 
-        /// <summary><c>metadata</c>, or null where the document has none.</summary>
+        /// <summary><c>metadata</c>, or null if the document has none.</summary>
         public JsonObject? MetadataOrNull => document["metadata"] as JsonObject;
 
         /// <summary><c>metadata</c>, made on first use.</summary>
@@ -36,7 +36,7 @@ public static class DocumentExtensions
 
         public string Uid => document.MetadataOrNull?.StringAt("uid") ?? "";
 
-        /// <summary>The empty string where the document carries none.</summary>
+        /// <summary>The empty string if the document carries none.</summary>
         public string ResourceVersion
         {
             get => document.MetadataOrNull?.StringAt("resourceVersion") ?? "";
@@ -58,7 +58,7 @@ public static class DocumentExtensions
 
         public JsonObject? Annotations => document.MetadataOrNull?["annotations"] as JsonObject;
 
-        /// <summary>The string at <paramref name="field"/>, or null where it is absent or not a string.</summary>
+        /// <summary>The string at <paramref name="field"/>, or null if it is absent or not a string.</summary>
         public string? StringAt(string field) =>
             document[field] is JsonValue value && value.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : null;
 
@@ -83,7 +83,7 @@ public static class DocumentExtensions
                 ? list.OfType<JsonValue>().Where(v => v.GetValueKind() == JsonValueKind.String).Select(v => v.GetValue<string>())
                 : [];
 
-        /// <summary>The object at <paramref name="field"/>; made, replacing a null, where there is none.</summary>
+        /// <summary>The object at <paramref name="field"/>; made, replacing a null, if there is none.</summary>
         public JsonObject ObjectAt(string field)
         {
             if (document[field] is JsonObject found)
@@ -93,7 +93,9 @@ public static class DocumentExtensions
             return made;
         }
 
-        /// <summary>Takes out every field that <paramref name="goes"/>. One by one, each would move all that stand behind it.</summary>
+        /// <summary>
+        /// Removes every field that matches <paramref name="goes"/>. Removing them one by one would shift the later fields each time.
+        /// </summary>
         public void RemoveAll(Func<string, bool> goes)
         {
             foreach (var (name, value) in document.TakeAll())
@@ -112,7 +114,7 @@ public static class DocumentExtensions
             return all;
         }
 
-        /// <summary>Sets <paramref name="field"/> only where it is absent or null. True where it did.</summary>
+        /// <summary>Sets <paramref name="field"/> only if it is absent or null. True if it did.</summary>
         public bool SetDefault(string field, JsonNode value)
         {
             if (document[field] is not null)

@@ -3,11 +3,13 @@ using System.Text;
 
 namespace Ballast.ApiMachinery.Objects;
 
-/// <summary>What is wrong with a text that is not JSON, in the words of Go's scanner, which is what people search for: <c>invalid character
-/// 'g' looking for beginning of value</c>.</summary>
+/// <summary>
+/// What is wrong with a text that is not JSON, in the words of Go's scanner, which is what people search for: <c>invalid character 'g'
+/// looking for beginning of value</c>.
+/// </summary>
 public static class JsonSyntax
 {
-    /// <summary>Null where nothing is wrong.</summary>
+    /// <summary>Null if nothing is wrong.</summary>
     public static string? FirstError(ReadOnlySpan<byte> json)
     {
         var levels = new Stack<byte>();

@@ -4,18 +4,21 @@ using System.Text.Unicode;
 
 namespace Ballast.ApiMachinery.Objects;
 
-/// <summary>How JSON is read here: how deep it may nest, and what a document tree does not see until one of its strings is read: text that
-/// is no Unicode.</summary>
+/// <summary>
+/// How JSON is read here: how deep it may nest, and what a document tree does not see until one of its strings is read: text that
+/// is not valid Unicode.
+/// </summary>
 public static class JsonText
 {
-    /// <summary>How deep what clients send may nest. The schemas of large custom resources go to about 40; what recurses over a document
-    /// must not run out of stack.</summary>
+    /// <summary>
+    /// How deep what clients send may nest. The schemas of large custom resources go to about 40; what recurses over a document must
+    /// not run out of stack.
+    /// </summary>
     public const int MaxDepth = 200;
 
     /// <summary>
     /// How deep what is read back may nest: more than was sent, since <c>managedFields</c> has an object's fields some levels further in,
-    /// and a list has the object.
-    /// What could be written but not read would break every list it is in.
+    /// and a list has the object. What could be written but not read would break every list it is in.
     /// </summary>
     public const int StoredDepth = 1000;
 
@@ -32,7 +35,7 @@ public static class JsonText
     public static JsonReaderOptions SentReader { get; } = new() { MaxDepth = MaxDepth };
 
     /// <summary>JSON that stands within a document, as in an annotation: a tree that can be read to its last string.</summary>
-    /// <exception cref="FormatException">Not JSON, a field twice, or text that is no Unicode.</exception>
+    /// <exception cref="FormatException">Not JSON, a field twice, or text that is not valid Unicode.</exception>
     public static JsonNode? Parse(ReadOnlySpan<byte> json)
     {
         try

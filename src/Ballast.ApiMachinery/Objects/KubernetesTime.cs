@@ -11,8 +11,9 @@ public static partial class KubernetesTime
     public static string FormatMicro(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>Reads RFC 3339 with any fraction and offset, and nothing else that looks like a time: typed clients could not read
-    /// it.</summary>
+    /// <summary>
+    /// Reads RFC 3339 with any fraction and offset, and nothing else that looks like a time: typed clients could not read it.
+    /// </summary>
     public static bool TryParse(string? text, out DateTimeOffset time)
     {
         time = default;

@@ -2,9 +2,8 @@ namespace Ballast.ApiMachinery.Objects;
 
 /// <summary>
 /// Work that a client's input can make long. It ends soon after its request does, so that nobody keeps the processor busy by sending large
-/// bodies and leaving. Who walks over a document takes a <see cref="Step"/> for each value; <c>Schema.Field</c> and <c>FieldPath</c> take
-/// it
-/// for the walks that use them.
+/// bodies and leaving. Code that walks a document takes a <see cref="Step"/> for each value; <c>Schema.Field</c> and <c>FieldPath</c> take
+/// it for the walks that use them.
 /// </summary>
 public static class LongWork
 {
@@ -16,14 +15,13 @@ public static class LongWork
     [ThreadStatic]
     private static int _steps;
 
-    /// <summary>All work that the caller starts from here on ends with <paramref name="cancel"/>, until the answer is disposed
-    /// of.</summary>
+    /// <summary>All work that the caller starts from here on ends with <paramref name="cancel"/>, until the result is disposed.</summary>
     public static IDisposable EndWith(CancellationToken cancel) => Current.Value = new Scope(cancel);
 
-    /// <summary>For work that looks itself whether anybody waits for it.</summary>
+    /// <summary>For work that checks for cancellation itself.</summary>
     public static CancellationToken Cancel => Current.Value?.Cancel ?? CancellationToken.None;
 
-    /// <exception cref="OperationCanceledException">Nobody waits for the work any more.</exception>
+    /// <exception cref="OperationCanceledException">The work was cancelled.</exception>
     public static void Step()
     {
         if (++_steps % StepsBetweenLooks == 0)

@@ -26,7 +26,7 @@ public sealed class StatusException : Exception
     /// <summary><c>Status.details</c>; not shared, a caller may add to it before it is written.</summary>
     public JsonObject? Details { get; }
 
-    /// <summary>Seconds the client should wait before it tries again; null where it should not.</summary>
+    /// <summary>Seconds the client should wait before it tries again; null if it should not.</summary>
     public int? RetryAfterSeconds => (int?)Details?.LongAt("retryAfterSeconds");
 
     public static StatusException BadRequest(string message) => new(400, "BadRequest", message);
@@ -76,7 +76,7 @@ public sealed class StatusException : Exception
     public static StatusException Modified(GroupResource resource, string name) =>
         Conflict(resource, name, "the object has been modified; please apply your changes to the latest version and try again");
 
-    /// <summary>A server-side apply that another field manager's ownership stands against.</summary>
+    /// <summary>A server-side apply that conflicts with another field manager.</summary>
     /// <param name="message">Upstream's sentence that lists the managers.</param>
     /// <param name="causes">One a field: reason <c>FieldManagerConflict</c>, message, field.</param>
     public static StatusException ApplyConflict(string message, JsonArray causes) =>
@@ -87,15 +87,16 @@ public sealed class StatusException : Exception
     /// <summary>A resourceVersion or continue token older than what is kept.</summary>
     public static StatusException Expired(string message) => new(410, "Expired", message);
 
-    /// <summary>An expired <c>continue</c> token that can go on, from another snapshot, with
-    /// <paramref name="inconsistentContinue"/>.</summary>
+    /// <summary>
+    /// An expired <c>continue</c> token that can continue, from another snapshot, with <paramref name="inconsistentContinue"/>.
+    /// </summary>
     public static StatusException ExpiredContinue(string message, string inconsistentContinue) =>
         new(410, "Expired", message) { InconsistentContinue = inconsistentContinue };
 
     /// <summary>What <c>metadata.continue</c> of the Status carries; null on every other error.</summary>
     public string? InconsistentContinue { get; private init; }
 
-    /// <summary>A write of somebody who does not hold the Lease that the request names.</summary>
+    /// <summary>A write of someone who does not hold the Lease that the request names.</summary>
     public static StatusException LeaseLost(string ns, string name, string holder) =>
         new(
             412,
@@ -140,7 +141,7 @@ public sealed class StatusException : Exception
     public static StatusException TooManyRequests(string message, int retryAfterSeconds) =>
         new(429, "TooManyRequests", message, new JsonObject { ["retryAfterSeconds"] = retryAfterSeconds });
 
-    /// <summary>An eviction that a disruption budget stands against.</summary>
+    /// <summary>An eviction that a disruption budget forbids.</summary>
     public static StatusException DisruptionBudget(string message, JsonArray causes) =>
         new(429, "TooManyRequests", message, new JsonObject { ["causes"] = causes });
 
@@ -161,7 +162,7 @@ public sealed class StatusException : Exception
     public static StatusException ServiceUnavailable(string message, int retryAfterSeconds) =>
         new(503, "ServiceUnavailable", message, new JsonObject { ["retryAfterSeconds"] = retryAfterSeconds });
 
-    /// <summary>What another server answered to a request that was passed on to it, and that is no Status itself.</summary>
+    /// <summary>What another server answered to a request that was passed on to it, and that is not a Status itself.</summary>
     /// <param name="code">Its HTTP status.</param>
     /// <param name="resource">What was asked for.</param>
     /// <param name="name">Its name.</param>
@@ -180,7 +181,7 @@ public sealed class StatusException : Exception
         return new(code, reason, $"{text} ( {resource} {name})", Detail(resource, name));
     }
 
-    /// <summary>The request took too long; it may or may not have been carried out.</summary>
+    /// <summary>The request took too long; it may or may not have been applied.</summary>
     public static StatusException Timeout(string message, int retryAfterSeconds = 0) =>
         new(
             504,

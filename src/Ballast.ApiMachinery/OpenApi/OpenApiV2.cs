@@ -3,11 +3,12 @@ using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.ApiMachinery.OpenApi;
 
-/// <summary>OpenAPI v2: one document for all that is served, said in the older language. Clients still read their schemas and parameters
-/// from it.</summary>
+/// <summary>
+/// OpenAPI v2: one document for all that is served, in the older format. Clients still read their schemas and parameters from it.
+/// </summary>
 public static class OpenApiV2
 {
-    /// <summary>The media type of <see cref="OpenApiV2Protobuf"/>'s bytes: what the answer's Content-Type is.</summary>
+    /// <summary>The media type of <see cref="OpenApiV2Protobuf"/>'s bytes: what the response's Content-Type is.</summary>
     public const string ProtobufMediaType = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 
     /// <summary>What clients ask for it by. Never sent: it is no legal media type, and clients fail to read it.</summary>
@@ -145,7 +146,7 @@ public static class OpenApiV2
                 case ("oneOf", _) when schema.StringAt("format") == "int-or-string":
                     converted["type"] = "string";
                     break;
-                // The older language has no words for these.
+                // OpenAPI v2 cannot express these.
                 case ("oneOf" or "anyOf" or "not" or "allOf" or "nullable", _):
                     break;
                 case ("properties", JsonObject fields):

@@ -4,7 +4,7 @@ using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.ApiMachinery.OpenApi;
 
-/// <summary>OpenAPI v3: a document a group version, and the index of them. Pure functions of what is served.</summary>
+/// <summary>OpenAPI v3: one document per group version, and the index of them. Pure functions of what is served.</summary>
 public static class OpenApiV3
 {
     /// <summary>The document of <paramref name="version"/>: its paths, and every schema they lead to.</summary>

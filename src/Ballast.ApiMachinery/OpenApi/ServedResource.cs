@@ -3,7 +3,7 @@ using Ballast.ApiMachinery.Schemas;
 
 namespace Ballast.ApiMachinery.OpenApi;
 
-/// <summary>One resource of one group version, as far as OpenAPI tells of it.</summary>
+/// <summary>One resource of one group version, as OpenAPI describes it.</summary>
 public sealed record ServedResource
 {
     /// <summary>Plural: <c>deployments</c>.</summary>
@@ -16,8 +16,9 @@ public sealed record ServedResource
     /// <summary>Discovery's verbs.</summary>
     public required IReadOnlyList<string> Verbs { get; init; }
 
-    /// <summary>The schema's OpenAPI name: upstream's, or for a custom resource the reversed group, version and kind
-    /// (<c>com.example.v1.Thing</c>).</summary>
+    /// <summary>
+    /// The schema's OpenAPI name: upstream's, or for a custom resource the reversed group, version and kind (<c>com.example.v1.Thing</c>).
+    /// </summary>
     public required string SchemaName { get; init; }
 
     /// <summary>The schema of a custom resource; null for a built-in type, which the catalog has.</summary>
@@ -28,6 +29,6 @@ public sealed record ServedResource
 
 /// <param name="Name"><c>status</c>, <c>scale</c> …</param>
 /// <param name="Kind">What goes in and out.</param>
-/// <param name="SchemaName">Its schema; null where it is not a document (<c>log</c>, <c>exec</c>, <c>proxy</c>).</param>
+/// <param name="SchemaName">Its schema; null if it is not a document (<c>log</c>, <c>exec</c>, <c>proxy</c>).</param>
 /// <param name="Verbs">Discovery's verbs.</param>
 public sealed record ServedSubresource(string Name, GroupVersionKind Kind, string? SchemaName, IReadOnlyList<string> Verbs);

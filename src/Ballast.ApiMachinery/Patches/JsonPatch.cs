@@ -12,9 +12,8 @@ public static class JsonPatch
 
     /// <summary>Carries out the operations in order. <paramref name="document"/> is changed; after an exception it is of no use.</summary>
     /// <exception cref="StatusException">
-    /// BadRequest for what is no patch, RequestEntityTooLarge for one with too many operations, and upstream's one answer, Unprocessable,
-    /// for one that does
-    /// not fit the document or whose test fails.
+    /// BadRequest for what is not a patch, RequestEntityTooLarge for one with too many operations, and upstream's one answer,
+    /// Unprocessable, for one that does not fit the document or whose test fails.
     /// </exception>
     public static JsonObject Apply(JsonObject document, JsonNode? patch)
     {
@@ -44,7 +43,9 @@ public static class JsonPatch
         return root as JsonObject ?? throw StatusException.Unprocessable();
     }
 
-    /// <summary>A sentence for each field of an operation that RFC 6902 does not know: <c>json patch unknown field "[0].foo"</c>.</summary>
+    /// <summary>
+    /// One message for each field of an operation that RFC 6902 does not know: <c>json patch unknown field "[0].foo"</c>.
+    /// </summary>
     public static IEnumerable<string> UnknownFields(JsonNode? patch) =>
         (
             from operation in (patch as JsonArray ?? []).Index()

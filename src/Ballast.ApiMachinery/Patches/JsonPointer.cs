@@ -20,7 +20,7 @@ internal sealed class JsonPointer
     /// <summary>The field's name or list's index, unescaped.</summary>
     public string Last => _steps[^1];
 
-    /// <summary>Null where <paramref name="text"/> is no pointer.</summary>
+    /// <summary>Null if <paramref name="text"/> is not a pointer.</summary>
     public static JsonPointer? TryParse(string text)
     {
         if (text.Length == 0)
@@ -33,7 +33,7 @@ internal sealed class JsonPointer
         return new(text, steps);
     }
 
-    /// <summary>The object or list that holds the pointed value; null where there is none.</summary>
+    /// <summary>The object or list that holds the pointed value; null if there is none.</summary>
     public JsonNode? Parent(JsonNode root)
     {
         JsonNode? at = root;

@@ -25,8 +25,10 @@ public static class MergePatch
         return document;
     }
 
-    /// <summary>The smallest patch that turns <paramref name="old"/> into <paramref name="document"/>. Nulls inside the new document cannot
-    /// be said by a merge patch.</summary>
+    /// <summary>
+    /// The smallest patch that turns <paramref name="old"/> into <paramref name="document"/>. Nulls inside the new document cannot be
+    /// said by a merge patch.
+    /// </summary>
     public static JsonObject Create(JsonObject old, JsonObject document)
     {
         var patch = new JsonObject();

@@ -26,9 +26,8 @@ internal static class PatchDirectives
     }
 
     /// <summary>
-    /// A patch's value as data, for where there is nothing yet to merge it with: without directives, without what they delete, without
-    /// nulls. Null where nothing is left
-    /// of it.
+    /// A patch's value as data, for if there is nothing yet to merge it with: without directives, without what they delete, without nulls.
+    /// Null if nothing is left of it.
     /// </summary>
     public static JsonNode? Drop(JsonNode? value)
     {

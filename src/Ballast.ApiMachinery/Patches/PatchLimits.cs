@@ -4,8 +4,8 @@ using Ballast.ApiMachinery.Objects;
 namespace Ballast.ApiMachinery.Patches;
 
 /// <summary>
-/// What the operations of one JSON patch may do together. Each can be small and harmless: but they can put a document into itself until no
-/// stack is deep enough to walk it, double it to any size, and have large lists moved for every item.
+/// Limits on the combined effect of a JSON patch's operations. Individually harmless ones can nest a document in itself until the stack
+/// overflows, double it to any size, or shift large lists for every item.
 /// </summary>
 internal sealed class PatchLimits
 {
@@ -40,9 +40,7 @@ internal sealed class PatchLimits
         Check(_steps <= MaxSteps);
     }
 
-    /// <summary>
-    /// Looks at what comes to stand at <paramref name="path"/>: with what is in it, it must not be deeper than a client could have sent it.
-    /// </summary>
+    /// <summary>Checks that the value placed at <paramref name="path"/> nests no deeper than a client could have sent.</summary>
     public void Place(JsonPointer path, JsonNode? value) => Walk(value, path.Depth);
 
     private void Walk(JsonNode? value, int depth)

@@ -6,13 +6,12 @@ namespace Ballast.ApiMachinery.Patches;
 
 /// <summary>
 /// <c>application/strategic-merge-patch+json</c>: a merge patch that knows which lists merge by key, with directives in the patch for what
-/// a merge cannot
-/// say: <c>$patch</c>, <c>$retainKeys</c>, <c>$setElementOrder/FIELD</c>, <c>$deleteFromPrimitiveList/FIELD</c>.
+/// a merge cannot say: <c>$patch</c>, <c>$retainKeys</c>, <c>$setElementOrder/FIELD</c>, <c>$deleteFromPrimitiveList/FIELD</c>.
 /// </summary>
 public static class StrategicMergePatch
 {
     /// <summary>Changes and returns <paramref name="document"/>; leaves <paramref name="patch"/> as it is.</summary>
-    /// <exception cref="StatusException">BadRequest, in upstream's words.</exception>
+    /// <exception cref="StatusException">BadRequest, in upstream's wording.</exception>
     public static JsonObject Apply(JsonObject document, JsonObject patch, Schema schema) =>
         MergeMap(document, patch.DeepClone().AsObject(), schema);
 

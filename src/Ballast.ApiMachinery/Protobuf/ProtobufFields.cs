@@ -13,9 +13,9 @@ internal enum ProtobufType
     Message,
 }
 
-/// <param name="Name">In JSON; empty where the message's fields stand in the parent's object.</param>
+/// <param name="Name">In JSON; empty if the message's fields stand in the parent's object.</param>
 /// <param name="Type">Of the value, of the list's items, or of the map's values.</param>
-/// <param name="Message">Which message, where it is one.</param>
+/// <param name="Message">Which message, if it is one.</param>
 /// <param name="IsList">May come more than once.</param>
 /// <param name="IsMap">Entries with string keys.</param>
 /// <param name="KeepsZero">Zero is a value a client gave, not the absence of one.</param>
@@ -23,15 +23,14 @@ internal sealed record ProtobufField(string Name, ProtobufType Type, string Mess
 
 /// <summary>
 /// The field numbers of the built-in types' protobuf form (<c>fields.txt</c>, embedded). A line is a message, <c>number:name:type</c> a
-/// field: <c>s</c> text,
-/// <c>y</c> bytes, <c>i</c> integer, <c>b</c> bool, <c>d</c> double, <c>@message</c>; <c>[]</c> a list, <c>{}</c> a map; a <c>?</c> after
-/// it keeps zeros.
+/// field: <c>s</c> text, <c>y</c> bytes, <c>i</c> integer, <c>b</c> bool, <c>d</c> double, <c>@message</c>; <c>[]</c> a list, <c>{}</c> a
+/// map; a <c>?</c> after it keeps zeros.
 /// </summary>
 internal static class ProtobufFields
 {
     private static readonly Lazy<FrozenDictionary<string, FrozenDictionary<int, ProtobufField>>> Table = new(Load);
 
-    /// <summary>Null where the type has no protobuf form here.</summary>
+    /// <summary>Null if the type has no protobuf form here.</summary>
     public static FrozenDictionary<int, ProtobufField>? Of(string message) => Table.Value.GetValueOrDefault(message);
 
     public static IEnumerable<string> Messages => Table.Value.Keys;

@@ -7,8 +7,8 @@ namespace Ballast.ApiMachinery.Protobuf;
 
 /// <summary>
 /// Objects in Kubernetes' protobuf form, as client-go's typed clients send them: four bytes <c>k8s\0</c>, then an envelope with the kind
-/// and the object. Decoded
-/// into the document that the same client would have sent as JSON. Only what comes in: answers are JSON, which such clients take as well.
+/// and the object. Decoded into the document that the same client would have sent as JSON. Only what comes in: answers are JSON, which such
+/// clients take as well.
 /// </summary>
 public static class ProtobufObject
 {

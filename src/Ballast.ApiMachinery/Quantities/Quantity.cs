@@ -16,9 +16,9 @@ public enum QuantityFormat
 }
 
 /// <summary>
-/// An amount of a resource: <c>500m</c>, <c>1Gi</c>, <c>12e6</c>. Exact to a billionth; what is finer is rounded away from zero when it is
-/// read, as
-/// upstream does. Amounts beyond 10^28 are capped there. Equality and order are those of the amount; the format is only about printing.
+/// An amount of a resource: <c>500m</c>, <c>1Gi</c>, <c>12e6</c>. Exact to a billionth; what is finer is rounded away from zero
+/// when it is read, as upstream does. Amounts beyond 10^28 are capped there. Equality and order are those of the amount; the format
+/// is only about printing.
 /// </summary>
 public readonly struct Quantity : IEquatable<Quantity>, IComparable<Quantity>, IComparable
 {
@@ -45,10 +45,10 @@ public readonly struct Quantity : IEquatable<Quantity>, IComparable<Quantity>, I
     /// <summary>As near as a double gets.</summary>
     public double ToDouble() => (double)Nanos / (double)NanosPerUnit;
 
-    /// <summary>In whole units, rounded away from zero; as near as a long gets where it does not fit.</summary>
+    /// <summary>In whole units, rounded away from zero; as near as a long gets if it does not fit.</summary>
     public long Value => Scaled(NanosPerUnit);
 
-    /// <summary>In thousandths, rounded away from zero; as near as a long gets where it does not fit.</summary>
+    /// <summary>In thousandths, rounded away from zero; as near as a long gets if it does not fit.</summary>
     public long MilliValue => Scaled(NanosPerUnit / 1000);
 
     public static Quantity Of(long value, QuantityFormat format = QuantityFormat.DecimalSI) => new(value * NanosPerUnit, format);
@@ -56,22 +56,22 @@ public readonly struct Quantity : IEquatable<Quantity>, IComparable<Quantity>, I
     public static Quantity OfMilli(long value, QuantityFormat format = QuantityFormat.DecimalSI) =>
         new(value * (NanosPerUnit / 1000), format);
 
-    /// <exception cref="FormatException">In upstream's words.</exception>
+    /// <exception cref="FormatException">In upstream's wording.</exception>
     public static Quantity Parse(string text) =>
         QuantityText.Read(text, out var quantity) is { } error ? throw new FormatException(error) : quantity;
 
     public static bool TryParse([NotNullWhen(true)] string? text, out Quantity quantity) => TryParse(text, out quantity, out _);
 
     /// <param name="text">What to read.</param>
-    /// <param name="quantity">The amount; zero where it cannot be read.</param>
-    /// <param name="error">Upstream's words; null where it can.</param>
+    /// <param name="quantity">The amount; zero if it cannot be read.</param>
+    /// <param name="error">Upstream's words; null if it can.</param>
     public static bool TryParse([NotNullWhen(true)] string? text, out Quantity quantity, [NotNullWhen(false)] out string? error)
     {
         error = QuantityText.Read(text ?? "", out quantity);
         return error is null;
     }
 
-    /// <summary>A sum prints in the format of the left side, or of the right side where the left is zero.</summary>
+    /// <summary>A sum prints in the format of the left side, or of the right side if the left is zero.</summary>
     public static Quantity operator +(Quantity left, Quantity right) =>
         new(left.Nanos + right.Nanos, left.IsZero ? right.Format : left.Format);
 

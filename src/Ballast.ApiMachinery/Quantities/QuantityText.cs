@@ -11,7 +11,7 @@ internal static class QuantityText
     private static readonly string[] DecimalSuffixes = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
     private static readonly string[] BinarySuffixes = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 
-    /// <summary>What is wrong with <paramref name="text"/>; null where nothing is.</summary>
+    /// <summary>What is wrong with <paramref name="text"/>; null if nothing is.</summary>
     public static string? Read(ReadOnlySpan<char> text, out Quantity quantity)
     {
         quantity = default;

@@ -31,12 +31,14 @@ public static class PodUsage
         return usage;
     }
 
-    /// <summary>Its grace period is over: a node that is lost must not use up the quota for ever.</summary>
+    /// <summary>Its grace period is over: a node that is lost must not consume the quota forever.</summary>
     private static bool IsOverdue(V1Pod pod, DateTime now) =>
         pod.Metadata is { DeletionTimestamp: { } at, DeletionGracePeriodSeconds: { } grace } && now > at.AddSeconds(grace);
 
-    /// <summary>What is needed at the pod's worst moment: for all its containers, or for one of those that run before them beside the
-    /// sidecars that have been started by then.</summary>
+    /// <summary>
+    /// What is needed at the pod's worst moment: for all its containers, or for one of those that run before them beside the sidecars that
+    /// have been started by then.
+    /// </summary>
     private static Dictionary<string, Quantity> Total(
         V1Pod pod,
         Func<V1ResourceRequirements?, IDictionary<string, ResourceQuantity>?> part,

@@ -6,12 +6,11 @@ namespace Ballast.ApiMachinery.Schemas;
 
 /// <summary>
 /// Values that do not fit their schema's type, in the words of upstream's converter, through which the outcome of a strategic merge goes
-/// instead of the decoder
-/// (<see cref="TypeErrors"/>): <c>unrecognized type: int32</c>.
+/// instead of the decoder (<see cref="TypeErrors"/>): <c>unrecognized type: int32</c>.
 /// </summary>
 public static class ConversionErrors
 {
-    /// <summary>The first, or null where all types are right.</summary>
+    /// <summary>The first, or null if all types are right.</summary>
     public static string? FindFirst(JsonNode? node, Schema schema)
     {
         if (node is null || schema.Type.Length == 0 && !schema.IntOrString)

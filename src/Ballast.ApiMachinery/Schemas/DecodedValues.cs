@@ -7,8 +7,7 @@ namespace Ballast.ApiMachinery.Schemas;
 
 /// <summary>
 /// What upstream's typed decoder makes of values whose types are right, so that clients with types of their own can read what is stored: a
-/// null in a list
-/// or a map is the zero value of its type, and an amount is written in its canonical form.
+/// null in a list or a map is the zero value of its type, and an amount is written in its canonical form.
 /// </summary>
 public static class DecodedValues
 {
@@ -53,7 +52,7 @@ public static class DecodedValues
         }
     }
 
-    /// <summary>Null where the value stays.</summary>
+    /// <summary>Null if the value stays.</summary>
     private static JsonNode? Replacement(JsonNode? value, Schema schema)
     {
         LongWork.Step();

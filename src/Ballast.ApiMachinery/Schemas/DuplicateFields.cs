@@ -5,11 +5,12 @@ using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.ApiMachinery.Schemas;
 
-/// <summary>Fields that stand twice in one object of a JSON text. A document tree cannot tell: it has kept the last.</summary>
+/// <summary>Fields that appear twice in one object of a JSON text. A document tree cannot tell: it has kept the last.</summary>
 public static class DuplicateFields
 {
-    /// <summary>One sentence a field, in the order found: <c>duplicate field "spec.replicas"</c>. Text that is not JSON is for its decoder
-    /// to name.</summary>
+    /// <summary>
+    /// One message per field, in the order found: <c>duplicate field "spec.replicas"</c>. Text that is not JSON is for its decoder to name.
+    /// </summary>
     /// <exception cref="JsonException">Not JSON.</exception>
     public static IReadOnlyList<string> Find(ReadOnlySpan<byte> utf8)
     {

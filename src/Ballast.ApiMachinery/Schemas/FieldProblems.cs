@@ -1,7 +1,7 @@
 namespace Ballast.ApiMachinery.Schemas;
 
 /// <summary>
-/// Sentences about fields that a client should not have sent: no more than upstream names, and no more text than anyone reads. A body can
+/// Messages about fields that a client should not have sent: no more than upstream names, and no more text than anyone reads. A body can
 /// have a problem in every field, and a path to each that is as long as the body.
 /// </summary>
 public sealed class FieldProblems
@@ -13,7 +13,7 @@ public sealed class FieldProblems
 
     public IReadOnlyList<string> Sentences => _sentences;
 
-    /// <param name="sentence">Made only where there is room for it.</param>
+    /// <param name="sentence">Made only if there is room for it.</param>
     public void Add(Func<string> sentence)
     {
         if (_sentences.Count == MaxCount || _text > MaxText)

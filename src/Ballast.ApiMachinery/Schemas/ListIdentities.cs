@@ -23,7 +23,7 @@ internal static class ListIdentities
             Check(list[i], items, path.Index(i), errors);
     }
 
-    /// <summary>An item's identity; null where it has none.</summary>
+    /// <summary>An item's identity; null if it has none.</summary>
     public static JsonNode? Of(JsonNode? item, Schema list)
     {
         if (list.ListType == "set")

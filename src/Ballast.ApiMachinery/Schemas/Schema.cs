@@ -5,10 +5,8 @@ namespace Ballast.ApiMachinery.Schemas;
 
 /// <summary>
 /// What a value may be and how it merges: an OpenAPI schema as Kubernetes uses it, for built-in types and for CRDs alike. Immutable. A
-/// schema that
-/// refers to another (<see cref="Reference"/>) answers for it in everything but its own description, default and merge semantics, so a walk
-/// need
-/// not follow references itself.
+/// schema that refers to another (<see cref="Reference"/>) answers for it in everything but its own description, default and merge
+/// semantics, so a walk need not follow references itself.
 /// </summary>
 public sealed class Schema
 {
@@ -34,13 +32,13 @@ public sealed class Schema
         init;
     } = "";
 
-    /// <summary>The name of the schema this one refers to; null where it stands for itself.</summary>
+    /// <summary>The name of the schema this one refers to; null if it stands for itself.</summary>
     public string? Reference { get; }
 
     /// <summary>Only what stands here, not what the referred schema says.</summary>
     public string Description { get; init; } = "";
 
-    /// <summary>The referred schema; itself where it refers to none.</summary>
+    /// <summary>The referred schema; itself if it refers to none.</summary>
     public Schema Target => _target?.Value ?? this;
 
     /// <summary><c>object</c>, <c>array</c>, <c>string</c>, <c>integer</c>, <c>number</c>, <c>boolean</c>; empty for any.</summary>
@@ -68,7 +66,7 @@ public sealed class Schema
         init;
     }
 
-    /// <summary>Of the values of a map; null where the fields are those of <see cref="Properties"/>.</summary>
+    /// <summary>Of the values of a map; null if the fields are those of <see cref="Properties"/>.</summary>
     public Schema? AdditionalProperties
     {
         get => _target?.Value.AdditionalProperties ?? field;
@@ -144,7 +142,7 @@ public sealed class Schema
         init;
     }
 
-    /// <summary>What only CRDs use; null where the schema has none of it.</summary>
+    /// <summary>What only CRDs use; null if the schema has none of it.</summary>
     public ValueRules? Rules
     {
         get => field ?? _target?.Value.Rules;
@@ -168,7 +166,7 @@ public sealed class Schema
     /// <summary>An object or list that server-side apply owns and replaces as a whole.</summary>
     public bool IsAtomic => IsList ? ListType is null or "atomic" : MapType == "atomic";
 
-    /// <summary>The schema of a field of an object; null where the schema does not know the field.</summary>
+    /// <summary>The schema of a field of an object; null if the schema does not know the field.</summary>
     public Schema? Field(string name)
     {
         LongWork.Step(); // every walk along a schema comes here

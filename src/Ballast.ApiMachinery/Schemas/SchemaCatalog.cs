@@ -7,8 +7,7 @@ namespace Ballast.ApiMachinery.Schemas;
 
 /// <summary>
 /// The schemas of the built-in types, by upstream's names (<c>io.k8s.api.apps.v1.Deployment</c>). Made at build time; at run time only the
-/// list of
-/// names is read at once, a type when it is first asked for.
+/// list of names is read at once, a type when it is first asked for.
 /// </summary>
 public sealed class SchemaCatalog
 {
@@ -40,10 +39,10 @@ public sealed class SchemaCatalog
         return true;
     }
 
-    /// <summary>The schema of a kind; null where the kind is not built in.</summary>
+    /// <summary>The schema of a kind; null if the kind is not built in.</summary>
     public Schema? Find(GroupVersionKind kind) => NameOf(kind) is { } name ? this[name] : null;
 
-    /// <summary>The name of a kind's schema; null where the kind is not built in.</summary>
+    /// <summary>The name of a kind's schema; null if the kind is not built in.</summary>
     public string? NameOf(GroupVersionKind kind) => _kinds.GetValueOrDefault(kind);
 
     private Schema Read(string name, (int Offset, int Length) segment)

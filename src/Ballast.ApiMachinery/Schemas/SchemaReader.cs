@@ -32,8 +32,7 @@ public static class SchemaReader
 
     /// <summary>
     /// Reads a custom resource's schema, with the fields every object has as they are on built-in kinds: what decodes, prunes, applies and
-    /// publishes needs them,
-    /// and a CRD may not change them.
+    /// publishes needs them, and a CRD may not change them.
     /// </summary>
     public static Schema ReadCustomResource(JsonObject json)
     {

@@ -10,10 +10,8 @@ namespace Ballast.ApiMachinery.Schemas;
 
 /// <summary>
 /// Checks a document against a CRD's schema: types, required fields, limits, formats, combinations, and the uniqueness of list sets and
-/// maps. Texts and reasons are
-/// those of upstream's apiextensions server. An update answers only for what it changes: what was wrong before, and is the same still,
-/// passes, so that a schema can be
-/// made stricter while there are objects.
+/// maps. Texts and reasons are those of upstream's apiextensions server. Updates are ratcheted: unchanged invalid values pass, so that a
+/// schema can be made stricter while there are objects.
 /// </summary>
 public static class SchemaValidator
 {
@@ -193,8 +191,8 @@ public static class SchemaValidator
             _ => true,
         };
 
-    // A pattern is a CRD author's program, run on any user's input: without backtracking, as upstream's, its time grows with the input
-    // alone.
+    // A pattern is a CRD author's program, run on any user's input: without backtracking, as upstream's, its time grows
+    // with the input alone.
     private static bool Matches(string text, string pattern) =>
         Patterns.GetOrAdd(pattern, static p => new Regex(p, RegexOptions.CultureInvariant | RegexOptions.NonBacktracking)).IsMatch(text);
 
@@ -231,8 +229,9 @@ public static class SchemaValidator
 
     private static string Text(decimal number) => number.ToString("0.#############", CultureInfo.InvariantCulture);
 
-    /// <summary>What stood in a value's place before: nothing where there was no such place, or where it cannot be told which it
-    /// was.</summary>
+    /// <summary>
+    /// What stood in a value's place before: nothing if there was no such place, or if it cannot be determined which it was.
+    /// </summary>
     private readonly record struct Before(bool IsThere, JsonNode? Value)
     {
         public static Before Nothing => default;

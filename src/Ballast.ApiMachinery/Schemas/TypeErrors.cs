@@ -14,7 +14,7 @@ namespace Ballast.ApiMachinery.Schemas;
 /// </summary>
 public static class TypeErrors
 {
-    /// <summary>The first, or null where all types are right.</summary>
+    /// <summary>The first, or null if all types are right.</summary>
     public static string? FindFirst(JsonObject document, Schema schema) => Check(document, schema, schema.Name, DocumentPath.Root);
 
     /// <summary>Of one value, wherever it stands.</summary>

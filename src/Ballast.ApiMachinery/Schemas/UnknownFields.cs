@@ -6,8 +6,9 @@ namespace Ballast.ApiMachinery.Schemas;
 /// <summary>Fields that a schema does not know: named (field validation) or removed (pruning).</summary>
 public static class UnknownFields
 {
-    /// <summary>One sentence a field, as field validation reports it: <c>unknown field
-    /// "spec.template.spec.containers[0].imag"</c>.</summary>
+    /// <summary>
+    /// One message per field, as field validation reports it: <c>unknown field "spec.template.spec.containers[0].imag"</c>.
+    /// </summary>
     public static IReadOnlyList<string> Find(JsonObject document, Schema schema)
     {
         var found = new FieldProblems();
@@ -15,7 +16,7 @@ public static class UnknownFields
         return found.Sentences;
     }
 
-    /// <summary>Removes them. True where there were any.</summary>
+    /// <summary>Removes them. True if there were any.</summary>
     public static bool Prune(JsonObject document, Schema schema) =>
         Walk(document, schema, DocumentPath.Root, null, prune: true, isResource: true);
 

@@ -35,7 +35,7 @@ public sealed class FieldSelector
     public bool IsEverything => Requirements.Count == 0;
 
     /// <summary>Reads a request's <c>fieldSelector</c>. Null and empty select everything.</summary>
-    /// <exception cref="StatusException">BadRequest, in upstream's words.</exception>
+    /// <exception cref="StatusException">BadRequest, in upstream's wording.</exception>
     public static FieldSelector Parse(string? selector)
     {
         if (string.IsNullOrEmpty(selector))
@@ -50,7 +50,7 @@ public sealed class FieldSelector
 
     public static FieldSelector OneTerm(string field, string value) => new([new(field, true, value)]);
 
-    /// <param name="read">The object's value of a field; the empty string where it is unset.</param>
+    /// <param name="read">The object's value of a field; the empty string if it is unset.</param>
     public bool Matches(Func<string, string> read)
     {
         for (var i = 0; i < Requirements.Count; i++)
@@ -61,7 +61,7 @@ public sealed class FieldSelector
         return true;
     }
 
-    /// <summary>The one value <paramref name="field"/> must have; null where the selector leaves it open.</summary>
+    /// <summary>The one value <paramref name="field"/> must have; null if the selector leaves it open.</summary>
     public string? RequiredValue(string field) => Requirements.FirstOrDefault(r => r.IsEqual && r.Field == field)?.Value;
 
     public override string ToString() => string.Join(',', Requirements);

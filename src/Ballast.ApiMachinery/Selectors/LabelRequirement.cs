@@ -3,8 +3,10 @@ using Ballast.ApiMachinery.Validation;
 
 namespace Ballast.ApiMachinery.Selectors;
 
-/// <summary>How a requirement compares. The names of equality's three spellings are kept apart, as upstream does, so that a selector prints
-/// as it was written.</summary>
+/// <summary>
+/// How a requirement compares. The names of equality's three spellings are kept apart, as upstream does, so that a selector
+/// prints as it was written.
+/// </summary>
 public enum SelectorOperator
 {
     In,
@@ -24,7 +26,7 @@ public enum SelectorOperator
 /// <param name="Values">Sorted, each once.</param>
 public sealed record LabelRequirement(string Key, SelectorOperator Operator, IReadOnlyList<string> Values)
 {
-    /// <param name="value">The label's value; null where the object does not have the label.</param>
+    /// <param name="value">The label's value; null if the object does not have the label.</param>
     public bool Matches(string? value) =>
         Operator switch
         {

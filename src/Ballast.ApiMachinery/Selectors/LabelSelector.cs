@@ -30,7 +30,7 @@ public sealed class LabelSelector
     public bool IsNothing => _nothing;
 
     /// <summary>Reads a request's <c>labelSelector</c>. Null and empty select everything.</summary>
-    /// <exception cref="StatusException">BadRequest, in upstream's words.</exception>
+    /// <exception cref="StatusException">BadRequest, in upstream's wording.</exception>
     public static LabelSelector Parse(string? selector) =>
         string.IsNullOrEmpty(selector) ? Everything : Of(new LabelSelectorParser(selector).Parse());
 
@@ -39,7 +39,7 @@ public sealed class LabelSelector
         Of([.. labels.Select(l => Make(l.Key, SelectorOperator.Equals, [l.Value]))]);
 
     /// <summary>Reads a LabelSelector: null selects nothing, an empty one everything.</summary>
-    /// <exception cref="StatusException">BadRequest, in upstream's words.</exception>
+    /// <exception cref="StatusException">BadRequest, in upstream's wording.</exception>
     public static LabelSelector From(JsonObject? selector)
     {
         if (selector is null)

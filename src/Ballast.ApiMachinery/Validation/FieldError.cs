@@ -33,7 +33,7 @@ public sealed record FieldError(FieldErrorType Type, string Field, string Messag
         MaxDepth = JsonText.StoredDepth,
     };
 
-    /// <summary>It was so before the write, which goes on: the client gets a warning.</summary>
+    /// <summary>The error predates the write, so the write proceeds with a warning.</summary>
     public bool IsTolerated { get; init; }
 
     /// <summary>The cause's <c>reason</c>: <c>FieldValueRequired</c> and its kin.</summary>

@@ -3,8 +3,8 @@ using System.Collections.ObjectModel;
 namespace Ballast.ApiMachinery.Validation;
 
 /// <summary>
-/// The errors found so far. A body can have as many as it has fields, each with a text as long as the path to it: validation ends where
-/// nobody would read on.
+/// The errors found so far. A body can have as many as it has fields, each with a text as long as the path to it: validation stops once
+/// there are more than anyone would read.
 /// </summary>
 public sealed class FieldErrors : Collection<FieldError>
 {

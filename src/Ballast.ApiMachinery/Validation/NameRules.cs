@@ -3,9 +3,8 @@ using System.Text.RegularExpressions;
 namespace Ballast.ApiMachinery.Validation;
 
 /// <summary>
-/// The shapes that names, label keys and label values may have. Each rule returns what is wrong, in upstream's words, and nothing where all
-/// is well.
-/// With <c>isPrefix</c> the name is a <c>generateName</c>: a trailing dash is allowed, as more will follow.
+/// The shapes that names, label keys and label values may have. Each rule returns what is wrong, in upstream's wording, and nothing if all
+/// is well. With <c>isPrefix</c> the name is a <c>generateName</c>: a trailing dash is allowed, as more will follow.
 /// </summary>
 public static partial class NameRules
 {

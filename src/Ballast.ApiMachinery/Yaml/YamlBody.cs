@@ -10,11 +10,10 @@ namespace Ballast.ApiMachinery.Yaml;
 
 /// <summary>
 /// A YAML document as JSON, by the rules of upstream's <c>sigs.k8s.io/yaml</c>: YAML 1.1's words for true and false, keys of any scalar
-/// type as
-/// strings, the last of several equal keys (which are named in <see cref="Duplicates"/>: strict field validation refuses them).
+/// type as strings, the last of several equal keys (which are named in <see cref="Duplicates"/>: strict field validation refuses them).
 /// </summary>
 /// <param name="Value">Null for an empty document.</param>
-/// <param name="Duplicates">In upstream's words: <c>line 4: key "replicas" already set in map</c>.</param>
+/// <param name="Duplicates">In upstream's wording: <c>line 4: key "replicas" already set in map</c>.</param>
 public sealed record YamlBody(JsonNode? Value, IReadOnlyList<string> Duplicates)
 {
     /// <summary>Reads the first document of <paramref name="text"/>.</summary>
@@ -36,7 +35,7 @@ public sealed record YamlBody(JsonNode? Value, IReadOnlyList<string> Duplicates)
         }
     }
 
-    /// <summary>Is <paramref name="text"/> a string again where it is written without quotes? No, for <c>no</c> and <c>1</c>.</summary>
+    /// <summary>Is <paramref name="text"/> a string again if it is written without quotes? No, for <c>no</c> and <c>1</c>.</summary>
     public static bool IsString(string text)
     {
         try

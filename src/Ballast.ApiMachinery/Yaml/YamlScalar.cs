@@ -7,7 +7,7 @@ using YamlDotNet.Core.Events;
 
 namespace Ballast.ApiMachinery.Yaml;
 
-/// <summary>What a scalar means: what its tag says, a string where it is quoted, else what it looks like.</summary>
+/// <summary>What a scalar means: what its tag says, a string if it is quoted, else what it looks like.</summary>
 internal static partial class YamlScalar
 {
     public static JsonNode? Resolve(Scalar scalar)
