@@ -2,7 +2,7 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission;
 
-/// <summary>Runs the plugins on every write, in their order: all that change it, then all that only judge it.</summary>
+/// <summary>Runs the plugins on every write, in their order: first the mutating ones, then the validating ones.</summary>
 public sealed class AdmissionChain(IReadOnlyList<IAdmissionPlugin> plugins) : IWriteAdmission
 {
     private readonly IMutatingAdmission[] _mutating = [.. plugins.OfType<IMutatingAdmission>()];

@@ -6,10 +6,10 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Admission;
 
-/// <summary>How plugins reach other objects: from the cache, and from etcd where the cache does not have them (yet).</summary>
+/// <summary>How plugins reach other objects: from the cache, and from etcd if the cache does not have them (yet).</summary>
 public sealed class AdmissionObjects(IResourceCatalog catalog)
 {
-    /// <summary>Null where there is none.</summary>
+    /// <summary>Null if there is none.</summary>
     public async ValueTask<JsonObject?> FindAsync(GroupResource resource, string ns, string name, CancellationToken cancel)
     {
         var objects = Store(resource).Objects;
@@ -19,7 +19,7 @@ public sealed class AdmissionObjects(IResourceCatalog catalog)
         return found?.ToDocument();
     }
 
-    /// <summary>As every server would see it now; null where there is none.</summary>
+    /// <summary>As every server would see it now; null if there is none.</summary>
     public async ValueTask<JsonObject?> FindNewestAsync(GroupResource resource, string ns, string name, CancellationToken cancel) =>
         (
             await Store(resource).Objects.GetAsync(ns.Length == 0 ? name : $"{ns}/{name}", ReadConsistency.Linearizable, cancel)
@@ -39,7 +39,7 @@ public sealed class AdmissionObjects(IResourceCatalog catalog)
     }
 
     /// <summary>Writes an object's status.</summary>
-    /// <returns>False where the object is not the one that was read any more: nothing was written.</returns>
+    /// <returns>False if the object is not the one that was read any more: nothing was written.</returns>
     public async Task<bool> TryUpdateStatusAsync(GroupResource resource, JsonObject document, CancellationToken cancel)
     {
         var request = new ResourceRequest(UserInfo.ApiServer, document.Namespace, document.Name)

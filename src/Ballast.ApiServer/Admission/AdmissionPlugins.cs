@@ -11,8 +11,7 @@ namespace Ballast.ApiServer.Admission;
 
 /// <summary>
 /// The admission plugins in upstream's order, which is the order they run in whatever the flags' order. The built-in ones come before
-/// webhooks, which see what
-/// they made of the object, and quotas come last, when the object is final.
+/// webhooks, which see what they made of the object, and quotas come last, when the object is final.
 /// </summary>
 public static class AdmissionPlugins
 {
@@ -57,8 +56,9 @@ public static class AdmissionPlugins
     /// <param name="catalog">Read when writes come; may still be empty now.</param>
     /// <param name="authorization">Asked for rights that a write needs beside its own.</param>
     /// <param name="time">For short waits.</param>
-    /// <exception cref="UsageException">An unknown name, one that is both on and off, or one enabled that this server does not
-    /// have.</exception>
+    /// <exception cref="UsageException">
+    /// An unknown name, one that is both on and off, or one enabled that this server does not have.
+    /// </exception>
     public static IReadOnlyList<IAdmissionPlugin> Create(
         IReadOnlyList<string> enable,
         IReadOnlyList<string> disable,
@@ -94,6 +94,6 @@ public static class AdmissionPlugins
 
     /// <param name="Name">Upstream's.</param>
     /// <param name="OnByDefault">Upstream's default.</param>
-    /// <param name="Make">Null where only the place in the order is known.</param>
+    /// <param name="Make">Null if only the place in the order is known.</param>
     private sealed record Entry(string Name, bool OnByDefault, Func<Parts, IAdmissionPlugin>? Make);
 }

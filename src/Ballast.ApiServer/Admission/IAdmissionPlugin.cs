@@ -5,8 +5,7 @@ namespace Ballast.ApiServer.Admission;
 
 /// <summary>
 /// A named check or change on writes. All mutating ones run first, in registration order, then all validating ones; the first refusal ends
-/// it. A plugin may
-/// be called more than once for one request (conflict retries): it keeps nothing between calls.
+/// it. A plugin may be called more than once for one request (conflict retries): it keeps nothing between calls.
 /// </summary>
 public interface IAdmissionPlugin
 {

@@ -8,8 +8,7 @@ namespace Ballast.ApiServer.Admission;
 
 /// <summary>
 /// Nobody grants by a role or binding what they do not hold, unless they may <c>escalate</c> or <c>bind</c> the role. Part of RBAC itself:
-/// always on,
-/// and no flag turns it off.
+/// always on, and no flag turns it off.
 /// </summary>
 internal sealed class RbacEscalation(IAuthorizer authorizer, IRuleResolver rules, RoleRules roles) : IValidatingAdmission
 {

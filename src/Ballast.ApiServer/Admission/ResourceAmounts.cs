@@ -23,8 +23,9 @@ internal static class ResourceAmounts
     public static Dictionary<string, Quantity> Of(JsonObject owner, string field) =>
         Read((owner["resources"] as JsonObject)?[field] as JsonObject);
 
-    /// <summary>All containers together; an init container runs alone, beside the sidecars started before it, so the largest of them
-    /// counts.</summary>
+    /// <summary>
+    /// All containers together; an init container runs alone, beside the sidecars started before it, so the largest of them counts.
+    /// </summary>
     public static Dictionary<string, Quantity> OfPod(JsonObject spec, string field)
     {
         var total = new Dictionary<string, Quantity>();

@@ -5,15 +5,14 @@ namespace Ballast.ApiServer.Authentication;
 
 /// <summary>
 /// Asks each authenticator in turn; the first that knows the client decides. A bad credential does not stop the others from being asked,
-/// but where
-/// none of them knows the client it is a refusal: it never turns into an anonymous request.
+/// but if none of them knows the client it is a refusal: it never turns into an anonymous request.
 /// </summary>
 public sealed class AuthenticatorChain(IReadOnlyList<IAuthenticator> authenticators) : IAuthenticator
 {
     // Probes and load balancers have no credentials; everything else needs some.
     private static readonly HashSet<string> AnonymousPaths = ["/healthz", "/livez", "/readyz", "/version", "/version/"];
 
-    // A host that is to join has no credentials yet and trusts nobody: it may read how the cluster is found, where a role for
+    // A host that is to join has no credentials yet and trusts nobody: it may read how the cluster is found, if a role for
     // system:anonymous allows it.
     private const string Discovery = "/api/v1/namespaces/kube-public/configmaps/cluster-info";
 

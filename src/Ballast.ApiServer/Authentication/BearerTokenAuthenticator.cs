@@ -11,12 +11,13 @@ public sealed record TokenIdentity(UserInfo User, IReadOnlyList<string> Audience
 /// <summary>One kind of token.</summary>
 public interface ITokenAuthenticator
 {
-    /// <summary>Null where the token is not of this kind.</summary>
+    /// <summary>Null if the token is not of this kind.</summary>
     /// <param name="token">As it came.</param>
     /// <param name="audiences">The token must be meant for one of these; kinds without audiences ignore it.</param>
-    /// <param name="cancel">Ends the wait.</param>
-    /// <exception cref="StatusException">Unauthorized: it is of this kind, and not valid. The message says why; clients only see it in a
-    /// TokenReview.</exception>
+    /// <param name="cancel">Cancels the wait.</param>
+    /// <exception cref="StatusException">
+    /// Unauthorized: it is of this kind, and not valid. The message says why; clients only see it in a TokenReview.
+    /// </exception>
     ValueTask<TokenIdentity?> AuthenticateAsync(string token, IReadOnlyList<string> audiences, CancellationToken cancel);
 }
 

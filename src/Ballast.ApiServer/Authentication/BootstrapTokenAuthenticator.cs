@@ -8,8 +8,9 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Authentication;
 
-/// <summary>The tokens that new hosts join with (<c>abcdef.0123456789abcdef</c>): secrets <c>bootstrap-token-ID</c> in
-/// kube-system.</summary>
+/// <summary>
+/// The tokens that new hosts join with (<c>abcdef.0123456789abcdef</c>): secrets <c>bootstrap-token-ID</c> in kube-system.
+/// </summary>
 public sealed partial class BootstrapTokenAuthenticator(IResourceCatalog catalog, TimeProvider time) : ITokenAuthenticator
 {
     private const string SecretType = "bootstrap.kubernetes.io/token";
@@ -63,7 +64,7 @@ public sealed partial class BootstrapTokenAuthenticator(IResourceCatalog catalog
     [GeneratedRegex(@"\A(?<id>[a-z0-9]{6})\.(?<secret>[a-z0-9]{16})\z", RegexOptions.ExplicitCapture)]
     private static partial Regex Token();
 
-    // "system:bootstrappers" itself, or a group below it: a token never makes anyone more.
+    // "system:bootstrappers" itself, or a group below it: a token never grants any other group.
     [GeneratedRegex(@"\Asystem:bootstrappers(:[a-z0-9:-]{0,255}[a-z0-9])?\z", RegexOptions.ExplicitCapture)]
     private static partial Regex GroupName();
 }

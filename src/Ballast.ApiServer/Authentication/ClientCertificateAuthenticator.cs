@@ -8,9 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ApiServer.Authentication;
 
 /// <summary>
-/// Client certificates signed by <c>--client-ca-file</c>. The TLS layer lets any certificate in; here it is verified, once a connection and
-/// CA
-/// file, so that all requests of a connection share one <see cref="UserInfo"/>.
+/// Client certificates signed by <c>--client-ca-file</c>. The TLS layer lets any certificate in; here it is verified, once per connection
+/// and CA file, so that all requests of a connection share one <see cref="UserInfo"/>.
 /// </summary>
 public sealed class ClientCertificateAuthenticator(CertificateAuthorities authorities, TimeProvider time, ILogger log) : IAuthenticator
 {

@@ -4,8 +4,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Authentication;
 
-/// <summary>Acting as someone else (<c>kubectl --as</c>): each user, group, uid and extra value asked for needs the verb <c>impersonate</c>
-/// on it.</summary>
+/// <summary>
+/// Acting as someone else (<c>kubectl --as</c>): each user, group, uid and extra value asked for needs the verb <c>impersonate</c> on it.
+/// </summary>
 public sealed class Impersonation(IAuthorizer authorizer)
 {
     private const string UserHeader = "Impersonate-User";
@@ -14,8 +15,8 @@ public sealed class Impersonation(IAuthorizer authorizer)
     private const string ExtraPrefix = "Impersonate-Extra-";
     private const string ServiceAccountPrefix = "system:serviceaccount:";
 
-    /// <summary>Who the request acts as: <paramref name="user"/> itself where it does not ask for someone else.</summary>
-    /// <exception cref="StatusException">Forbidden; an Internal error where a name is missing.</exception>
+    /// <summary>Who the request acts as: <paramref name="user"/> itself if it does not ask for someone else.</summary>
+    /// <exception cref="StatusException">Forbidden; an Internal error if a name is missing.</exception>
     public async ValueTask<UserInfo> ResolveAsync(HttpContext context, UserInfo user, CancellationToken cancel)
     {
         var headers = context.Request.Headers;

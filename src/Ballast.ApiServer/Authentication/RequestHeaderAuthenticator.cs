@@ -16,8 +16,9 @@ public sealed record RequestHeaderOptions(IReadOnlyList<string> AllowedNames, IR
     public IReadOnlyList<string> ExtraHeaderPrefixes { get; init; } = [];
 }
 
-/// <summary>A proxy in front of this server that has authenticated the user itself, and proves who it is by a certificate of its own
-/// CA.</summary>
+/// <summary>
+/// A proxy in front of this server that has authenticated the user itself, and proves who it is by a certificate of its own CA.
+/// </summary>
 public sealed class RequestHeaderAuthenticator(RequestHeaderOptions options, CertificateAuthorities authorities) : IAuthenticator
 {
     public ValueTask<UserInfo?> AuthenticateAsync(HttpContext context, CancellationToken cancel)

@@ -7,8 +7,7 @@ namespace Ballast.ApiServer.Authentication;
 
 /// <summary>
 /// Remembers for some seconds what a token was found to be, so that a client's requests cost one verification and share one
-/// <see cref="UserInfo"/>. A token
-/// revoked meanwhile works for at most that long.
+/// <see cref="UserInfo"/>. A token revoked meanwhile works for at most that long.
 /// </summary>
 public sealed class TokenCache(ITokenAuthenticator tokens, TimeProvider time) : ITokenAuthenticator
 {

@@ -1,7 +1,8 @@
 namespace Ballast.ApiServer.Authentication;
 
-/// <summary>Who a request comes from (<c>authentication.k8s.io/v1</c> UserInfo). Immutable; shared by all requests of a
-/// connection.</summary>
+/// <summary>
+/// Who a request comes from (<c>authentication.k8s.io/v1</c> UserInfo). Immutable; shared by all requests of a connection.
+/// </summary>
 public sealed record UserInfo(string Name, IReadOnlyList<string> Groups)
 {
     private static readonly IReadOnlyDictionary<string, IReadOnlyList<string>> NoExtra = new Dictionary<string, IReadOnlyList<string>>();
@@ -11,8 +12,8 @@ public sealed record UserInfo(string Name, IReadOnlyList<string> Groups)
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Extra { get; init; } = NoExtra;
 
     /// <summary>
-    /// As whom API servers go to kubelets. Older clusters' certificates put it among the administrators, which is what their kubelets go
-    /// by; on the API it never is one.
+    /// The API servers' identity towards kubelets. Older clusters' certificates put it in the administrators' group, which their kubelets
+    /// rely on; the API never treats it as an administrator.
     /// </summary>
     public const string KubeletClient = "kube-apiserver-kubelet-client";
 
@@ -28,10 +29,10 @@ public sealed record UserInfo(string Name, IReadOnlyList<string> Groups)
     public bool IsAnonymous => ReferenceEquals(this, Anonymous);
 }
 
-/// <summary>One way to know who asks. Authenticators are asked in order; the first that knows decides.</summary>
+/// <summary>One way to identify the caller. Authenticators run in order, and the first to recognize the caller decides.</summary>
 public interface IAuthenticator
 {
-    /// <summary>Null where this request carries no credential of this kind.</summary>
+    /// <summary>Null if this request carries no credential of this kind.</summary>
     /// <exception cref="ApiMachinery.Objects.StatusException">Unauthorized: it carries one, and the credential is not valid.</exception>
     ValueTask<UserInfo?> AuthenticateAsync(Microsoft.AspNetCore.Http.HttpContext context, CancellationToken cancel);
 }

@@ -23,8 +23,9 @@ public sealed class AuthorizerChain(IReadOnlyList<IAuthorizer> authorizers) : IA
     }
 }
 
-/// <summary>Allows everything to members of a group, before any rule is looked at: <c>system:masters</c> can repair a broken
-/// RBAC.</summary>
+/// <summary>
+/// Allows everything to members of a group, before any rule is looked at: <c>system:masters</c> can repair a broken RBAC.
+/// </summary>
 internal sealed class PrivilegedGroupAuthorizer(string group) : IAuthorizer
 {
     public ValueTask<(AuthorizationDecision Decision, string Reason)> AuthorizeAsync(
@@ -50,7 +51,7 @@ public static class AuthorizationRefusal
 {
     extension(AuthorizationAttributes attributes)
     {
-        /// <summary>The 403 for a request nobody allowed, in upstream's words.</summary>
+        /// <summary>The 403 for a request nobody allowed, in upstream's wording.</summary>
         /// <param name="reason">What the authorizers said; may be empty.</param>
         public StatusException ToForbidden(string reason)
         {

@@ -24,7 +24,7 @@ public sealed record AuthorizationAttributes(UserInfo User, string Verb)
     /// <summary>Of non-resource requests: <c>/healthz</c>.</summary>
     public string Path { get; init; } = "";
 
-    /// <summary>As it came, for the Node authorizer's rules on lists and watches; empty where there is none.</summary>
+    /// <summary>As it came, for the Node authorizer's rules on lists and watches; empty if there is none.</summary>
     public string FieldSelector { get; init; } = "";
 }
 

@@ -6,9 +6,9 @@ namespace Ballast.ApiServer.Authorization;
 /// <summary>An authorizer that can list what it allows someone.</summary>
 public interface IRuleResolver
 {
-    /// <param name="user">Whoever it is about.</param>
+    /// <param name="user">Anyone who it is about.</param>
     /// <param name="ns">Empty for the cluster scope alone.</param>
-    /// <param name="cancel">Ends the wait for the first read of the rules.</param>
+    /// <param name="cancel">Cancels the wait for the first read of the rules.</param>
     ValueTask<UserRules> RulesForAsync(UserInfo user, string ns, CancellationToken cancel);
 }
 

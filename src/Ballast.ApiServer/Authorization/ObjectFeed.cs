@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Authorization;
 
-/// <summary>Something kept in step with the objects of one resource. Calls come one at a time.</summary>
+/// <summary>Something kept in sync with the objects of one resource. Calls come one at a time.</summary>
 internal interface IFeedConsumer
 {
     /// <summary>These are all the objects there are: first, and again whenever the watch had to start over.</summary>

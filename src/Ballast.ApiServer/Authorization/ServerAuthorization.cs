@@ -7,8 +7,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Authorization;
 
-/// <summary>The authorization of a server, as <c>--authorization-mode</c> asks for it. Usable once <see cref="RunAsync"/> has read the
-/// objects it decides by.</summary>
+/// <summary>
+/// The authorization of a server, as <c>--authorization-mode</c> asks for it. Usable once <see cref="RunAsync"/> has read the
+/// objects it decides by.
+/// </summary>
 public sealed class ServerAuthorization
 {
     private readonly List<IAuthorizer> _authorizers = [new PrivilegedGroupAuthorizer("system:masters")];

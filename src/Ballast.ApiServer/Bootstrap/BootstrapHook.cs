@@ -9,15 +9,14 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ApiServer.Bootstrap;
 
 /// <summary>
-/// One part of a server's start: makes sure that some objects are there. Any number of servers may run it at once: who comes second finds
-/// the
-/// object made, and an update that another one overtook is decided again on what is there now.
+/// A startup step that ensures some objects exist. Any number of servers may run it concurrently: later ones find the object already
+/// created, and a conflicting update is recomputed from the current state.
 /// </summary>
 /// <param name="Name">Upstream's post-start hook: <c>rbac/bootstrap-roles</c>.</param>
 /// <param name="Objects">In the order they are made, each with what happens to one that exists.</param>
 public sealed record BootstrapPart(string Name, IReadOnlyList<(BootstrapObject Object, IReconciliation Reconciliation)> Objects);
 
-/// <summary>Runs the parts in order, each until it succeeded once, and tells readiness about it.</summary>
+/// <summary>Runs the parts in order, each until it succeeded once, and reports that to readiness.</summary>
 public sealed class BootstrapHooks(IReadOnlyList<BootstrapPart> parts, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);

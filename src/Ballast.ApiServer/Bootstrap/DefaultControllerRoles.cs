@@ -3,8 +3,9 @@ using static Ballast.ApiServer.Bootstrap.RbacTable;
 
 namespace Ballast.ApiServer.Bootstrap;
 
-/// <summary>What each controller of kube-controller-manager may do: a cluster role, bound to the service account of the controller's
-/// name.</summary>
+/// <summary>
+/// What each controller of kube-controller-manager may do: a cluster role, bound to the service account of the controller's name.
+/// </summary>
 internal static class DefaultControllerRoles
 {
     public static IReadOnlyList<(DefaultRole Role, BootstrapObject Binding)> All { get; } =

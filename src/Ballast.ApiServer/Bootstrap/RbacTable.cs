@@ -99,7 +99,7 @@ internal static class RbacTable
     private static string[] Words(string list) => list.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 }
 
-/// <summary>A role of the tables; cluster-scoped where <paramref name="Namespace"/> is empty.</summary>
+/// <summary>A role of the tables; cluster-scoped if <paramref name="Namespace"/> is empty.</summary>
 internal sealed record DefaultRole(string Namespace, string Name, IReadOnlyList<PolicyRule> Rules)
 {
     /// <summary><c>aggregate-to-edit</c>: this role's rules become part of that role's.</summary>

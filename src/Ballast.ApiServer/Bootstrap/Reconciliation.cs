@@ -9,7 +9,7 @@ public enum ReconcileResult
     Unchanged,
     Changed,
 
-    /// <summary>What differs cannot be changed in place: delete and create anew.</summary>
+    /// <summary>What differs cannot be changed in place: delete and create again.</summary>
     Recreate,
 }
 
@@ -27,8 +27,10 @@ internal sealed class KeepExisting : IReconciliation
     public ReconcileResult Reconcile(JsonObject existing, JsonObject wanted) => ReconcileResult.Unchanged;
 }
 
-/// <summary>A cluster that is given a second address family gets its range too. The first one stays, whatever the flag says now: Services
-/// have addresses of it.</summary>
+/// <summary>
+/// A cluster that is given a second address family gets its range too. The first one stays, whatever the flag says now: Services
+/// have addresses of it.
+/// </summary>
 internal sealed class ServiceRangeReconciliation : IReconciliation
 {
     public ReconcileResult Reconcile(JsonObject existing, JsonObject wanted)
@@ -103,7 +105,7 @@ internal sealed class RoleReconciliation : IReconciliation
     }
 }
 
-/// <summary>Bindings get the subjects they lack; one that points at another role is made anew, because a roleRef cannot change.</summary>
+/// <summary>Bindings get the subjects they lack; one that points at another role is recreated, because a roleRef cannot change.</summary>
 internal sealed class BindingReconciliation : IReconciliation
 {
     public ReconcileResult Reconcile(JsonObject existing, JsonObject wanted)

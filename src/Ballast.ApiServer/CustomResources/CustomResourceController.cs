@@ -12,14 +12,13 @@ namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>
 /// All a server does about CRDs: serves what they define, settles their names, establishes them, and removes the instances of those that
-/// are deleted. Every server
-/// does all of it, at the same time as the others: each step is decided from what is stored, written only if that is unchanged, and no harm
-/// when done twice.
+/// are deleted. Every server does all of it, at the same time as the others: each step is decided from what is stored, written only if that
+/// is unchanged, and idempotent.
 /// </summary>
 /// <param name="builtIn">The resources that come with the server.</param>
 /// <param name="catalog">Serves the built-in resources already.</param>
 /// <param name="storage">Where the instances are.</param>
-/// <param name="makeStore">Makes a definition's store.</param>
+/// <param name="makeStore">Creates a definition's store.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">For what operators should know.</param>
 public sealed class CustomResourceController(
@@ -54,7 +53,7 @@ public sealed class CustomResourceController(
         await Task.WhenAll(feed.RunAsync(cancel), WorkAsync(cancel));
     }
 
-    // Where a pass is due already, that one does.
+    // A pass that is already pending is enough.
     private void Wake() => _ = _work.Writer.TryWrite(true);
 
     private async Task WorkAsync(CancellationToken cancel)
@@ -72,7 +71,7 @@ public sealed class CustomResourceController(
                 }
                 catch (StatusException failure)
                 {
-                    // Another server was faster, or etcd does not answer: look again.
+                    // Another server got there first, or etcd does not answer: look again.
                     log.LogInformation("CustomResourceDefinition {Name} is tried again: {Reason}", crd.Name, failure.Message);
                     isDone = false;
                 }
@@ -85,7 +84,7 @@ public sealed class CustomResourceController(
         }
     }
 
-    /// <summary>One step for one CRD. False where it has to be looked at again without its changing.</summary>
+    /// <summary>One step for one CRD. False if it has to be looked at again without its changing.</summary>
     private async Task<bool> SyncAsync(JsonObject crd, InstanceRemoval removal, CancellationToken cancel)
     {
         if (crd.IsBeingDeleted)
@@ -133,7 +132,7 @@ public sealed class CustomResourceController(
         }
         catch (StatusException gone) when (gone.Reason == "NotFound")
         {
-            // Nothing is left to say it of.
+            // The CRD is gone, so there is no status to update.
         }
     }
 }

@@ -11,14 +11,13 @@ namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>
 /// What a CRD makes the server serve: a definition for each served version, the preferred first, all of them views of the same objects.
-/// Names are the accepted
-/// ones, so that no two resources ever answer to the same name.
+/// Names are the accepted ones, so that no two resources ever answer to the same name.
 /// </summary>
 internal static class CustomResourceKind
 {
     private static readonly string[] Verbs = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"];
 
-    // What is on its way out takes nothing new.
+    // A terminating CRD accepts no new instances.
     private static readonly string[] TerminatingVerbs = ["delete", "deletecollection", "get", "list", "patch", "update", "watch"];
     private static readonly string[] FieldVerbs = ["get", "patch", "update"];
 
@@ -39,8 +38,9 @@ internal static class CustomResourceKind
         return [.. versions.Select(v => Definition(crd, v))];
     }
 
-    /// <summary>What of a CRD <see cref="Definitions"/> depends on. While it stays the same, so do the definitions, and what is cached for
-    /// them.</summary>
+    /// <summary>
+    /// What of a CRD <see cref="Definitions"/> depends on. While it stays the same, so do the definitions, and what is cached for them.
+    /// </summary>
     public static string Fingerprint(JsonObject crd) =>
         string.Join(
             '\n',

@@ -7,7 +7,7 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.CustomResources;
 
-/// <summary>Writes of a custom resource's <c>status</c>: nothing else changes, metadata but for who manages what included.</summary>
+/// <summary>Writes of a custom resource's <c>status</c>: nothing else changes, not even metadata, except managedFields.</summary>
 internal sealed class CustomStatusStrategy(Schema schema, Schema rules, CustomResourceRules? expressions) : IResourceStrategy
 {
     public bool AllowUnconditionalUpdate => false;

@@ -7,13 +7,14 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.CustomResources;
 
-/// <summary>Removes the instances of a CRD that is being deleted, then lets go of the CRD. Instances with finalizers are waited
-/// for.</summary>
+/// <summary>
+/// Removes the instances of a CRD that is being deleted, then lets go of the CRD. Instances with finalizers are waited for.
+/// </summary>
 internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<ResourceDefinition, IResourceStore> makeStore, TimeProvider time)
 {
     private static readonly GroupResource Crds = new("apiextensions.k8s.io", "customresourcedefinitions");
 
-    /// <summary>True where there is nothing left to do.</summary>
+    /// <summary>True if there is nothing left to do.</summary>
     public async Task<bool> SyncAsync(JsonObject crd, CancellationToken cancel)
     {
         if (!crd.Finalizers.Contains(CustomResourceConditions.CleanupFinalizer))
@@ -64,7 +65,7 @@ internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<ResourceDef
         return true;
     }
 
-    /// <summary>Null where it was never served: then there are none.</summary>
+    /// <summary>Null if it was never served: then there are none.</summary>
     private IResourceStore? InstancesOf(JsonObject crd) =>
         CustomResourceKind.IsServed(crd) ? makeStore(CustomResourceKind.Stored(crd)) : null;
 

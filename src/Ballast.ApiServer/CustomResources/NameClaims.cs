@@ -7,22 +7,22 @@ namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>
 /// Who may have which names in a group. A pure function of the CRDs and the built-in resources, so that every server comes to the same
-/// answer; where two
-/// servers accepted the same name for two CRDs at the same moment, the CRD that came later gives it up.
+/// answer; if two servers accepted the same name for two CRDs at the same moment, the CRD that came later gives it up.
 /// </summary>
 /// <param name="builtIn">What the server has of its own.</param>
 /// <param name="crds">All there are.</param>
 internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IReadOnlyCollection<JsonObject> crds)
 {
-    /// <summary>Writes accepted names and the conditions that follow from them into <paramref name="crd"/>. True where anything
-    /// changed.</summary>
+    /// <summary>
+    /// Writes accepted names and the conditions that follow from them into <paramref name="crd"/>. True if anything changed.
+    /// </summary>
     public bool Settle(JsonObject crd, DateTimeOffset now)
     {
         var (requested, accepted) = (crd.Object("spec", "names") ?? [], crd.Object("status", "acceptedNames") ?? []);
         var (resources, kinds) = Taken(crd, accepted);
         var settled = accepted.DeepClone().AsObject();
         (string Reason, string Message)? conflict = null;
-        // The last conflict found is the one told.
+        // The last conflict found is the one reported.
         Claim("plural", "PluralConflict", resources);
         Claim("singular", "SingularConflict", resources);
         ClaimShortNames();

@@ -8,8 +8,9 @@ using Ballast.ApiServer.Registry.Tables;
 
 namespace Ballast.ApiServer.CustomResources;
 
-/// <summary>The table of a custom resource: the name, then what <c>additionalPrinterColumns</c> asks for, or the age where it asks for
-/// nothing.</summary>
+/// <summary>
+/// The table of a custom resource: the name, then what <c>additionalPrinterColumns</c> asks for, or the age if it asks for nothing.
+/// </summary>
 internal sealed class PrinterColumns(IReadOnlyList<JsonObject> columns) : ITableConvertor
 {
     private const string ObjectMeta = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";

@@ -7,11 +7,10 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>
-/// Keeps the catalog in step with the CRDs: what is accepted is served as soon as this server sees it, what is gone is not. Definitions of
-/// a CRD that did not
-/// change in what matters stay the same, and with them all that is cached for them.
+/// Keeps the catalog in sync with the CRDs: what is accepted is served as soon as this server sees it, what is gone is not. Definitions of
+/// a CRD that did not change in what matters stay the same, and with them all that is cached for them.
 /// </summary>
-/// <param name="builtIn">Served beside them; where both claim a resource, the built-in one is served.</param>
+/// <param name="builtIn">Served beside them; if both claim a resource, the built-in one is served.</param>
 /// <param name="catalog">Gets the definitions.</param>
 /// <param name="storage">Where their objects' caches end with them.</param>
 internal sealed class ServedCustomResources(IReadOnlyList<ResourceDefinition> builtIn, ResourceCatalog catalog, IStorage storage)

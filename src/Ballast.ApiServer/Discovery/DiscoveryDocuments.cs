@@ -35,7 +35,7 @@ internal sealed class DiscoveryDocuments
 
     public static DiscoveryDocuments Of(IReadOnlyList<ResourceDefinition> definitions) => new(definitions);
 
-    /// <summary><c>/api/v1</c>, <c>/apis/GROUP/VERSION</c>; null where nothing is served there.</summary>
+    /// <summary><c>/api/v1</c>, <c>/apis/GROUP/VERSION</c>; null if nothing is served there.</summary>
     public JsonObject? Resources(GroupVersion version) => _resources.GetValueOrDefault(version);
 
     /// <summary><c>/apis/GROUP</c>.</summary>

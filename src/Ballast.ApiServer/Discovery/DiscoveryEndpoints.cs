@@ -81,7 +81,7 @@ public sealed class DiscoveryEndpoints(IResourceCatalog catalog, string serverAd
         await response.Body.WriteAsync(json, request.Cancel);
     }
 
-    /// <summary>The version of the aggregated form that the client likes best; null where it wants the plain form.</summary>
+    /// <summary>The version of the aggregated form that the client likes best; null if it wants the plain form.</summary>
     private static string? AggregatedVersion(HttpRequest request)
     {
         foreach (var (type, parameters) in MediaTypes.Ordered(request.Headers.Accept.ToString()))

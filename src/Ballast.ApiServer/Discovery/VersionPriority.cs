@@ -3,8 +3,9 @@ using System.Text.RegularExpressions;
 
 namespace Ballast.ApiServer.Discovery;
 
-/// <summary>The order in which versions are preferred: released before beta before alpha, newer before older, everything else after that by
-/// name.</summary>
+/// <summary>
+/// The order in which versions are preferred: released before beta before alpha, newer before older, everything else after that by name.
+/// </summary>
 internal static partial class VersionPriority
 {
     public static IComparer<string> Comparer { get; } =

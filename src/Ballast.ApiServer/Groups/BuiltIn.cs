@@ -67,7 +67,7 @@ internal static class BuiltIn
 
         public ResourceDefinition WithCategory(string category) => definition with { Categories = [category] };
 
-        /// <summary>Where etcd keeps it, where that is not the plural.</summary>
+        /// <summary>If etcd keeps it, if that is not the plural.</summary>
         public ResourceDefinition StoredUnder(string prefix) => definition with { StoragePrefix = prefix };
 
         public ResourceDefinition WithStatus() => definition.WithStatus(new StatusStrategy(definition.Strategy));

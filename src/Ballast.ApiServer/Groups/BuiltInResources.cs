@@ -29,8 +29,7 @@ public static class BuiltInResources
     /// <param name="catalog">Where handlers find the stores of other resources once the server runs.</param>
     /// <param name="handlers">
     /// What other parts of the server serve, by <c>resource</c> or <c>resource/subresource</c>: <c>serviceaccounts/token</c>,
-    /// <c>tokenreviews.authentication.k8s.io</c>,
-    /// <c>pods/log</c> … One that is missing is listed in discovery, and answers 501.
+    /// <c>tokenreviews.authentication.k8s.io</c>, <c>pods/log</c> … One that is missing is listed in discovery, and answers 501.
     /// </param>
     /// <param name="options">What the operator chose.</param>
     /// <param name="raw">Where node ports are allocated.</param>

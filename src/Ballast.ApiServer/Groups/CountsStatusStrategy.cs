@@ -4,8 +4,9 @@ using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups;
 
-/// <summary>The status of a kind that counts its pods: no count is negative, and none is larger than the whole that it is part
-/// of.</summary>
+/// <summary>
+/// The status of a kind that counts its pods: no count is negative, and none is larger than the whole that it is part of.
+/// </summary>
 /// <param name="main">The kind's own strategy.</param>
 /// <param name="counts">The fields that count.</param>
 /// <param name="parts">A part, its whole, and how messages name the whole.</param>

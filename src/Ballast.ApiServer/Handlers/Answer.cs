@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>Writes answers: headers, Status objects, bodies as JSON or YAML, plain, pretty or compressed.</summary>
+/// <summary>Writes responses: headers, Status objects, bodies as JSON or YAML, plain, pretty or compressed.</summary>
 internal static class Answer
 {
     /// <summary>Below this, compressing costs more than it saves; upstream's figure.</summary>
@@ -97,7 +97,7 @@ internal static class Answer
         return new(response.Body, CompressionLevel.Fastest);
     }
 
-    /// <summary>What asks for indented JSON: the parameter, or a person's tool.</summary>
+    /// <summary>Indented JSON is requested by the parameter, or implied by an interactive user agent.</summary>
     public static bool WantsPretty(HttpRequest request)
     {
         if (request.QueryString.HasValue && request.Query.TryGetValue("pretty", out var pretty))

@@ -12,21 +12,23 @@ public sealed class ApiRequest(HttpContext http)
     /// <summary>Set before any handler that reads it.</summary>
     public RequestInfo Info { get; set; } = new() { Verb = http.Request.Method.ToLowerInvariant(), Path = http.Request.Path.Value ?? "/" };
 
-    /// <summary>What is asked for exists here. Metrics name nothing else: whoever may send a path could make series without end.</summary>
+    /// <summary>
+    /// Whether the requested resource exists here. Only those appear in metric labels; otherwise any client could create unbounded series.
+    /// </summary>
     public bool IsServed { get; set; }
 
     public UserInfo User { get; set; } = UserInfo.Anonymous;
 
-    /// <summary>Refuses the client where it may not create what it asks for. An update or an apply may turn out to do so.</summary>
+    /// <summary>Rejects a client that may not create the object. An update or apply can turn out to be a create.</summary>
     public Func<Task> AuthorizeCreation { get; set; } = () => Task.CompletedTask;
 
-    /// <summary>With a large object, sent or stored; whoever comes upon one takes it.</summary>
+    /// <summary>The turn for processing a large object, sent or stored. Taken by the first stage that encounters one.</summary>
     public LargeObjects.Turn? Turn { get; set; }
 
-    /// <summary>The Lease that the client acts under, where it names one.</summary>
+    /// <summary>The Lease that the client acts under, if it names one.</summary>
     public LeaseFence? Fence { get; set; }
 
-    /// <summary>Sentences for the Warning header, sent when the answer begins.</summary>
+    /// <summary>Messages for the Warning header, sent when the answer begins.</summary>
     public List<string> Warnings { get; } = [];
 
     /// <summary>Fires when the client is gone, the request's time is up, or the server gives up waiting for it on shutdown.</summary>

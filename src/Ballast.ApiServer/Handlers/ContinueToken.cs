@@ -7,9 +7,10 @@ using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>Where a paged list goes on. The form is upstream's, so that a client may turn to the other implementation between two
-/// pages.</summary>
-/// <param name="Version">The revision of the first page; -1 goes on with the newest there is, when that revision is gone.</param>
+/// <summary>
+/// Where a paged list continues. The form is upstream's, so that a client may turn to the other implementation between two pages.
+/// </summary>
+/// <param name="Version">The revision of the first page; -1 continues with the newest there is, when that revision is gone.</param>
 /// <param name="StartKey">First key not yet sent, below the resource's prefix or the namespace's.</param>
 public readonly record struct ContinueToken(long Version, string StartKey)
 {
@@ -34,7 +35,7 @@ public readonly record struct ContinueToken(long Version, string StartKey)
             var start = token.StringAt("start") ?? "";
             if (start.Length == 0)
                 throw new FormatException("encoded start key empty (version meta.k8s.io/v1)");
-            // A key is put together from this: it must not lead out of its folder.
+            // A key is built from this, so it must not escape its prefix.
             if (start.Split('/').Any(step => step is "." or ".."))
                 throw new FormatException($"invalid start key \"{start}\"");
             return new(version, start);

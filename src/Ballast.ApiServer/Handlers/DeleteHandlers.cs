@@ -57,8 +57,9 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
         await responder.ListAsync(request, scope, media, deleted, new ListMeta(found.Version, "", null));
     }
 
-    /// <summary>Deletes the object that was selected: not one that has taken its name since, and not if it is selected no more. Null where
-    /// that is so.</summary>
+    /// <summary>
+    /// Deletes the selected object. Returns null instead if it was replaced by another of the same name or no longer matches.
+    /// </summary>
     private static async Task<StoredObject?> DeleteSelectedAsync(
         ApiRequest request,
         ResourceScope scope,
@@ -113,7 +114,7 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
             Turn = request.Turn,
         };
 
-    /// <summary>DeleteOptions from the body; null where there is none.</summary>
+    /// <summary>DeleteOptions from the body; null if there is none.</summary>
     private static async Task<JsonObject?> ReadOptionsAsync(ApiRequest request, ResourceScope scope)
     {
         var bytes = await RequestBody.ReadAsync(request);

@@ -4,15 +4,17 @@ using Ballast.ApiMachinery.Schemas;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>Holds a client's document against its kind's schema: types must fit, and fields the kind does not have are dropped, as
-/// upstream's decoder does.</summary>
+/// <summary>
+/// Checks a client's document against its kind's schema: types must fit, and fields the kind does not have are dropped, as
+/// upstream's decoder does.
+/// </summary>
 internal static class FieldChecks
 {
     /// <param name="document">Fields that its schema does not know are taken out of it.</param>
     /// <param name="kind">What it should be.</param>
-    /// <param name="validation">What to say about fields that are dropped or stand twice.</param>
+    /// <param name="validation">How to report fields that are dropped or appear twice.</param>
     /// <param name="duplicates">A sentence each.</param>
-    /// <param name="warnings">Where the sentences go that do not refuse the request.</param>
+    /// <param name="warnings">Receives the messages that do not fail the request.</param>
     /// <exception cref="StatusException">BadRequest.</exception>
     public static void Apply(
         JsonObject document,

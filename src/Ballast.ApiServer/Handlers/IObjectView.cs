@@ -5,7 +5,7 @@ namespace Ballast.ApiServer.Handlers;
 
 /// <param name="Version">The list's resourceVersion.</param>
 /// <param name="Continue">Empty on the last page.</param>
-/// <param name="Remaining">Null where it is not known.</param>
+/// <param name="Remaining">Null if it is not known.</param>
 internal readonly record struct ListMeta(long Version, string Continue, long? Remaining);
 
 /// <summary>
@@ -13,7 +13,7 @@ internal readonly record struct ListMeta(long Version, string Continue, long? Re
 /// </summary>
 internal interface IObjectView
 {
-    /// <summary>True where a list's items are stored bytes, so that its size is known before it is written.</summary>
+    /// <summary>True if a list's items are stored bytes, so that its size is known before it is written.</summary>
     bool IsStoredForm { get; }
 
     void WriteObject(IBufferWriter<byte> output, StoredObject stored);

@@ -15,7 +15,7 @@ internal static class LeaseHeaders
 
     private static readonly GroupResource Leases = new("coordination.k8s.io", "leases");
 
-    /// <summary>Null where the client names no Lease.</summary>
+    /// <summary>Null if the client names no Lease.</summary>
     /// <exception cref="StatusException">The headers say something else than a Lease and its holder.</exception>
     public static LeaseFence? Read(HttpRequest request, IResourceCatalog catalog)
     {

@@ -34,11 +34,12 @@ public sealed record ListOptions
     /// <summary>In seconds: some three weeks, which is what a timer can count.</summary>
     private const int LongestTimeout = 2_000_000;
 
-    /// <summary><see cref="ResourceVersion"/> as a number; 0 where it is empty.</summary>
+    /// <summary><see cref="ResourceVersion"/> as a number; 0 if it is empty.</summary>
     public long Version { get; private init; }
 
-    /// <exception cref="StatusException">What cannot be read is a bad request; what contradicts itself is invalid, in upstream's
-    /// words.</exception>
+    /// <exception cref="StatusException">
+    /// Unparsable options are BadRequest and contradictory ones Invalid, in upstream's wording.
+    /// </exception>
     public static ListOptions Parse(IQueryCollection query, bool watch)
     {
         var options = new ListOptions

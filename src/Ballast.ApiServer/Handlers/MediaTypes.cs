@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>How an answer's bytes are written.</summary>
+/// <summary>How an response's bytes are written.</summary>
 public enum WireFormat
 {
     Json,
@@ -26,8 +26,10 @@ public enum ObjectShape
 /// <param name="ShapeVersion"><c>v1</c> or <c>v1beta1</c> of <c>meta.k8s.io</c>; empty for full objects.</param>
 public readonly record struct AcceptedMedia(WireFormat Format, ObjectShape Shape, string ShapeVersion);
 
-/// <summary>Content negotiation, as upstream does it: the client's order and weights decide, and what is not served is refused with the
-/// list of what is.</summary>
+/// <summary>
+/// Content negotiation, as upstream does it: the client's order and weights decide, and what is not served is refused with
+/// the list of what is.
+/// </summary>
 public static class MediaTypes
 {
     public const string Json = "application/json";

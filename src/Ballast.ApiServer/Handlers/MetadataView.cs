@@ -43,7 +43,7 @@ internal sealed class MetadataView(string version) : IObjectView
         output.Write("}"u8);
     }
 
-    /// <summary>The bytes of the object's <c>metadata</c>; an empty object where it has none.</summary>
+    /// <summary>The bytes of the object's <c>metadata</c>; an empty object if it has none.</summary>
     internal static ReadOnlySpan<byte> MetadataOf(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json, JsonText.StoredReader);

@@ -7,10 +7,12 @@ namespace Ballast.ApiServer.Handlers;
 /// <summary>A body that holds an object of a known kind.</summary>
 internal static class ObjectBody
 {
-    /// <summary>Reads the request's body; kind and apiVersion are filled in where they are left out, and must be right where they are
-    /// not.</summary>
-    /// <exception cref="StatusException">In upstream's words: not readable, not this kind, or not what <c>fieldValidation</c> asks
-    /// for.</exception>
+    /// <summary>
+    /// Reads the request's body; kind and apiVersion are filled in if they are left out, and must be right if they are not.
+    /// </summary>
+    /// <exception cref="StatusException">
+    /// In upstream's wording: not readable, not this kind, or not what <c>fieldValidation</c> asks for.
+    /// </exception>
     public static async Task<JsonObject> ReadAsync(ApiRequest request, BodyKind expected, FieldValidation validation)
     {
         var kind = expected.Kind;

@@ -4,8 +4,9 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>Answers reads and writes with objects, in the shape asked for. Stored bytes go out as they are: no tree is made of
-/// them.</summary>
+/// <summary>
+/// Answers reads and writes with objects, in the shape asked for. Stored bytes go out as they are: no tree is made of them.
+/// </summary>
 internal sealed class ObjectResponder(TimeProvider time)
 {
     // How much of a list is put together before it is handed to the connection.

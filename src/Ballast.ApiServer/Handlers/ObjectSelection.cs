@@ -6,11 +6,12 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>A request's label and field selectors, as one test on stored objects. Only fields other than name and namespace need the
-/// object's tree.</summary>
+/// <summary>
+/// A request's label and field selectors, as one test on stored objects. Only fields other than name and namespace need the object's tree.
+/// </summary>
 internal static class ObjectSelection
 {
-    /// <summary>Null where every object matches.</summary>
+    /// <summary>Null if every object matches.</summary>
     /// <exception cref="StatusException">BadRequest: a field this resource cannot be selected by.</exception>
     public static Func<StoredObject, bool>? Compile(ResourceDefinition definition, ListOptions options)
     {

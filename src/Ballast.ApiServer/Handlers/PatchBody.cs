@@ -8,11 +8,12 @@ namespace Ballast.ApiServer.Handlers;
 /// <summary>A patch, read and ready to be applied, as often as conflicts ask for.</summary>
 /// <param name="Type">Its media type, which is one that the resource takes.</param>
 /// <param name="Body">What was sent. Not to be changed.</param>
-/// <param name="Problems">A sentence for each field that stood twice in it, or that is none of a patch's own.</param>
+/// <param name="Problems">One message for each duplicate or unknown field in the patch.</param>
 internal sealed record PatchBody(string Type, JsonNode? Body, IReadOnlyCollection<string> Problems)
 {
-    /// <summary>Of a server-side apply: the document to apply, the caller's own. Null for the other kinds, which <see cref="Apply"/>
-    /// applies.</summary>
+    /// <summary>
+    /// Of a server-side apply: the document to apply, the caller's own. Null for the other kinds, which <see cref="Apply"/> applies.
+    /// </summary>
     public JsonObject? Configuration { get; private init; }
 
     /// <param name="document">May be changed.</param>
@@ -26,8 +27,9 @@ internal sealed record PatchBody(string Type, JsonNode? Body, IReadOnlyCollectio
             _ => throw new InvalidOperationException("an apply is merged, not patched"),
         };
 
-    /// <exception cref="StatusException">UnsupportedMediaType with the list of what is taken; BadRequest where the body is not a
-    /// patch.</exception>
+    /// <exception cref="StatusException">
+    /// UnsupportedMediaType with the list of what is taken; BadRequest if the body is not a patch.
+    /// </exception>
     public static async Task<PatchBody> ReadAsync(ApiRequest request, BodyKind kind)
     {
         var type = MediaTypes.TypeOf(request.Http.Request.ContentType);

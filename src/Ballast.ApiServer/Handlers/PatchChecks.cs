@@ -8,15 +8,17 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>As <see cref="FieldChecks"/>, for what is applied or came out of a patch: upstream decodes these elsewhere, and says so in
-/// other words.</summary>
+/// <summary>
+/// Like <see cref="FieldChecks"/>, for what is applied or came out of a patch: upstream decodes these elsewhere, and
+/// says so in other words.
+/// </summary>
 internal static class PatchChecks
 {
     /// <param name="document">What came out of the patch. Fields that its schema does not know are taken out of it.</param>
     /// <param name="kind">What it should be.</param>
     /// <param name="patch">The patch.</param>
-    /// <param name="validation">What to say about fields that are dropped or stand twice.</param>
-    /// <param name="warnings">Where the sentences go that do not refuse the request.</param>
+    /// <param name="validation">How to report fields that are dropped or appear twice.</param>
+    /// <param name="warnings">Receives the messages that do not fail the request.</param>
     /// <exception cref="StatusException">Invalid, naming the field <c>patch</c>.</exception>
     public static void Patched(
         JsonObject document,
@@ -46,12 +48,11 @@ internal static class PatchChecks
             UnknownFields.Prune(document, kind.Schema);
     }
 
-    /// <param name="configuration">What is to be applied.</param>
+    /// <param name="configuration">What will be applied.</param>
     /// <param name="kind">What it should be.</param>
     /// <param name="patch">As it was sent.</param>
-    /// <param name="validation">What to say about fields that stand twice. Those that the kind does not have are refused in any
-    /// case.</param>
-    /// <param name="warnings">Where the sentences go that do not refuse the request.</param>
+    /// <param name="validation">How to report fields that appear twice. Those that the kind does not have are refused in any case.</param>
+    /// <param name="warnings">Receives the messages that do not fail the request.</param>
     /// <exception cref="StatusException">Without a reason, as upstream's, or BadRequest.</exception>
     public static void Applied(
         JsonObject configuration,

@@ -10,8 +10,8 @@ using Ballast.ApiMachinery.Yaml;
 namespace Ballast.ApiServer.Handlers;
 
 /// <summary>A decoded body.</summary>
-/// <param name="Document">The caller's own.</param>
-/// <param name="Duplicates">A sentence for each field that stood more than once; the last one counts.</param>
+/// <param name="Document">Owned by the caller.</param>
+/// <param name="Duplicates">One message for each field that appeared more than once; the last one counts.</param>
 public sealed record DecodedBody(JsonNode? Document, IReadOnlyCollection<string> Duplicates);
 
 public enum BodyFormat
@@ -78,7 +78,7 @@ public static class RequestBody
         }
     }
 
-    /// <summary>Null where something else than a field that stands twice is wrong.</summary>
+    /// <summary>Null if there is an error other than duplicate fields.</summary>
     private static DecodedBody? TryKeepTheLast(ReadOnlySpan<byte> json)
     {
         try

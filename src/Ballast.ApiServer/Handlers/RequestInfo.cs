@@ -4,13 +4,12 @@ namespace Ballast.ApiServer.Handlers;
 
 /// <summary>
 /// What a request asks for, read from its method and path alone. Authorization, flow control and metrics decide by it, so it follows
-/// upstream's
-/// rules to the letter (<c>k8s.io/apiserver/pkg/endpoints/request</c>): <c>/api/VERSION/…</c> and <c>/apis/GROUP/VERSION/…</c> are
-/// resources, all else is a path.
+/// upstream's rules to the letter (<c>k8s.io/apiserver/pkg/endpoints/request</c>): <c>/api/VERSION/…</c> and <c>/apis/GROUP/VERSION/…</c>
+/// are resources, all else is a path.
 /// </summary>
 public sealed record RequestInfo
 {
-    /// <summary>Of the resource verbs, or the method in lower case where this is no resource request.</summary>
+    /// <summary>Of the resource verbs, or the method in lower case if this is no resource request.</summary>
     public required string Verb { get; init; }
 
     public required string Path { get; init; }

@@ -16,7 +16,7 @@ public sealed record ResourceScope(IResourceStore Store, ResourceVersion Version
 
     public BodyKind Body => new(Kind, Version.Schema, Version.CustomSchema is not null);
 
-    /// <summary>True where the stored bytes are what a client of this version reads, which almost always they are.</summary>
+    /// <summary>True if the stored bytes are what a client of this version reads, which almost always they are.</summary>
     public bool IsStoredForm => Version.FromStorage is null && Version.Name == Definition.StorageVersion;
 
     /// <summary>The object's bytes in this version.</summary>

@@ -91,7 +91,7 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
             return parent =>
             {
                 var merged = scope.ToStorage(merge(Existing(parent)));
-                // What its only owner gave up is not defaulted as in the parent, but zero.
+                // A field released by its only owner becomes zero, not the parent's default.
                 projected.Write(merged, projected.Read(merged));
                 return merged;
             };

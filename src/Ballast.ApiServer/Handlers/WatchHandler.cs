@@ -8,13 +8,13 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Handlers;
 
 /// <summary>
-/// watch: one JSON value an event, until the client goes, the time is up, or the server drains. An event after a quiet moment goes out at
-/// once;
-/// those that follow it closely go out together.
+/// watch: streams one JSON value per event until the client disconnects, the timeout expires or the server drains. An event after a quiet
+/// period is sent immediately; those that follow closely are batched.
 /// </summary>
-/// <param name="responder">Makes the views.</param>
-/// <param name="minimumTimeout">A watch without a timeout of its own lasts this long to twice as long, so that watches do not all end at
-/// once.</param>
+/// <param name="responder">Creates the views.</param>
+/// <param name="minimumTimeout">
+/// A watch without a timeout of its own lasts this long to twice as long, so that watches do not all end at once.
+/// </param>
 /// <param name="time">The clock.</param>
 internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTimeout, TimeProvider time)
 {
@@ -44,7 +44,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, timeout.Token);
         Answer.Begin(request, 200, MediaTypes.Json);
         var output = request.Http.Response.BodyWriter;
-        // The client knows at once that it watches, whenever the first event comes.
+        // Confirm the watch immediately, however late the first event comes.
         await output.FlushAsync(end.Token);
         try
         {
@@ -110,7 +110,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         }
         catch (Exception ended) when (ended is OperationCanceledException or StorageException)
         {
-            // its failure, where it has one of its own, comes after the one that is on its way to the client
+            // Any failure of its own is secondary to the one being sent to the client.
         }
     }
 
@@ -147,8 +147,10 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
             )
             : failure.ToStatus(scope.Definition.GroupResource, "", options.Version);
 
-    /// <summary>Where a watch begins that wants no initial events and names no version: what was answered before it was asked for is none
-    /// of its events.</summary>
+    /// <summary>
+    /// The start revision for a watch with no initial events and no version. Writes acknowledged before the request must
+    /// not appear as events.
+    /// </summary>
     private static async Task<long> NewestAsync(ResourceScope scope, ListOptions options, CancellationToken cancel)
     {
         if (options is not { SendInitialEvents: false, ResourceVersion.Length: 0 })
@@ -169,7 +171,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
     {
         var objects = scope.Store.Objects;
         var prefix = ReadHandlers.PrefixOf(scope, info);
-        // One object's watch follows its key alone, where the key is known.
+        // One object's watch follows its key alone, if the key is known.
         if (options.Fields.RequiredValue("metadata.name") is { Length: > 0 } name && (prefix.Length > 0 || !scope.Definition.Namespaced))
             prefix += name;
         var fresh = options.ResourceVersion.Length == 0 || objects.Revision < options.Version;

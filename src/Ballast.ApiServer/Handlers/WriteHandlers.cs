@@ -59,7 +59,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, TimeProvider time
         }
     }
 
-    /// <summary>Server-side apply: lays the configuration over the object as it is, and knows who owns which field.</summary>
+    /// <summary>Server-side apply: merges the configuration into the live object and tracks field ownership.</summary>
     private Func<JsonObject?, JsonObject> ApplyOf(
         ApiRequest request,
         ResourceScope scope,
@@ -72,8 +72,9 @@ internal sealed class WriteHandlers(ObjectResponder responder, TimeProvider time
         return Merging(request, scope, options, configuration);
     }
 
-    /// <summary>Lays <paramref name="configuration"/>, which is in the version the client speaks, over what it is given in the stored
-    /// one.</summary>
+    /// <summary>
+    /// Lays <paramref name="configuration"/>, which is in the version the client speaks, over what it is given in the stored one.
+    /// </summary>
     public Func<JsonObject?, JsonObject> Merging(ApiRequest request, ResourceScope scope, WriteOptions options, JsonObject configuration)
     {
         var manager = new FieldManager(options.FieldManager, scope.GroupVersion.ToString(), time.GetUtcNow())
@@ -123,7 +124,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, TimeProvider time
             Turn = request.Turn,
         };
 
-    /// <summary>The body's name, where it has one, is that of the URL.</summary>
+    /// <summary>The body's name, if it has one, is that of the URL.</summary>
     public static void CheckName(JsonObject document, RequestInfo info)
     {
         var name = document.Name;

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>What to do about fields the schema does not know, or that stand twice.</summary>
+/// <summary>What to do about fields the schema does not know, or that appear twice.</summary>
 public enum FieldValidation
 {
     Warn,
@@ -53,7 +53,7 @@ public sealed record WriteOptions(bool DryRun, string FieldManager, FieldValidat
         );
     }
 
-    /// <summary>The options of a deletion: its body, and its query where there is no body.</summary>
+    /// <summary>The options of a deletion: its body, and its query if there is no body.</summary>
     public static (DeleteOptions Options, bool DryRun) ParseDelete(HttpRequest request, JsonObject? body)
     {
         var query = request.Query;

@@ -8,7 +8,7 @@ using YamlDotNet.Core.Events;
 
 namespace Ballast.ApiServer.Handlers;
 
-/// <summary>Writes YAML answers: keys sorted, strings quoted where they would be read as something else.</summary>
+/// <summary>Writes YAML answers: keys sorted, strings quoted if they would be read as something else.</summary>
 public static class YamlDocuments
 {
     public static string Write(JsonNode document)

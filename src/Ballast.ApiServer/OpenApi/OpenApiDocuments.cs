@@ -55,7 +55,7 @@ internal sealed class OpenApiDocuments
 
     public EncodedDocument V2Protobuf => _v2Protobuf.Value;
 
-    /// <summary>Null where nothing is served at that version.</summary>
+    /// <summary>Null if nothing is served at that version.</summary>
     public EncodedDocument? V3(GroupVersion version) => _documents.GetValueOrDefault(version)?.Value;
 
     private static ServedResource ServedOf(ResourceDefinition definition, ResourceVersion version)

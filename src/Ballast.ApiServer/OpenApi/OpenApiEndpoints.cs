@@ -6,8 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.OpenApi;
 
-/// <summary>Serves <c>/openapi/v2</c> and <c>/openapi/v3</c>; a client that has a document already, and says its hash, is told
-/// so.</summary>
+/// <summary>Serves <c>/openapi/v2</c> and <c>/openapi/v3</c>; a client that sends the current hash gets Not Modified.</summary>
 public sealed class OpenApiEndpoints(IResourceCatalog catalog)
 {
     private volatile OpenApiDocuments? _documents;

@@ -14,8 +14,9 @@ public enum AdmissionOperation
 /// <param name="Operation">What it does.</param>
 /// <param name="Definition">The resource.</param>
 /// <param name="Request">Who and where; carries the subresource and collects warnings.</param>
-/// <param name="Document">The new object, in the storage version; null on deletion. A subresource's own document (Binding, Eviction) where
-/// it has one.</param>
+/// <param name="Document">
+/// The new object, in the storage version; null on deletion. A subresource's own document (Binding, Eviction) if it has one.
+/// </param>
 /// <param name="Old">The object as stored; null on creation.</param>
 public sealed record AdmissionAttributes(
     AdmissionOperation Operation,

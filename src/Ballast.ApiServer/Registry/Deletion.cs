@@ -5,10 +5,10 @@ namespace Ballast.ApiServer.Registry;
 
 internal enum DeletionStep
 {
-    /// <summary>It waits already, and this request changes nothing.</summary>
+    /// <summary>Deletion is already pending, and this request changes nothing.</summary>
     Wait,
 
-    /// <summary>The changed document is to be written: the object waits for its grace to pass or its finalizers to go.</summary>
+    /// <summary>The changed document will be written: the object waits for its grace to pass or its finalizers to go.</summary>
     Update,
 
     /// <summary>Nothing holds the object.</summary>
@@ -16,16 +16,15 @@ internal enum DeletionStep
 }
 
 /// <summary>
-/// What a request to delete makes of an object: grace first (kinds that have it), then finalizers, those of the garbage collector among
-/// them. A second request
-/// can shorten the grace, never lengthen it.
+/// Decides what a delete request does to an object: first the grace period (for kinds that have one), then finalizers, including the
+/// garbage collector's. A later request can shorten the grace period but never extend it.
 /// </summary>
 internal static class Deletion
 {
     public const string OrphanFinalizer = "orphan";
     public const string ForegroundFinalizer = "foregroundDeletion";
 
-    /// <summary>Changes <paramref name="document"/> to what is to be stored, and says what is to be done with it.</summary>
+    /// <summary>Changes <paramref name="document"/> to what will be stored, and says what will be done with it.</summary>
     public static DeletionStep Plan(JsonObject document, IResourceStrategy strategy, DeleteOptions options, DateTimeOffset now)
     {
         var before = document.Metadata.DeepClone();
@@ -38,7 +37,7 @@ internal static class Deletion
         return JsonNode.DeepEquals(before, document.Metadata) ? DeletionStep.Wait : DeletionStep.Update;
     }
 
-    /// <summary>An update has just taken away the last thing that held a deletion back.</summary>
+    /// <summary>Whether an update has removed the last thing blocking a deletion.</summary>
     public static bool IsComplete(JsonObject document, IResourceStrategy strategy) =>
         document.IsBeingDeleted
         && (document.Metadata.LongAt("deletionGracePeriodSeconds") ?? 0) == 0
@@ -65,7 +64,7 @@ internal static class Deletion
         return shorter;
     }
 
-    /// <summary>A negative one is taken for 1, as upstream does. The longest has an end that a time can name.</summary>
+    /// <summary>A negative period counts as 1, as upstream. The maximum keeps the deadline representable.</summary>
     private static long? Bounded(long? seconds) =>
         seconds < 0 ? 1
         : seconds > int.MaxValue ? int.MaxValue

@@ -6,8 +6,7 @@ namespace Ballast.ApiServer.Registry;
 
 /// <summary>
 /// Reads fields below an object by path. Strategies and columns work on the document itself: it loses nothing a client sent, and costs no
-/// conversion.
-/// A field that is absent, or of another type, reads as empty.
+/// conversion. A field that is absent, or of another type, reads as empty.
 /// </summary>
 internal static class DocumentReading
 {
@@ -23,7 +22,7 @@ internal static class DocumentReading
 
         public JsonObject? Object(params ReadOnlySpan<string> path) => document.Node(path) as JsonObject;
 
-        /// <summary>The empty string where there is none.</summary>
+        /// <summary>The empty string if there is none.</summary>
         public string Text(params ReadOnlySpan<string> path) =>
             document.Node(path) is JsonValue value && value.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : "";
 

@@ -31,7 +31,7 @@ public static class Documents
         }
         finally
         {
-            // A buffer that one large object has grown is not kept for ever.
+            // Do not keep a buffer forever after one large object has grown it.
             if (buffer.Capacity > 1 << 20)
                 _scratch = null;
             buffer.ResetWrittenCount();

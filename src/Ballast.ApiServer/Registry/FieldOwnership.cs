@@ -38,8 +38,10 @@ internal static class FieldOwnership
         ManagedFields.TrackUpdate(old, document, manager, schema);
     }
 
-    /// <summary>The fields that a write through <paramref name="subresource"/> leaves as they are, whatever the client sends: upstream's
-    /// reset fields.</summary>
+    /// <summary>
+    /// The fields that a write through <paramref name="subresource"/> leaves as they are, whatever the client sends:
+    /// upstream's reset fields.
+    /// </summary>
     public static FieldSet NotWrittenBy(string subresource, ResourceDefinition definition, Schema schema) =>
         subresource switch
         {

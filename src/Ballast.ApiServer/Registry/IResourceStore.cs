@@ -20,15 +20,15 @@ public interface IResourceStore
     Task<StoredObject> CreateAsync(ResourceRequest request, JsonObject document, CancellationToken cancel);
 
     /// <summary>
-    /// Reads the object, lets <paramref name="change"/> make the new one from a copy of it, writes it, and begins again where another write
-    /// came
-    /// between and the new document carries no resourceVersion of its own.
+    /// Reads the object, lets <paramref name="change"/> build the new one from a copy of it, writes it, and retries if another write
+    /// intervened and the new document carries no resourceVersion of its own.
     /// </summary>
-    /// <param name="request">Who, what.</param>
-    /// <param name="change">Called once a try with a document it may change and return. Its resourceVersion, where set and different, makes
-    /// the update conditional.
-    /// Gets null where the object does not exist and the strategy allows creating it by update.</param>
-    /// <param name="cancel">Ends the wait, not the write.</param>
+    /// <param name="request">The requesting user and the target object.</param>
+    /// <param name="change">
+    /// Called once per attempt with a document it may change and return. Its resourceVersion, if set and different, makes the update
+    /// conditional. Gets null if the object does not exist and the strategy allows creating it by update.
+    /// </param>
+    /// <param name="cancel">Cancels the wait, not the write.</param>
     /// <returns>The object, and whether it was created.</returns>
     Task<(StoredObject Object, bool Created)> UpdateAsync(
         ResourceRequest request,
@@ -56,18 +56,16 @@ public sealed record DeleteOptions
 
 /// <summary>
 /// The resources this server serves now, built-in and custom. Lookups read one immutable snapshot: cheap, and never half-changed. This is
-/// also how the server's own
-/// parts (authorizers, admission, bootstrap) reach objects.
+/// also how the server's own parts (authorizers, admission, bootstrap) reach objects.
 /// </summary>
 public interface IResourceCatalog
 {
     /// <summary>In discovery's order.</summary>
     IReadOnlyList<ResourceDefinition> Definitions { get; }
 
-    /// <summary>The store of the preferred version, where a resource has one a version. Null where nothing of that name is
-    /// served.</summary>
+    /// <summary>The store of the preferred version, if a resource has one a version. Null if nothing of that name is served.</summary>
     IResourceStore? Find(GroupResource resource);
 
-    /// <summary>Null where the resource is not served at that version.</summary>
+    /// <summary>Null if the resource is not served at that version.</summary>
     IResourceStore? Find(GroupVersionResource resource);
 }

@@ -14,53 +14,64 @@ namespace Ballast.ApiServer.Registry;
 /// </summary>
 public interface IResourceStrategy
 {
-    /// <summary>May an update create the object where there is none (PUT to a new name)?</summary>
+    /// <summary>May an update create the object if there is none (PUT to a new name)?</summary>
     bool AllowCreateOnUpdate => false;
 
     /// <summary>May an update come without a resourceVersion?</summary>
     bool AllowUnconditionalUpdate => true;
 
-    /// <summary>How long etcd keeps it; null for ever. Events: one hour.</summary>
+    /// <summary>How long etcd keeps it; null forever. Events: one hour.</summary>
     TimeSpan? TimeToLive => null;
 
-    /// <summary>Makes of an object as etcd has it what clients read, where the kind has changed since it was written.</summary>
+    /// <summary>Converts a stored object to the form that clients read, if the kind has changed since it was written.</summary>
     void BringUpToDate(JsonObject stored) { }
 
-    /// <summary>Fills in what the client left out. A new object has no uid yet, and no name where that is to be generated. Reads do not do
-    /// it: what is stored has its defaults.</summary>
+    /// <summary>
+    /// Fills in what the client omitted. A new object has no uid yet, and no name if it uses a generated one. Not applied on reads: stored
+    /// objects are already defaulted.
+    /// </summary>
     void Default(JsonObject document) { }
 
-    /// <summary>What is wrong with a new object's name, or its <c>generateName</c> where <paramref name="isPrefix"/>. A DNS subdomain by
-    /// default.</summary>
+    /// <summary>
+    /// What is wrong with a new object's name, or its <c>generateName</c> if <paramref name="isPrefix"/>. A DNS subdomain by default.
+    /// </summary>
     IEnumerable<string> ValidateName(string name, bool isPrefix) => NameRules.DnsSubdomain(name, isPrefix);
 
     /// <summary>Drops what a client may not set on creation (status) and sets what the server decides.</summary>
     void PrepareForCreate(JsonObject document) { }
 
-    /// <summary>Sets what depends on a new object's name, which may have been generated only now; again where that one was taken.</summary>
+    /// <summary>
+    /// Sets fields that depend on a new object's name, which may just have been generated. Called again if that name was taken.
+    /// </summary>
     void PrepareForName(JsonObject document) { }
 
-    /// <summary>Writes into a new object who asked for it, for the few kinds whose meaning depends on it; a client cannot say so
-    /// itself.</summary>
+    /// <summary>
+    /// Records the requesting user in a new object, for the few kinds that depend on it. Clients cannot set this themselves.
+    /// </summary>
     void StampRequester(JsonObject document, ResourceRequest request) { }
 
     IEnumerable<FieldError> Validate(JsonObject document) => [];
 
-    /// <summary>Carries over from <paramref name="old"/> what this write may not change (status on a main write, spec on a status
-    /// write).</summary>
+    /// <summary>
+    /// Carries over from <paramref name="old"/> what this write may not change (status on a main write, spec on a status write).
+    /// </summary>
     void PrepareForUpdate(JsonObject document, JsonObject old) { }
 
     IEnumerable<FieldError> ValidateUpdate(JsonObject document, JsonObject old) => [];
 
-    /// <summary>Sentences for the Warning header; the write goes on.</summary>
+    /// <summary>Messages for the Warning header. They do not block the write.</summary>
     IEnumerable<string> Warnings(JsonObject document, JsonObject? old) => [];
 
-    /// <summary>Is <c>metadata.generation</c> counted (1 on creation, one more for each <see cref="IsNewGeneration"/>)? Kinds without it
-    /// (ConfigMap, Secret) never carry one.</summary>
+    /// <summary>
+    /// Is <c>metadata.generation</c> counted (1 on creation, one more for each <see cref="IsNewGeneration"/>)? Kinds without it (ConfigMap,
+    /// Secret) never carry one.
+    /// </summary>
     bool HasGeneration => false;
 
-    /// <summary>Does a change from <paramref name="old"/> to <paramref name="document"/> count? By default: when anything but metadata and
-    /// status differs.</summary>
+    /// <summary>
+    /// Does a change from <paramref name="old"/> to <paramref name="document"/> count? By default: when anything but
+    /// metadata and status differs.
+    /// </summary>
     bool IsNewGeneration(JsonObject document, JsonObject old) =>
         document
             .Select(f => f.Key)
@@ -69,14 +80,14 @@ public interface IResourceStrategy
             .Any(field => !JsonNode.DeepEquals(document[field], old[field]));
 
     /// <summary>
-    /// The seconds of grace a deletion of <paramref name="document"/> gets, or null where the kind is deleted at once. Pods: what was
-    /// asked, else
-    /// <c>spec.terminationGracePeriodSeconds</c>, and 0 where no kubelet has it yet.
+    /// The seconds of grace a deletion of <paramref name="document"/> gets, or null if the kind is deleted at once. Pods: what was asked,
+    /// else <c>spec.terminationGracePeriodSeconds</c>, and 0 if no kubelet has it yet.
     /// </summary>
     long? GracePeriodSeconds(JsonObject document, long? asked) => null;
 
-    /// <summary>What becomes of dependents where the client does not say: <c>Background</c>, or <c>Orphan</c> (Jobs,
-    /// ReplicationControllers).</summary>
+    /// <summary>
+    /// What becomes of dependents if the client does not say: <c>Background</c>, or <c>Orphan</c> (Jobs, ReplicationControllers).
+    /// </summary>
     string DefaultPropagationPolicy => "Background";
 
     /// <summary>Marks a document whose deletion begins. Namespaces: <c>status.phase</c> becomes Terminating.</summary>
@@ -90,20 +101,21 @@ public interface IResourceStrategy
 }
 
 /// <summary>
-/// The server-side effects some writes need (cluster IPs and node ports for services, tokens): called inside the write with I/O allowed.
-/// What
-/// <see cref="BeforeCreateAsync"/> or <see cref="BeforeUpdateAsync"/> took is given back by the returned callback where the write then
-/// fails.
+/// The server-side effects some writes need (cluster IPs and node ports for services, tokens): called inside the write with I/O
+/// allowed. What <see cref="BeforeCreateAsync"/> or <see cref="BeforeUpdateAsync"/> allocated is released by the returned callback if
+/// the write then fails.
 /// </summary>
 public interface IWriteEffects
 {
-    /// <summary>Returns what undoes the effect; awaited only where the write failed for certain.</summary>
+    /// <summary>Returns a rollback, which is run only if the write definitely failed.</summary>
     Task<Func<Task>?> BeforeCreateAsync(JsonObject document, bool dryRun, CancellationToken cancel);
 
     Task<Func<Task>?> BeforeUpdateAsync(JsonObject document, JsonObject old, bool dryRun, CancellationToken cancel);
 
-    /// <summary>After the update is written: gives back what only <paramref name="old"/> held. As with deletion, a repair loop must find
-    /// what this leaves.</summary>
+    /// <summary>
+    /// After the update is written: releases what only <paramref name="old"/> held. As with deletion, a repair loop must
+    /// find what this leaves.
+    /// </summary>
     Task AfterUpdateAsync(JsonObject document, JsonObject old, CancellationToken cancel);
 
     /// <summary>After the object is gone from etcd. May be lost in a crash; what it frees must be found by a repair loop too.</summary>

@@ -1,6 +1,6 @@
 namespace Ballast.ApiServer.Registry;
 
-/// <summary>What policy says to a write. Called once a try; keeps nothing between calls.</summary>
+/// <summary>Admission control for writes. Called once per attempt; stateless.</summary>
 /// <exception cref="Ballast.ApiMachinery.Objects.StatusException">The refusal.</exception>
 public interface IWriteAdmission
 {

@@ -4,16 +4,16 @@ using Ballast.ComponentBase.Sharing;
 namespace Ballast.ApiServer.Registry;
 
 /// <summary>
-/// Work on an object grows with its size: a few large ones would keep all processors busy, and leases and <c>/readyz</c> waiting. So they
-/// take turns, and so do the namespaces that they are in.
+/// The cost of an object grows with its size, so a few large ones could occupy every core and starve leases and <c>/readyz</c>. Large
+/// objects are therefore queued, fairly across namespaces.
 /// </summary>
-/// <param name="most">That are worked on at once.</param>
+/// <param name="most">How many are processed concurrently.</param>
 public sealed class LargeObjects(int most)
 {
     /// <summary>Bytes of JSON. What is smaller is done in milliseconds.</summary>
     public const int LargeFrom = 16 * 1024;
 
-    /// <summary>Requests of one namespace: the others need places among those in flight, too.</summary>
+    /// <summary>Queued requests per namespace. Limited because other namespaces need in-flight slots too.</summary>
     public const int MostWaiting = 50;
 
     private readonly Lock _lock = new(); // guards everything below
@@ -55,15 +55,15 @@ public sealed class LargeObjects(int most)
         }
     }
 
-    /// <summary>One request's, which does one thing after the other. Disposing gives it back; it can be taken again.</summary>
+    /// <summary>One request's turn; not for concurrent use. Disposing releases it, and it can be taken again.</summary>
     public sealed class Turn(LargeObjects all, string ns) : IDisposable
     {
         private TaskCompletionSource? _begin;
 
         internal string Namespace => ns;
 
-        /// <summary>Waits for it, where an object of <paramref name="bytes"/> is large and the request does not have it yet.</summary>
-        /// <exception cref="StatusException">TooManyRequests: enough of the namespace's wait already.</exception>
+        /// <summary>Waits for the turn if an object of <paramref name="bytes"/> is large and the request does not have it yet.</summary>
+        /// <exception cref="StatusException">TooManyRequests: the namespace's queue is full.</exception>
         public async Task TakeAsync(int bytes, CancellationToken cancel)
         {
             if (bytes < LargeFrom || _begin is not null)
@@ -74,7 +74,7 @@ public sealed class LargeObjects(int most)
                 await begin.Task;
         }
 
-        /// <summary>Before the request waits for somebody else, too: etcd, or a client that reads slowly.</summary>
+        /// <summary>Also called before the request blocks on etcd or on a slow client.</summary>
         public void Dispose()
         {
             var begin = _begin;

@@ -4,9 +4,8 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Registry;
 
 /// <summary>
-/// The Lease that a client acts under, and whom it believes to hold it. Its writes are made only while that is so: etcd looks at the Lease
-/// in the same
-/// transaction, so nothing of a deposed leader arrives after its successor has begun.
+/// The Lease that a client acts under, and its expected holder. etcd checks the Lease in the same transaction as each write, so no write
+/// from a deposed leader commits after its successor has started.
 /// </summary>
 /// <param name="leases">All Leases.</param>
 /// <param name="ns">The Lease's namespace.</param>
@@ -19,8 +18,8 @@ public sealed class LeaseFence(IResourceStore leases, string ns, string name, st
     /// <summary>Makes a write of <paramref name="objects"/> while the Lease has its holder.</summary>
     /// <param name="objects">What is written.</param>
     /// <param name="conditions">What the write depends on besides.</param>
-    /// <param name="write">Called again where the Lease was renewed in between.</param>
-    /// <param name="cancel">Ends the wait, not the write.</param>
+    /// <param name="write">Called again if the Lease was renewed in between.</param>
+    /// <param name="cancel">Cancels the wait, not the write.</param>
     /// <exception cref="StatusException">412 <c>LeaseLost</c>.</exception>
     public async Task<T> WriteAsync<T>(
         IObjectStore objects,
@@ -53,7 +52,7 @@ public sealed class LeaseFence(IResourceStore leases, string ns, string name, st
         }
     }
 
-    /// <summary>Read from the bytes once a renewal.</summary>
+    /// <summary>Read from the bytes once per renewal.</summary>
     private static string HolderOf(StoredObject lease) =>
         lease.FieldsFor(typeof(LeaseFence), static document => new Dictionary<string, string>
         {

@@ -5,8 +5,9 @@ using Ballast.ApiMachinery.Validation;
 
 namespace Ballast.ApiServer.Registry;
 
-/// <summary>Validates metadata, for every kind alike; rules and words are upstream's
-/// (<c>k8s.io/apimachinery/pkg/api/validation</c>).</summary>
+/// <summary>
+/// Validates metadata, for every kind alike; rules and words are upstream's (<c>k8s.io/apimachinery/pkg/api/validation</c>).
+/// </summary>
 internal static class MetadataValidation
 {
     private const int AnnotationsLimit = 256 * 1024;

@@ -7,7 +7,7 @@ internal static class NameGenerator
     private const int Suffix = 5;
     private const int MaxBase = 63 - Suffix;
 
-    /// <summary>Tries before a name that is taken is the client's problem.</summary>
+    /// <summary>Attempts before a name collision is returned to the client.</summary>
     public const int MaxTries = 8;
 
     public static string Generate(string prefix) =>

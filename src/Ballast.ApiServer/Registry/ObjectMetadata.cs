@@ -3,7 +3,7 @@ using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.ApiServer.Registry;
 
-/// <summary>The metadata that the server keeps, for every kind alike: what a client sends for it does not count.</summary>
+/// <summary>The metadata that the server keeps, for every kind alike: client-supplied values are ignored.</summary>
 internal static class ObjectMetadata
 {
     // What no write by a client changes.

@@ -4,7 +4,7 @@ using Ballast.ApiMachinery.Objects;
 namespace Ballast.ApiServer.Registry;
 
 /// <summary>The catalog: one immutable snapshot at a time, replaced as a whole when definitions come or go.</summary>
-/// <param name="makeStore">Makes a resource's store.</param>
+/// <param name="makeStore">Creates a resource's store.</param>
 public sealed class ResourceCatalog(Func<ResourceDefinition, IResourceStore> makeStore) : IResourceCatalog
 {
     private readonly Lock _writes = new();

@@ -6,8 +6,9 @@ using Microsoft.AspNetCore.Http;
 namespace Ballast.ApiServer.Registry;
 
 /// <summary>
-/// Everything the server knows about a resource. Built-in resources make theirs in code, custom resources from their CRD; the
-/// handlers see no difference. Immutable: a changed CRD makes new ones, one a version, as each version has its own schema and subresources.
+/// Everything the server knows about a resource. Built-in resources define theirs in code, custom resources from their CRD; the
+/// handlers see no difference. Immutable: a changed CRD produces new definitions, one per version, as each version has its own
+/// schema and subresources.
 /// </summary>
 public sealed record ResourceDefinition
 {
@@ -32,8 +33,9 @@ public sealed record ResourceDefinition
 
     public IReadOnlyList<string> Categories { get; init; } = [];
 
-    /// <summary>Discovery's verbs, in alphabetical order: <c>create,delete,deletecollection,get,list,patch,update,watch</c> or
-    /// fewer.</summary>
+    /// <summary>
+    /// Discovery's verbs, in alphabetical order: <c>create,delete,deletecollection,get,list,patch,update,watch</c> or fewer.
+    /// </summary>
     public required IReadOnlyList<string> Verbs { get; init; }
 
     /// <summary>The versions served, the preferred first.</summary>
@@ -53,17 +55,18 @@ public sealed record ResourceDefinition
     /// <summary>By name: <c>status</c>, <c>scale</c>, <c>binding</c> …; in discovery's order.</summary>
     public IReadOnlyDictionary<string, Subresource> Subresources { get; init; } = new Dictionary<string, Subresource>();
 
-    /// <summary>Field selectors beside <c>metadata.name</c> and <c>metadata.namespace</c>, each with how it reads from a stored
-    /// document.</summary>
+    /// <summary>
+    /// Field selectors beside <c>metadata.name</c> and <c>metadata.namespace</c>, each with how it reads from a stored document.
+    /// </summary>
     public IReadOnlyDictionary<string, Func<JsonObject, string>> SelectableFields { get; init; } =
         new Dictionary<string, Func<JsonObject, string>>();
 
-    /// <summary>What the resource's writes take and give back elsewhere; null where they touch nothing but the object.</summary>
+    /// <summary>What the resource's writes take and give back elsewhere; null if they touch nothing but the object.</summary>
     public IWriteEffects? Effects { get; init; }
 
     /// <summary>
     /// What answers the verbs of a resource that etcd does not hold: <see cref="ICreateSubresource"/> for reviews and bindings,
-    /// <see cref="IComputedResource"/> for component statuses. Null where the objects are stored.
+    /// <see cref="IComputedResource"/> for component statuses. Null if the objects are stored.
     /// </summary>
     public ISubresourceHandler? Virtual { get; init; }
 
@@ -85,17 +88,16 @@ public sealed record ResourceVersion(string Name, ITableConvertor Columns)
     /// <summary>What an object of this version may be.</summary>
     public Schema Schema => CustomSchema ?? SchemaCatalog.BuiltIn[SchemaName];
 
-    /// <summary>The Warning header every request to a deprecated version gets; null where it is not deprecated.</summary>
+    /// <summary>The Warning header every request to a deprecated version gets; null if it is not deprecated.</summary>
     public string? DeprecationWarning { get; init; }
 
     /// <summary>
-    /// From the storage version into this one; null where only <c>apiVersion</c> differs. Its result for a stored object is kept with the
-    /// object, so it depends on
-    /// nothing else.
+    /// From the storage version into this one; null if only <c>apiVersion</c> differs. Its result for a stored object is kept with the
+    /// object, so it depends on nothing else.
     /// </summary>
     public Func<JsonObject, JsonObject>? FromStorage { get; init; }
 
-    /// <summary>From this version into the storage version; null where only <c>apiVersion</c> differs.</summary>
+    /// <summary>From this version into the storage version; null if only <c>apiVersion</c> differs.</summary>
     public Func<JsonObject, JsonObject>? ToStorage { get; init; }
 }
 
@@ -111,8 +113,7 @@ public interface ISubresourceHandler;
 
 /// <summary>
 /// A subresource that is the object itself with some fields writable (<c>status</c>, <c>resize</c>, <c>approval</c> …): get, update and
-/// patch go the
-/// way of the main resource, with this strategy in the place of the resource's own.
+/// patch go the way of the main resource, with this strategy in place of the resource's own.
 /// </summary>
 public sealed record FieldSubresource(IResourceStrategy Strategy) : ISubresourceHandler;
 
@@ -124,8 +125,10 @@ public interface IProjectedSubresource : ISubresourceHandler
     /// <summary>Writes <paramref name="value"/> into <paramref name="parent"/>, which then goes through the parent's own update.</summary>
     void Write(JsonObject parent, JsonObject value);
 
-    /// <summary>Writes what <paramref name="value"/>, a configuration to apply, says into one of the parent; nothing where it leaves the
-    /// field out.</summary>
+    /// <summary>
+    /// Copies the field from the apply configuration <paramref name="value"/> to the parent's apply configuration. Does nothing if
+    /// the field is omitted.
+    /// </summary>
     void WriteApplied(JsonObject parent, JsonObject value)
     {
         if (value["spec"] is JsonObject spec && spec["replicas"] is not null)
@@ -136,19 +139,22 @@ public interface IProjectedSubresource : ISubresourceHandler
 /// <summary>A subresource that only takes a POST: <c>binding</c>, <c>eviction</c>, <c>token</c>.</summary>
 public interface ICreateSubresource : ISubresourceHandler
 {
-    /// <summary>Carries it out on the object named by <paramref name="request"/>. Returns the answer's body (a Status for binding and
-    /// eviction).</summary>
+    /// <summary>
+    /// Carries it out on the object named by <paramref name="request"/>. Returns the response's body (a Status for binding and eviction).
+    /// </summary>
     /// <exception cref="StatusException">The failure, as the client gets it.</exception>
     Task<JsonObject> CreateAsync(ResourceRequest request, JsonObject body, CancellationToken cancel);
 }
 
-/// <summary>A subresource that is a connection to the object's process: <c>log</c>, <c>exec</c>, <c>attach</c>, <c>portforward</c>,
-/// <c>proxy</c>.</summary>
+/// <summary>
+/// A subresource that is a connection to the object's process: <c>log</c>, <c>exec</c>, <c>attach</c>, <c>portforward</c>, <c>proxy</c>.
+/// </summary>
 public interface IConnectSubresource : ISubresourceHandler
 {
-    /// <summary>Answers the whole request. <paramref name="path"/> is what follows the subresource's name in the URL, without the leading
-    /// slash.</summary>
-    /// <exception cref="StatusException">The failure, as the client gets it, where nothing was answered yet.</exception>
+    /// <summary>
+    /// Answers the whole request. <paramref name="path"/> is what follows the subresource's name in the URL, without the leading slash.
+    /// </summary>
+    /// <exception cref="StatusException">The failure, as the client gets it, if nothing was answered yet.</exception>
     Task ConnectAsync(HttpContext context, ResourceRequest request, string path, CancellationToken cancel);
 }
 
@@ -157,7 +163,7 @@ public interface IComputedResource : ISubresourceHandler
 {
     Task<IReadOnlyList<JsonObject>> ListAsync(CancellationToken cancel);
 
-    /// <summary>Null where there is none of that name.</summary>
+    /// <summary>Null if there is none of that name.</summary>
     Task<JsonObject?> GetAsync(string name, CancellationToken cancel);
 }
 

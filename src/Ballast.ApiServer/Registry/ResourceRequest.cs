@@ -4,7 +4,7 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Registry;
 
-/// <summary>Who asks for which object.</summary>
+/// <summary>The requesting user and the target object.</summary>
 /// <param name="User">The authenticated client; for the server's own writes <see cref="UserInfo.ApiServer"/>.</param>
 /// <param name="Namespace">Empty for cluster-scoped resources.</param>
 /// <param name="Name">Empty for collections and for creations that bring it in the body.</param>
@@ -13,7 +13,7 @@ public sealed record ResourceRequest(UserInfo User, string Namespace, string Nam
     /// <summary>Do everything but the write.</summary>
     public bool DryRun { get; init; }
 
-    /// <summary>Who <c>managedFields</c> attributes the write to; empty where unknown.</summary>
+    /// <summary>Who <c>managedFields</c> attributes the write to; empty if unknown.</summary>
     public string FieldManager { get; init; } = "";
 
     /// <summary>Empty for the resource itself.</summary>
@@ -25,19 +25,19 @@ public sealed record ResourceRequest(UserInfo User, string Namespace, string Nam
     /// <summary>The API version the client speaks, which <c>managedFields</c> entries carry.</summary>
     public string ApiVersion { get; init; } = "";
 
-    /// <summary>A server-side apply: the document says itself who owns what, and creates the object where there is none.</summary>
+    /// <summary>A server-side apply: the document says itself who owns what, and creates the object if there is none.</summary>
     public bool IsApply { get; init; }
 
-    /// <summary>Refuses the client where it may not create the object. Asked where an update finds none to change.</summary>
+    /// <summary>Rejects a client that may not create the object. Called when an update finds no existing object.</summary>
     public Func<Task> AuthorizeCreation { get; init; } = () => Task.CompletedTask;
 
-    /// <summary>With a large object; null for the server's own requests.</summary>
+    /// <summary>The request's turn for processing large objects; null for the server's own requests.</summary>
     public LargeObjects.Turn? Turn { get; init; }
 
-    /// <summary>What the client's writes depend on besides; null for most.</summary>
+    /// <summary>An extra condition on the client's writes; usually null.</summary>
     public LeaseFence? Fence { get; init; }
 
-    /// <summary>Makes a write of <paramref name="objects"/>, fenced where the client asks for it.</summary>
+    /// <summary>Makes a write of <paramref name="objects"/>, fenced if the client asks for it.</summary>
     /// <exception cref="StatusException">The client does not hold its Lease.</exception>
     public Task<T> WriteAsync<T>(
         IObjectStore objects,

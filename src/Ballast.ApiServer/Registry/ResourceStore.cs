@@ -7,8 +7,7 @@ namespace Ballast.ApiServer.Registry;
 
 /// <summary>
 /// The store of every resource: what is particular to one comes from its strategy. An update or deletion is first tried on the object as
-/// the cache has it; what
-/// fails on that is tried again on the newest, so that a stale cache costs a retry and never a wrong answer.
+/// the cache has it; what fails on that is retried on the newest, so that a stale cache costs a retry and never a wrong answer.
 /// </summary>
 public sealed partial class ResourceStore(
     ResourceDefinition definition,
@@ -37,7 +36,7 @@ public sealed partial class ResourceStore(
         else
             document.Metadata.Remove("namespace");
         strategy.Default(document);
-        // Here and on updates before the server adds anything: that belongs to nobody.
+        // As on updates, track ownership before the server adds its own fields, which have no manager.
         FieldOwnership.Track(request, null, document, definition, time);
         var place = await PlaceAsync(request, cancel);
         await admission.MutateAsync(new(AdmissionOperation.Create, definition, request, document, null), cancel);
@@ -65,7 +64,7 @@ public sealed partial class ResourceStore(
             }
             catch (StorageException moved) when (moved.Error == StorageError.ConditionFailed)
             {
-                // The namespace is not what admission saw: it decides again.
+                // The namespace changed since admission saw it, so run admission again.
                 _ = await Namespaces.GetAsync(request.Namespace, ReadConsistency.Linearizable, cancel);
                 place = await PlaceAsync(request, cancel);
                 await admission.MutateAsync(new(AdmissionOperation.Create, definition, request, document, null), cancel);
@@ -119,7 +118,7 @@ public sealed partial class ResourceStore(
             }
             catch (StatusException) when (!isNewest)
             {
-                // Refused on what the cache has; only the newest object decides.
+                // Rejected based on the cached object, but only the latest one counts.
             }
             (current, isNewest) = (await ReadAsync(request, ReadConsistency.Linearizable, cancel), true);
         }
@@ -156,7 +155,7 @@ public sealed partial class ResourceStore(
         }
     }
 
-    /// <summary>Null where the change leaves the object as the cache has it, which may not be the newest.</summary>
+    /// <summary>Null if the change leaves the object as the cache has it, which may not be the newest.</summary>
     private async Task<StoredObject?> TryUpdateAsync(
         ResourceRequest request,
         IResourceStrategy strategy,
@@ -169,7 +168,7 @@ public sealed partial class ResourceStore(
         var old = current.ToDocument();
         var document = change(current.ToDocument());
         CheckPreconditions(request, strategy, document, old);
-        // What only the kind's own change adds or takes is no change of the client's.
+        // Differences caused only by a change to the kind itself are not the client's.
         strategy.BringUpToDate(old);
         strategy.Default(document);
         FieldOwnership.Track(request, old, document, definition, time);
@@ -219,7 +218,7 @@ public sealed partial class ResourceStore(
             cancel
         );
 
-    /// <summary>Null where the object, as the cache has it, waits already: the newest may be another.</summary>
+    /// <summary>Null if the cached object is already pending deletion, since the latest one may differ.</summary>
     private async Task<(StoredObject Object, bool Gone)?> TryDeleteAsync(
         ResourceRequest request,
         StoredObject current,
@@ -305,7 +304,7 @@ public sealed partial class ResourceStore(
         );
     }
 
-    /// <summary>The effects, then the write; what the effects took is given back where the write failed for certain.</summary>
+    /// <summary>Runs the side effects, then the write. Rolls them back if the write definitely failed.</summary>
     private async Task<StoredObject> WriteAsync(Func<Task<Func<Task>?>>? effects, Func<Task<StoredObject>> write)
     {
         var undo = effects is null ? null : await effects();
@@ -321,7 +320,9 @@ public sealed partial class ResourceStore(
         }
     }
 
-    /// <summary>The write is decided: what cannot be given back now is found by a repair loop, and is no failure of the request.</summary>
+    /// <summary>
+    /// The write's outcome is final. Anything that cannot be released now is left to a repair loop and does not fail the request.
+    /// </summary>
     private async Task GiveBackAsync(Func<Task> giveBack)
     {
         try

@@ -5,9 +5,7 @@ using Ballast.ApiServer.Registry.Validation;
 namespace Ballast.ApiServer.Registry;
 
 /// <summary>
-/// The strategy of a kind that has nothing particular to it, and the base of those that have. A kind with a status keeps it apart from the
-/// rest:
-/// only its <c>status</c> subresource writes it.
+/// The default strategy, and the base class of all others. If a kind has a status, only its <c>status</c> subresource writes it.
 /// </summary>
 internal class ResourceStrategy : IResourceStrategy
 {
@@ -59,9 +57,9 @@ internal class ResourceStrategy : IResourceStrategy
 
     public virtual bool HoldsBackDeletion(JsonObject document) => false;
 
-    /// <summary>What the object must be, whether new or changed.</summary>
+    /// <summary>Validates a new or changed object.</summary>
     protected virtual void Check(Field document) { }
 
-    /// <summary>What a change must be; by default, an object that could be created.</summary>
+    /// <summary>Validates an update. By default, the same checks as on create.</summary>
     protected virtual void CheckUpdate(Field document, JsonObject old) => Check(document);
 }

@@ -10,7 +10,7 @@ public static class StorageErrors
     {
         /// <param name="resource">What was asked for.</param>
         /// <param name="name">Its name; may be empty.</param>
-        /// <param name="askedVersion">The resourceVersion the request named, where it did.</param>
+        /// <param name="askedVersion">The resourceVersion the request named, if it did.</param>
         public StatusException ToStatus(GroupResource resource, string name, long askedVersion = 0) =>
             failure.Error switch
             {
@@ -20,7 +20,7 @@ public static class StorageErrors
                 StorageError.ConditionFailed => StatusException.Modified(resource, name),
                 StorageError.Compacted => StatusException.Expired("The resourceVersion for the provided list is too old."),
                 StorageError.TooLargeVersion => StatusException.TooLargeResourceVersion(askedVersion, failure.Version),
-                // As upstream hands it on.
+                // Passed through, as upstream does.
                 StorageError.TooLarge => StatusException.Unknown("etcdserver: request is too large"),
                 StorageError.Unavailable => StatusException.ServiceUnavailable(
                     $"etcd is not available, nothing was written: {failure.Message}"

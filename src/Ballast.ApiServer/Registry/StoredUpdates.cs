@@ -4,16 +4,18 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Registry;
 
-/// <summary>Writes of the server's own that are no client's update: a binding, an allocation. No strategy or admission sees them.</summary>
+/// <summary>Internal writes that are not client updates, such as bindings and allocations. They bypass strategies and admission.</summary>
 internal static class StoredUpdates
 {
-    /// <summary>Reads the object, lets <paramref name="change"/> alter it, and writes it; again, with the newer object, where another write
-    /// came between.</summary>
+    /// <summary>
+    /// Reads the object, lets <paramref name="change"/> alter it, and writes it; again, with the newer object, if
+    /// another write came between.
+    /// </summary>
     /// <param name="store">The resource's objects.</param>
     /// <param name="request">Whose write it is part of.</param>
     /// <param name="key">Which one.</param>
-    /// <param name="change">Called once a try, with null where the object does not exist; throws to refuse.</param>
-    /// <param name="cancel">Ends the wait, not the write.</param>
+    /// <param name="change">Called once per attempt, with null if the object does not exist; throws to refuse.</param>
+    /// <param name="cancel">Cancels the wait, not the write.</param>
     public static async Task<JsonObject> GuaranteedUpdateAsync(
         this IObjectStore store,
         ResourceRequest request,

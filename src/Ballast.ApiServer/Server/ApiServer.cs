@@ -30,13 +30,12 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ApiServer.Server;
 
 /// <summary>
-/// One API server: puts its parts together from the options, runs them, and takes them down in order. Several run against one etcd; they
-/// know of
+/// One API server: assembles its parts from the options, runs them, and stops them in order. Several run against one etcd; they know of
 /// each other only through it.
 /// </summary>
 public sealed class ApiServer : IAsyncDisposable
 {
-    // A request has its own deadline; one that holds on beyond that is not waited for.
+    // Each request has its own deadline. Shutdown does not wait for one that overruns it.
     private static readonly TimeSpan DrainGrace = TimeSpan.FromSeconds(5);
 
     private readonly ApiServerOptions _options;
@@ -92,7 +91,7 @@ public sealed class ApiServer : IAsyncDisposable
         admission = new AdmissionChain(
             AdmissionPlugins.Create(options.EnableAdmissionPlugins, options.DisableAdmissionPlugins, _catalog, _authorization, context.Time)
         );
-        // The others of the control plane are on this host, and listen where this server does where that is a loopback address.
+        // The other control plane components run on this host. If this server listens on a loopback address, they use the same one.
         _componentStatuses = new ComponentHealth(
             IPAddress.IsLoopback(options.BindAddress) ? options.BindAddress : IPAddress.Loopback,
             _storage.ProbeAsync
@@ -175,11 +174,10 @@ public sealed class ApiServer : IAsyncDisposable
         }.Build(context.Logs, chain.HandleAsync, ConfigureKestrel);
     }
 
-    /// <summary>Completes when a part has failed for good. A server that goes on without it would look well to those who ask: it must be
-    /// stopped and started anew.</summary>
+    /// <summary>Completes when a part has failed permanently. The server would still look healthy, so it must be restarted.</summary>
     public Task Failed => _failed.Task;
 
-    /// <summary>Serves from here on; what must be there first is awaited by readiness, not here.</summary>
+    /// <summary>Starts serving. Prerequisites gate readiness and are not awaited here.</summary>
     public async Task StartAsync(CancellationToken cancel)
     {
         await _web.StartAsync(cancel);
@@ -201,9 +199,9 @@ public sealed class ApiServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// The way out, such that no client sees an error: unready at once and out of the <c>kubernetes</c> Service; serving on while load
-    /// balancers notice; then no new
-    /// connections, watches end, and what is in flight finishes within its own deadline.
+    /// Shuts down without client-visible errors. The server turns unready and leaves the <c>kubernetes</c> Service, then keeps
+    /// serving until load balancers notice. After that it refuses new connections, closes watches, and lets in-flight requests
+    /// finish within their deadlines.
     /// </summary>
     public async Task StopAsync()
     {

@@ -5,8 +5,9 @@ using Ballast.ComponentBase.Serving;
 
 namespace Ballast.ApiServer.Server;
 
-/// <summary><c>componentstatuses</c>: how the scheduler and the controller manager beside this server, and etcd, answer when they are
-/// asked.</summary>
+/// <summary>
+/// <c>componentstatuses</c>: how the scheduler and the controller manager beside this server, and etcd, answer when they are asked.
+/// </summary>
 internal sealed class ComponentHealth : IComputedResource, IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -18,7 +19,7 @@ internal sealed class ComponentHealth : IComputedResource, IDisposable
     /// <param name="etcd">Null when etcd answers, else why not.</param>
     public ComponentHealth(IPAddress host, Func<CancellationToken, ValueTask<string?>> etcd)
     {
-        // They serve with certificates that they may have made themselves; nothing is told to them, and "ok" is all they tell.
+        // Their certificates may be self-signed. We send them nothing sensitive, and they only return "ok".
 #pragma warning disable CA5359
         _http = new HttpClient(
             new SocketsHttpHandler

@@ -4,9 +4,8 @@ using Microsoft.AspNetCore.Http;
 namespace Ballast.ApiServer.Server;
 
 /// <summary>
-/// <c>--goaway-chance</c>: now and then asks an HTTP/2 client to connect anew, so that not all stay for ever with the server that was up
-/// first. What is in flight on the
-/// connection goes on to its end.
+/// <c>--goaway-chance</c>: occasionally asks an HTTP/2 client to reconnect, so that clients do not all stick to the first server that came
+/// up. In-flight requests complete normally.
 /// </summary>
 /// <param name="chance">Of each request; 0 for never.</param>
 /// <param name="random">Safe for concurrent use.</param>

@@ -11,22 +11,21 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ApiServer.Server;
 
 /// <summary>
-/// The way of every request. The order is the design: see the reasons in <see cref="HandleAsync"/>. Whatever fails, the client gets a
-/// Status and the
-/// server goes on.
+/// The pipeline for every request. The order matters: see the reasons in <see cref="HandleAsync"/>. Whatever fails, the client gets a
+/// Status and the server keeps running.
 /// </summary>
-/// <param name="authentication">Says who asks.</param>
-/// <param name="impersonation">Says as whom.</param>
-/// <param name="authorization">Says whether they may.</param>
+/// <param name="authentication">Identifies the user.</param>
+/// <param name="impersonation">Resolves the impersonated user.</param>
+/// <param name="authorization">Decides whether the request is allowed.</param>
 /// <param name="goAway">Moves clients to other servers now and then.</param>
 /// <param name="limits">Requests in flight.</param>
-/// <param name="paths">What is not a resource.</param>
-/// <param name="resources">What is.</param>
+/// <param name="paths">Serves non-resource paths.</param>
+/// <param name="resources">Serves resources.</param>
 /// <param name="incomplete">Why this server does not know every resource yet; null once it does.</param>
 /// <param name="lifecycle">Whether it is being stopped.</param>
 /// <param name="requestTimeout">The longest a request may take.</param>
 /// <param name="time">The clock.</param>
-/// <param name="log">For what nobody expected.</param>
+/// <param name="log">Logs unexpected errors.</param>
 public sealed class HandlerChain(
     IAuthenticator authentication,
     Impersonation impersonation,
@@ -46,43 +45,43 @@ public sealed class HandlerChain(
     {
         var started = time.GetTimestamp();
         var request = new ApiRequest(http);
-        // Before anything that may fail, so that what fails can be told from the log and the client's own record.
+        // Before anything can fail, so that a failure in the log can be matched with the client's record.
         http.Response.Headers["Audit-Id"] = http.Request.Headers.TryGetValue("Audit-Id", out var known) ? known : Guid.NewGuid().ToString();
         goAway.Roll(http);
         CancellationTokenSource? deadline = null;
         try
         {
-            // First of all, what is asked for: every stage below decides by it.
+            // Parse the request first: every later stage depends on it.
             request.Info = RequestInfo.Parse(http.Request);
             request.Draining = lifecycle.Draining;
 
-            // A deadline, before any work is done: no request but a long-running one holds on for ever.
+            // Set a deadline before any work is done: only long-running requests may run indefinitely.
             deadline = Deadline(request);
             request.Cancel = deadline.Token;
             using var work = LongWork.EndWith(deadline.Token);
 
-            // Who asks, before anything that spends on the client's behalf.
+            // Authenticate before spending any resources on the client.
             request.User = await authentication.AuthenticateAsync(http, request.Cancel) ?? throw StatusException.Unauthorized();
 
-            // As whom: everything after this, the limits included, is about the user acted as.
+            // Impersonation: everything after this, including the limits, applies to the impersonated user.
             request.User = await impersonation.ResolveAsync(http, request.User, request.Cancel);
 
-            // A place among those in flight, before authorization: deciding costs too, and a flood must not get that far.
+            // Take an in-flight slot before authorization, which is expensive too: a flood must not get that far.
             using var place = limits.Enter(request);
 
-            // Taken by whoever comes upon a large object.
+            // Taken by the first stage that encounters a large object.
             using var turn = request.Turn = limits.LargeObjects.TurnFor(request.Info.Namespace);
 
-            // May they? Before the path is looked up: what exists is not told to those who may not know.
+            // Authorize before routing, so that unauthorized users cannot learn what exists.
             await AuthorizeAsync(request, request.Info.Verb);
             request.AuthorizeCreation = () => AuthorizeAsync(request, "create").AsTask();
 
-            // What exists, before this server knows all of it? Controllers would believe a 404, and clean up.
+            // Not every resource may be known yet. Controllers would trust a 404 and start cleaning up.
             request.IsServed = resources.Serves(request.Info);
             if (!request.IsServed && incomplete() is { } why && request.Info.Path.StartsWith("/apis", StringComparison.Ordinal))
                 throw StatusException.ServiceUnavailable(why, retryAfterSeconds: 1);
 
-            // The answer.
+            // Serve the request.
             using var tracked = request.Info.IsLongRunning ? RequestMetrics.TrackLongRunning(request) : null;
             if (request.Info.IsResourceRequest ? !await resources.TryServeAsync(request) : !await paths.TryServeAsync(request))
                 await Answer.TextAsync(request, StatusCodes.Status404NotFound, "404 page not found\n");
@@ -135,7 +134,7 @@ public sealed class HandlerChain(
                 source.Dispose();
                 throw StatusException.BadRequest($"invalid timeout specified in the request URL: time: invalid duration \"{asked}\"");
             }
-            // A longer one than the server's is not refused, only cut.
+            // A timeout longer than the server's is capped, not rejected.
             if (own > TimeSpan.Zero && own < timeout)
                 timeout = own;
         }
@@ -170,7 +169,7 @@ public sealed class HandlerChain(
         var response = request.Http.Response;
         if (response.HasStarted)
         {
-            // Half an answer must not look like a whole one.
+            // A partial response must not look complete.
             request.Http.Abort();
             return;
         }

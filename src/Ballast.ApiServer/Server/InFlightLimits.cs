@@ -6,9 +6,8 @@ using Ballast.ApiServer.Registry;
 namespace Ballast.ApiServer.Server;
 
 /// <summary>
-/// Bounds the requests that are worked on at once, reads and writes apart, so that a flood of one leaves room for the other. Long-running
-/// requests take no place, and
-/// cluster administrators always get one.
+/// Limits concurrent requests, separately for reads and writes, so that a flood of one leaves room for the other. Long-running requests
+/// take no slot, and cluster administrators always get one.
 /// </summary>
 /// <param name="maxReads">0 for no limit.</param>
 /// <param name="maxWrites">0 for no limit.</param>
@@ -20,8 +19,8 @@ public sealed class InFlightLimits(int maxReads, int maxWrites)
     private int _reads;
     private int _writes;
 
-    /// <summary>Takes a place, given back by disposing.</summary>
-    /// <exception cref="StatusException">TooManyRequests: there is none.</exception>
+    /// <summary>Takes a slot; dispose it to release.</summary>
+    /// <exception cref="StatusException">TooManyRequests: no slot is free.</exception>
     public Place Enter(ApiRequest request)
     {
         if (request.Info.IsLongRunning)

@@ -11,17 +11,15 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ApiServer.Server;
 
 /// <summary>
-/// Keeps the <c>kubernetes</c> Service in <c>default</c> and its Endpoints and EndpointSlice: the addresses of the servers that live. Each
-/// server
-/// holds a lease key (<c>/registry/masterleases/ADDRESS</c>) that etcd forgets when its server dies; all of them watch the keys, so whoever
-/// sees one go first
-/// takes the address out.
+/// Keeps the <c>kubernetes</c> Service in <c>default</c> and its Endpoints and EndpointSlice: the addresses of the live servers. Each
+/// server holds a lease key (<c>/registry/masterleases/ADDRESS</c>) that etcd expires when its server dies; all of them watch the keys, so
+/// the first to see one expire removes its address.
 /// </summary>
 /// <param name="options">This server's address and port, and the range the Service's address is the first of.</param>
 /// <param name="catalog">Where the three objects are.</param>
 /// <param name="leases">The lease keys.</param>
 /// <param name="time">The clock.</param>
-/// <param name="log">For what failed and is tried again.</param>
+/// <param name="log">For what failed and is retried.</param>
 internal sealed class KubernetesService(
     ApiServerOptions options,
     IResourceCatalog catalog,
@@ -39,7 +37,7 @@ internal sealed class KubernetesService(
 
     private readonly string _own = options.AdvertiseAddress.ToString();
 
-    /// <summary>Renews this server's lease and brings the objects in step, until <paramref name="cancel"/> fires.</summary>
+    /// <summary>Renews this server's lease and reconciles the objects, until <paramref name="cancel"/> fires.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         using var wake = new SemaphoreSlim(1, 1);
@@ -73,8 +71,9 @@ internal sealed class KubernetesService(
         await watching;
     }
 
-    /// <summary>Takes this server's address out: new clients go elsewhere from now on. For after <see cref="RunAsync"/> has
-    /// ended.</summary>
+    /// <summary>
+    /// Takes this server's address out: new clients go elsewhere from now on. For after <see cref="RunAsync"/> has ended.
+    /// </summary>
     public async Task LeaveAsync(CancellationToken cancel)
     {
         try
@@ -85,7 +84,7 @@ internal sealed class KubernetesService(
         }
         catch (Exception failure) when (failure is StatusException or StorageException or OperationCanceledException)
         {
-            // The lease runs out by itself.
+            // The lease will expire.
             log.LogWarning("This server's address stays in the kubernetes Service until its lease runs out: {Error}", failure.Message);
         }
     }
@@ -139,8 +138,9 @@ internal sealed class KubernetesService(
         await EnsureAsync(new GroupResource("discovery.k8s.io", "endpointslices"), Slice(living), cancel);
     }
 
-    /// <summary>Creates the object, or brings the fields that <paramref name="wanted"/> has in step. The Service's spec is only its
-    /// creator's to set.</summary>
+    /// <summary>
+    /// Creates the object, or updates the fields that <paramref name="wanted"/> has. The Service's spec is set only on creation.
+    /// </summary>
     private async Task EnsureAsync(GroupResource resource, JsonObject wanted, CancellationToken cancel)
     {
         var store = catalog.Find(resource) ?? throw new InvalidOperationException($"{resource} is not served");
@@ -184,7 +184,7 @@ internal sealed class KubernetesService(
         wanted.All(f => f.Key is "metadata" or "kind" or "apiVersion" || Covers(current[f.Key], f.Value))
         && (wanted.Labels ?? []).All(l => JsonNode.DeepEquals(current.Labels?[l.Key], l.Value));
 
-    // Defaults add fields to what was written; they are no difference.
+    // Defaults add fields to what was written; those do not count as a difference.
     private static bool Covers(JsonNode? current, JsonNode? wanted) =>
         (current, wanted) switch
         {

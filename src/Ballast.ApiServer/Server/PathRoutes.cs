@@ -23,7 +23,7 @@ public sealed class PathRoutes
         _morePaths = morePaths;
     }
 
-    /// <summary>False where no route has the path.</summary>
+    /// <summary>False if no route has the path.</summary>
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
         var path = request.Info.Path;

@@ -113,7 +113,7 @@ internal static class RequestMetrics
     private static readonly Gauge.Child CurrentReads = Current.WithLabels("readOnly");
     private static readonly Gauge.Child CurrentWrites = Current.WithLabels("mutating");
 
-    // Finding a child by its labels costs more than counting on it: the children of the series seen are kept.
+    // Looking up a child by its labels costs more than incrementing it, so children are cached.
     private static readonly ConcurrentDictionary<Series, Children> Known = new();
 
     public static Gauge.Child InFlight(bool isRead) => isRead ? CurrentReads : CurrentWrites;
@@ -189,7 +189,7 @@ internal static class RequestMetrics
             _ => "other",
         };
 
-    /// <summary>Series stay few whatever clients ask for: what is not served, or not allowed, has no names.</summary>
+    /// <summary>Bounds cardinality: requests that are not served or not allowed get no resource labels.</summary>
     private static RequestInfo Counted(ApiRequest request) =>
         request.IsServed ? request.Info : new() { Verb = request.Info.Verb, Path = "" };
 

@@ -1,9 +1,8 @@
 namespace Ballast.ApiServer.Server;
 
 /// <summary>
-/// Where a server is in its life. On shutdown first readiness fails (new clients go elsewhere, nothing else changes), then the watches are
-/// asked to end, then
-/// whatever still runs is given up.
+/// A server's lifecycle state. On shutdown, readiness fails first (new clients go elsewhere, nothing else changes), then watches are asked
+/// to end, then the remaining requests are aborted.
 /// </summary>
 public sealed class ServerLifecycle : IDisposable
 {

@@ -8,10 +8,10 @@ internal sealed record Change(StoredObject Object, StoredObject? Previous, bool 
 {
     public long Version => Object.Version;
 
-    /// <summary>What a watcher that no longer sees the object gets: its last look, at this change's revision.</summary>
+    /// <summary>What a watcher that no longer sees the object gets: its last visible state, at this change's revision.</summary>
     private StoredObject PreviousAtThisVersion => field ??= Previous!.AtVersion(Version);
 
-    /// <summary>The change as a watcher with <paramref name="predicate"/> sees it; false where it sees none.</summary>
+    /// <summary>The change as a watcher with <paramref name="predicate"/> sees it; false if it sees none.</summary>
     public bool TryProject(Func<StoredObject, bool>? predicate, out WatchEvent seen)
     {
         var before = Previous is not null && (predicate is null || predicate(Previous));

@@ -17,7 +17,7 @@ namespace Ballast.ApiServer.Storage;
 /// <param name="etcd">The store.</param>
 /// <param name="interval">Zero to leave compaction to others.</param>
 /// <param name="time">The clock of the interval.</param>
-/// <param name="log">Told of each compaction, and of each that failed.</param>
+/// <param name="log">Notified of each compaction, and of each that failed.</param>
 public sealed partial class Compactor(IKeyValues etcd, TimeSpan interval, TimeProvider time, ILogger<Compactor> log)
 {
     private const string Key = "compact_rev_key";
@@ -31,8 +31,8 @@ public sealed partial class Compactor(IKeyValues etcd, TimeSpan interval, TimePr
             return;
         while (true)
         {
-            // A whole interval after the last turn, and no fixed beat: that would catch up on a pause of the process by two turns at once,
-            // and the second would discard all history.
+            // Wait a full interval after each round. A fixed-rate timer would run two rounds back to back after a process pause, and the
+            // second would discard all history.
             await Task.Delay(interval, time, stop);
             try
             {
@@ -45,7 +45,7 @@ public sealed partial class Compactor(IKeyValues etcd, TimeSpan interval, TimePr
         }
     }
 
-    /// <summary>One round. Returns the revision compacted to; null where another server's turn it was, or in the first round.</summary>
+    /// <summary>One round. Returns the revision compacted to; null if it was another server's turn, or in the first round.</summary>
     public async Task<long?> TakeTurnAsync(CancellationToken cancel)
     {
         var value = Encoding.ASCII.GetBytes(_revision.ToString(CultureInfo.InvariantCulture));

@@ -2,7 +2,7 @@ using Ballast.Etcd;
 
 namespace Ballast.ApiServer.Storage;
 
-/// <summary>etcd's failures in storage's terms.</summary>
+/// <summary>Translates etcd failures into storage errors.</summary>
 internal static class EtcdErrors
 {
     public static StorageException ToStorage(this EtcdException e) =>

@@ -24,7 +24,7 @@ internal sealed class EtcdObjectStore(
 {
     private static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>Keys a range: keeps one answer to a few megabytes.</summary>
+    /// <summary>Keys per range request. Keeps each response to a few megabytes.</summary>
     private const int PageSize = 1000;
 
     private long _revision;
@@ -234,7 +234,7 @@ internal sealed class EtcdObjectStore(
         long known;
         while (revision > (known = Revision) && Interlocked.CompareExchange(ref _revision, revision, known) != known)
         {
-            // another call was faster; look again
+            // Another call got there first; check again.
         }
     }
 

@@ -18,7 +18,7 @@ namespace Ballast.ApiServer.Storage;
 /// <param name="registry">What the keys of conditions start with: <c>/registry/</c>.</param>
 /// <param name="resource">For the metrics.</param>
 /// <param name="metrics">Shared by all resources.</param>
-/// <param name="history">Null where nobody remembers the resource's changes.</param>
+/// <param name="history">Null if the resource's changes are not cached.</param>
 internal sealed class EtcdWriter(
     IKeyValues etcd,
     WriteEpoch epoch,
@@ -34,7 +34,7 @@ internal sealed class EtcdWriter(
 
     /// <summary>Writes the key if it still is at <paramref name="expected"/> (0: there is none).</summary>
     /// <returns>The revision of the write.</returns>
-    /// <exception cref="StorageException">As <see cref="IObjectStore"/> says.</exception>
+    /// <exception cref="StorageException">Like <see cref="IObjectStore"/> says.</exception>
     public async Task<long> PutAsync(
         string key,
         long expected,
@@ -59,7 +59,7 @@ internal sealed class EtcdWriter(
 
     /// <summary>Removes the key if it still is at <paramref name="expected"/>.</summary>
     /// <returns>The revision of the removal.</returns>
-    /// <exception cref="StorageException">As <see cref="IObjectStore"/> says.</exception>
+    /// <exception cref="StorageException">Like <see cref="IObjectStore"/> says.</exception>
     public Task<long> DeleteAsync(string key, long expected, IReadOnlyList<WriteCondition> conditions, CancellationToken cancel) =>
         WriteAsync(
             "delete",
@@ -155,7 +155,7 @@ internal sealed class EtcdWriter(
         return Outcome.NotMade;
     }
 
-    /// <summary>A removal has no mark: where the object was removed, it may have been by somebody else.</summary>
+    /// <summary>A delete carries no write mark, so another writer may have removed the object.</summary>
     private async Task<Outcome> FindDeletionAsync(string key, long expected, long since, long until, CancellationToken cancel)
     {
         var current = await etcd.GetAsync(root + key, cancel).ConfigureAwait(false);
@@ -190,8 +190,8 @@ internal sealed class EtcdWriter(
             : new(StorageError.Conflict, $"key {key} is at {found.ModRevision}, not at {expected}") { Current = current };
     }
 
-    /// <param name="IsMade">Null where nobody knows.</param>
-    /// <param name="Version">The revision of the write, where it was made.</param>
+    /// <param name="IsMade">Null if the outcome is unknown.</param>
+    /// <param name="Version">The revision of the write, if it was made.</param>
     private readonly record struct Outcome(bool? IsMade, long Version)
     {
         public static readonly Outcome Unknown = new(null, 0);

@@ -6,13 +6,15 @@ internal interface IKeyHistory
     /// <summary>A revision that etcd has reached.</summary>
     long Revision { get; }
 
-    /// <summary>The changes of one key after <paramref name="after"/> and up to <paramref name="until"/>, in order. Waits a moment for them
-    /// to arrive.</summary>
+    /// <summary>
+    /// The changes of one key after <paramref name="after"/> and up to <paramref name="until"/>, in order. Waits a
+    /// moment for them to arrive.
+    /// </summary>
     /// <param name="key">Below the resource's prefix.</param>
     /// <param name="after">A revision.</param>
     /// <param name="until">A revision that etcd has reached.</param>
-    /// <param name="cancel">Ends the wait.</param>
-    /// <returns>Null where that is not remembered.</returns>
+    /// <param name="cancel">Cancels the wait.</param>
+    /// <returns>Null if that is not remembered.</returns>
     Task<IReadOnlyList<KeyChange>?> ChangesAsync(string key, long after, long until, CancellationToken cancel);
 }
 

@@ -20,8 +20,10 @@ public interface IObjectStore : IObjectWriter
     /// <summary>Newest revision this store has seen; 0 before the first.</summary>
     long Revision { get; }
 
-    /// <summary>The same store, for writes that are made only while the conditions hold; else they fail with
-    /// <see cref="StorageError.ConditionFailed"/>.</summary>
+    /// <summary>
+    /// The same store, for writes that are applied only while the conditions hold; otherwise they fail with
+    /// <see cref="StorageError.ConditionFailed"/>.
+    /// </summary>
     IObjectWriter While(IReadOnlyList<WriteCondition> conditions);
 
     Task<StoredObject?> GetAsync(string key, ReadConsistency consistency, CancellationToken cancel);
@@ -42,19 +44,21 @@ public interface IObjectWriter
 {
     /// <param name="key">Below the resource's prefix: <c>ns/name</c>, or <c>name</c> for cluster-scoped objects.</param>
     /// <param name="json">The object without <c>metadata.resourceVersion</c>.</param>
-    /// <param name="ttl">Whole seconds until etcd forgets the object; null for never.</param>
-    /// <param name="cancel">Ends the wait, not the write.</param>
+    /// <param name="ttl">Whole seconds until etcd expires the object; null for never.</param>
+    /// <param name="cancel">Cancels the wait, not the write.</param>
     /// <exception cref="StorageException"><see cref="StorageError.KeyExists"/>.</exception>
     Task<StoredObject> CreateAsync(string key, ReadOnlyMemory<byte> json, TimeSpan? ttl, CancellationToken cancel);
 
     /// <summary>Replaces the object if it still is at <paramref name="expectedVersion"/>.</summary>
-    /// <exception cref="StorageException"><see cref="StorageError.Conflict"/> with the object as it is now, or
-    /// <see cref="StorageError.NotFound"/>.</exception>
+    /// <exception cref="StorageException">
+    /// <see cref="StorageError.Conflict"/> with the object as it is now, or <see cref="StorageError.NotFound"/>.
+    /// </exception>
     Task<StoredObject> UpdateAsync(string key, long expectedVersion, ReadOnlyMemory<byte> json, TimeSpan? ttl, CancellationToken cancel);
 
     /// <summary>Removes the object if it still is at <paramref name="expectedVersion"/>. Returns the revision of the removal.</summary>
-    /// <exception cref="StorageException"><see cref="StorageError.Conflict"/> with the object as it is now, or
-    /// <see cref="StorageError.NotFound"/>.</exception>
+    /// <exception cref="StorageException">
+    /// <see cref="StorageError.Conflict"/> with the object as it is now, or <see cref="StorageError.NotFound"/>.
+    /// </exception>
     Task<long> DeleteAsync(string key, long expectedVersion, CancellationToken cancel);
 }
 
@@ -83,11 +87,13 @@ public sealed record ListQuery(string Prefix)
     /// <summary>Only objects it accepts count towards <see cref="Limit"/>; null accepts all.</summary>
     public Func<StoredObject, bool>? Predicate { get; init; }
 
-    /// <summary>Most objects to return; 0 for all.</summary>
+    /// <summary>The maximum number of objects to return; 0 for all.</summary>
     public int Limit { get; init; }
 
-    /// <summary>No key before this one is returned; <see cref="ObjectList.NextKey"/> of the page before, below the resource's prefix; null
-    /// to begin at the start.</summary>
+    /// <summary>
+    /// No key before this one is returned; <see cref="ObjectList.NextKey"/> of the page before, below the resource's prefix; null
+    /// to begin at the start.
+    /// </summary>
     public string? StartKey { get; init; }
 }
 
@@ -95,22 +101,24 @@ public sealed record ListQuery(string Prefix)
 /// <param name="Objects">In key order.</param>
 /// <param name="Version">The revision of the whole list.</param>
 /// <param name="NextKey">Where the next page starts; null on the last.</param>
-/// <param name="Remaining">How many follow; null where counting them would mean reading them (a predicate was given).</param>
+/// <param name="Remaining">How many follow; null if counting them would mean reading them (a predicate was given).</param>
 public sealed record ObjectList(IReadOnlyList<StoredObject> Objects, long Version, string? NextKey, long? Remaining);
 
 /// <param name="Prefix">Empty for all, <c>ns/</c>, or a whole key.</param>
-/// <param name="SinceVersion">Events newer than this are sent; null starts with one <see cref="WatchEventType.Added"/> for each object
-/// there is.</param>
+/// <param name="SinceVersion">
+/// Events newer than this are sent; null starts with one <see cref="WatchEventType.Added"/> for each object there is.
+/// </param>
 public sealed record WatchQuery(string Prefix, long? SinceVersion)
 {
-    /// <summary>A change that makes an object match is sent as Added, one that makes it stop matching as Deleted; null matches
-    /// all.</summary>
+    /// <summary>
+    /// A change that makes an object match is sent as Added, one that makes it stop matching as Deleted; null matches all.
+    /// </summary>
     public Func<StoredObject, bool>? Predicate { get; init; }
 
     /// <summary>Send a <see cref="WatchEventType.Bookmark"/> now and then (about once a minute).</summary>
     public bool Bookmarks { get; init; }
 
-    /// <summary>Send one also when the watch is this old: shortly before its end. Null for no such.</summary>
+    /// <summary>Also send a bookmark when the watch reaches this age, shortly before it times out. Null for none.</summary>
     public TimeSpan? BookmarkAfter { get; init; }
 
     /// <summary>After the objects there are, send the bookmark that says so (<c>k8s.io/initial-events-end</c>).</summary>

@@ -10,15 +10,15 @@ public interface IStorage : IAsyncDisposable
 {
     /// <summary>
     /// The objects below <paramref name="prefix"/> (<c>pods</c>, <c>services/specs</c>, <c>example.com/widgets</c>), behind a cache.
-    /// Returns at once; until the cache is
-    /// filled, reads go to etcd and watches wait. The same prefix gives the same store.
+    /// Returns at once; until the cache is filled, reads go to etcd and watches wait. The same prefix gives the same store.
     /// </summary>
     /// <param name="prefix">Below <c>/registry/</c>; no slash at either end.</param>
     /// <param name="resource">For the metrics.</param>
     IObjectStore Open(string prefix, GroupResource resource);
 
-    /// <summary>Forgets the cache of a resource that is no longer served; its watchers are ended with
-    /// <see cref="StorageError.Compacted"/>.</summary>
+    /// <summary>
+    /// Forgets the cache of a resource that is no longer served; its watchers are ended with <see cref="StorageError.Compacted"/>.
+    /// </summary>
     void Close(string prefix);
 
     /// <summary>Single keys, without a cache: what allocators keep.</summary>
@@ -37,14 +37,13 @@ public sealed record RawValue(ReadOnlyMemory<byte> Value, long Version);
 
 /// <summary>
 /// Single values under <c>/registry/</c>, each a JSON object with metadata. Reads are linearizable; writes are single transactions and fail
-/// as
-/// those of <see cref="IObjectStore"/> do.
+/// as those of <see cref="IObjectStore"/> do.
 /// </summary>
 public interface IRawStore
 {
     /// <param name="key">Below <c>/registry/</c>: <c>ranges/serviceips</c>.</param>
-    /// <param name="cancel">Ends the wait.</param>
-    /// <returns>Null where there is no such key.</returns>
+    /// <param name="cancel">Cancels the wait.</param>
+    /// <returns>Null if there is no such key.</returns>
     Task<RawValue?> GetAsync(string key, CancellationToken cancel);
 
     /// <returns>The revision of the write.</returns>

@@ -21,7 +21,7 @@ internal static class ResourceVersionText
         return Splice(WriteMark.Trim(json), at, at, version);
     }
 
-    /// <summary>Into bytes that came from <see cref="Insert"/>, in the place of the version they have.</summary>
+    /// <summary>Into bytes that came from <see cref="Insert"/>, in place of the version they have.</summary>
     public static byte[] Replace(ReadOnlySpan<byte> json, long version)
     {
         var at = MetadataStart(json);

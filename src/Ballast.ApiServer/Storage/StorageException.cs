@@ -15,16 +15,16 @@ public enum StorageError
     /// <summary>The revision asked for has not happened yet, and did not within the time a read waits.</summary>
     TooLargeVersion,
 
-    /// <summary>The object is larger than etcd takes: nothing was written.</summary>
+    /// <summary>The object is larger than etcd accepts: nothing was written.</summary>
     TooLarge,
 
     /// <summary>No etcd member of the list could serve it: nothing was written.</summary>
     Unavailable,
 
-    /// <summary>The answer was lost: it may or may not have been written.</summary>
+    /// <summary>The response was lost: it may or may not have been written.</summary>
     Unknown,
 
-    /// <summary>The reader of a watch fell so far behind that it was given up; it must list again.</summary>
+    /// <summary>The reader of a watch fell so far behind that it was dropped; it must list again.</summary>
     SlowWatcher,
 
     /// <summary>etcd holds something under the resource's prefix that is not a JSON object; the message names its key.</summary>
@@ -41,6 +41,6 @@ public sealed class StorageException(StorageError error, string message, Excepti
     /// <summary>With ConditionFailed: the first that did not hold.</summary>
     public WriteCondition Condition { get; init; }
 
-    /// <summary>Newest (TooLargeVersion) or oldest (Compacted) revision there is; 0 where unknown.</summary>
+    /// <summary>Newest (TooLargeVersion) or oldest (Compacted) revision there is; 0 if unknown.</summary>
     public long Version { get; init; }
 }

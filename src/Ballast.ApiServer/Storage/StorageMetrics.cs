@@ -4,7 +4,7 @@ using Prometheus;
 
 namespace Ballast.ApiServer.Storage;
 
-/// <summary>The figures of etcd and of the watch cache, under upstream's names.</summary>
+/// <summary>The metrics of etcd and of the watch cache, under upstream's names.</summary>
 public sealed class StorageMetrics
 {
     private static readonly string[] ByResource = ["group", "resource"];

@@ -33,7 +33,7 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
     /// <summary>The same content at a later revision.</summary>
     internal StoredObject AtVersion(long version) => new(Key, version, ResourceVersionText.Replace(Json.Span, version));
 
-    /// <summary>A document of the caller's own.</summary>
+    /// <summary>A new document that the caller owns.</summary>
     public JsonObject ToDocument() =>
         JsonNode.Parse(Json.Span, null, JsonText.Stored)?.AsObject()
         ?? throw new JsonException($"the object stored at {Key} is not a JSON object");
@@ -42,7 +42,7 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
 
     private Form? _form;
 
-    /// <summary>The object's bytes in another form, made once; where several forms are asked for, the last one is remembered.</summary>
+    /// <summary>The object's bytes in another form, made once; if several forms are asked for, the last one is remembered.</summary>
     /// <param name="version">What the form belongs to.</param>
     /// <param name="make">Depends on the object and <paramref name="version"/> alone.</param>
     public ReadOnlyMemory<byte> FormFor(object version, Func<StoredObject, ReadOnlyMemory<byte>> make)
@@ -59,7 +59,7 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
 
     /// <summary>
     /// The values of the fields that <paramref name="definition"/> lets clients select by. Kept, so that a change is read once however many
-    /// watchers select on it; where two definitions share the objects, the first to ask is the one remembered.
+    /// watchers select on it; if two definitions share the objects, the first to ask is the one remembered.
     /// </summary>
     public IReadOnlyDictionary<string, string> FieldsFor(object definition, Func<JsonObject, IReadOnlyDictionary<string, string>> read)
     {

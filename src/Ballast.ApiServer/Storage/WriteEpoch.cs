@@ -3,11 +3,9 @@ using Ballast.Etcd;
 namespace Ballast.ApiServer.Storage;
 
 /// <summary>
-/// One key in etcd that every write depends on, and that no write changes. A server whose write was not answered changes it: from then on
-/// nothing that any
-/// server sent before can still be carried out, however long a frozen member or a slow network held it back. Writes that this hits did
-/// nothing for certain, and
-/// are sent again in the new epoch. Safe for concurrent use.
+/// A single etcd key that every write is conditional on, but that no ordinary write changes. A server bumps it when one of its writes gets
+/// no response. From then on no earlier write from any server can still commit, however long a frozen member or slow network delayed it.
+/// Writes rejected this way definitely had no effect, and are resent in the new epoch. Safe for concurrent use.
 /// </summary>
 internal sealed class WriteEpoch(IKeyValues etcd)
 {
@@ -21,12 +19,12 @@ internal sealed class WriteEpoch(IKeyValues etcd)
     /// <summary>The epoch as this server knows it; 0 before the first write.</summary>
     public KeyRevision Current => new(Key, Volatile.Read(ref _current));
 
-    /// <summary>Takes up what a refused write has shown. Also an older one: etcd's data may have been replaced by a snapshot's.</summary>
+    /// <summary>Adopts the epoch reported by a rejected write, even an older one: etcd may have been restored from a snapshot.</summary>
     public void Saw(long revision) => Volatile.Write(ref _current, revision);
 
-    /// <summary>Ends the epoch that a write was sent in, unless somebody has done so.</summary>
+    /// <summary>Ends the epoch that a write was sent in, unless someone has done so.</summary>
     /// <returns>A revision before which that write was carried out, if ever.</returns>
-    /// <exception cref="EtcdException">Nobody knows whether it has ended.</exception>
+    /// <exception cref="EtcdException">It is unknown whether the epoch has ended.</exception>
     public async Task<long> EndAsync(long epoch, CancellationToken cancel)
     {
         for (var attempt = 1; ; attempt++)

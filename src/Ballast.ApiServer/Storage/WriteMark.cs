@@ -4,9 +4,8 @@ using System.Security.Cryptography;
 namespace Ballast.ApiServer.Storage;
 
 /// <summary>
-/// Tells whose write a value is, though others may write the very same bytes: 64 random bits as white space behind the JSON, two bits a
-/// character. No reader
-/// of the JSON sees it, upstream's kube-apiserver included.
+/// Identifies the write that produced a value, even if other writers send identical bytes: 64 random bits encoded as trailing whitespace,
+/// two bits per character. No reader of the JSON sees it, upstream's kube-apiserver included.
 /// </summary>
 internal static class WriteMark
 {
@@ -27,7 +26,7 @@ internal static class WriteMark
         return marked;
     }
 
-    /// <summary>The JSON without what stands behind it.</summary>
+    /// <summary>The JSON without its trailing mark.</summary>
     public static ReadOnlySpan<byte> Trim(ReadOnlySpan<byte> stored) => stored.TrimEnd(Characters);
 
     /// <summary>Whether <paramref name="stored"/> came from the same <see cref="Append"/> as <paramref name="marked"/>.</summary>

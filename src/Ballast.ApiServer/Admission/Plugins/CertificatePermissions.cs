@@ -5,7 +5,7 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins;
 
-/// <summary>Who approves a certificate request needs the verb <c>approve</c> on its signer.</summary>
+/// <summary>A user who approves a certificate request needs the verb <c>approve</c> on its signer.</summary>
 internal sealed class CertificateApproval(IAuthorizer authorizer) : IValidatingAdmission
 {
     public string Name => "CertificateApproval";
@@ -22,7 +22,7 @@ internal sealed class CertificateApproval(IAuthorizer authorizer) : IValidatingA
     }
 }
 
-/// <summary>Who issues a certificate, or refuses to, needs the verb <c>sign</c> on the request's signer.</summary>
+/// <summary>A user who issues a certificate, or refuses to, needs the verb <c>sign</c> on the request's signer.</summary>
 internal sealed class CertificateSigning(IAuthorizer authorizer) : IValidatingAdmission
 {
     public string Name => "CertificateSigning";

@@ -2,7 +2,7 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins;
 
-/// <summary>No client certificate for <c>system:masters</c> comes out of the API: it could never be taken back.</summary>
+/// <summary>No client certificate for <c>system:masters</c> comes out of the API: it could never be revoked.</summary>
 internal sealed class CertificateSubjectRestriction : IValidatingAdmission
 {
     private const string ClientSigner = "kubernetes.io/kube-apiserver-client";

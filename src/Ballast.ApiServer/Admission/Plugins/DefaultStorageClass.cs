@@ -34,8 +34,9 @@ internal sealed class DefaultStorageClass(AdmissionObjects objects) : IMutatingA
 /// <summary>Which of several classes is the default.</summary>
 internal static class DefaultClass
 {
-    /// <summary>Of those with one of the annotations the newest: a new default can be set before the old one is taken away. Null where none
-    /// has it.</summary>
+    /// <summary>
+    /// Of those with one of the annotations the newest: a new default can be set before the old one is taken away. Null if none has it.
+    /// </summary>
     public static JsonObject? Newest(IEnumerable<JsonObject> classes, params string[] annotations) =>
         classes
             .Where(c => annotations.Any(a => c.Annotations?.StringAt(a) == "true"))

@@ -4,8 +4,7 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins;
 
-/// <summary>Objects are only made in namespaces that exist and are to stay; the namespaces that the cluster lives in cannot be
-/// deleted.</summary>
+/// <summary>Objects can only be created in namespaces that exist and are not terminating. System namespaces cannot be deleted.</summary>
 internal sealed class NamespaceLifecycle(AdmissionObjects objects) : IMutatingAdmission
 {
     private static readonly GroupResource Namespaces = new("", "namespaces");
@@ -33,7 +32,7 @@ internal sealed class NamespaceLifecycle(AdmissionObjects objects) : IMutatingAd
         var found = await objects.FindAsync(Namespaces, "", name, cancel) ?? throw StatusException.NotFound(Namespaces, name);
         if (attributes.Operation != AdmissionOperation.Create || !IsTerminating(found))
             return;
-        // It may be gone meanwhile, and made anew.
+        // It may be gone meanwhile, and recreated.
         var newest = await objects.FindNewestAsync(Namespaces, "", name, cancel) ?? throw StatusException.NotFound(Namespaces, name);
         if (IsTerminating(newest))
             throw Terminating(attributes, name);

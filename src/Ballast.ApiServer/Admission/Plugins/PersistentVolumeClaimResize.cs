@@ -5,7 +5,7 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins;
 
-/// <summary>A claim only grows where its storage class says that volumes can.</summary>
+/// <summary>A claim only grows if its storage class says that volumes can.</summary>
 internal sealed class PersistentVolumeClaimResize(AdmissionObjects objects) : IValidatingAdmission
 {
     private static readonly GroupResource Classes = new("storage.k8s.io", "storageclasses");

@@ -4,7 +4,7 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins;
 
-/// <summary>Volumes and claims are not gone before nobody uses them: a controller takes the finalizer away then.</summary>
+/// <summary>Adds a finalizer that keeps volumes and claims while they are in use. A controller removes it afterwards.</summary>
 internal sealed class StorageObjectInUseProtection : IMutatingAdmission
 {
     public string Name => "StorageObjectInUseProtection";

@@ -84,7 +84,7 @@ internal sealed class SecretTokenAuthenticator(ServiceAccountOptions options, IR
             );
     }
 
-    /// <summary>The object as the cache has it where that is as expected, else as etcd has it. Null where it is gone or going.</summary>
+    /// <summary>The object as the cache has it if that is as expected, else as etcd has it. Null if it is gone or going.</summary>
     private async Task<JsonObject?> FindAsync(
         GroupResource resource,
         string ns,

@@ -63,8 +63,8 @@ public sealed class ServiceAccountTokenAuthenticator(ServiceAccountOptions optio
         return notBefore is null || now + Leeway >= notBefore ? true : throw new SecurityTokenNotYetValidException();
     }
 
-    /// <summary>What the token says; nothing of it is checked. Null where it is no JWT.</summary>
-    /// <exception cref="StatusException">It looks like one, and is none.</exception>
+    /// <summary>What the token says; nothing of it is checked. Null if it is not a JWT.</summary>
+    /// <exception cref="StatusException">It looks like a JWT but is malformed.</exception>
     internal static JsonWebToken? TryRead(string token)
     {
         try

@@ -11,7 +11,7 @@ public sealed class TokenIssuer(ServiceAccountOptions options, TimeProvider time
     /// <param name="identity">Whose token, and what it is bound to.</param>
     /// <param name="audiences">Who may accept it.</param>
     /// <param name="lifetime">From now until it expires.</param>
-    /// <param name="warnAfter">Where the lifetime was extended: the one that was asked for.</param>
+    /// <param name="warnAfter">If the lifetime was extended: the one that was asked for.</param>
     public string Issue(ServiceAccountIdentity identity, IReadOnlyList<string> audiences, TimeSpan lifetime, TimeSpan? warnAfter)
     {
         var now = time.GetUtcNow();

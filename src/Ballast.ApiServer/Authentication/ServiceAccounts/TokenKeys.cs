@@ -72,7 +72,7 @@ public static class TokenKeys
         }
     }
 
-    // EC PARAMETERS and other blocks that hold no key are passed over.
+    // EC PARAMETERS and other blocks that hold no key are skipped.
     private static SecurityKey? ReadKey(string pem)
     {
         if (pem.StartsWith("-----BEGIN CERTIFICATE", StringComparison.Ordinal))

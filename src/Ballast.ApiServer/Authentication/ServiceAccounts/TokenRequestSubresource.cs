@@ -18,7 +18,7 @@ internal sealed class TokenRequestSubresource(
     private const long MinSeconds = 600;
     private const long MaxSeconds = 1L << 32;
 
-    // What a kubelet asks for where the pod says nothing; the odd number tells such requests from others.
+    // What a kubelet asks for if the pod says nothing; the odd number tells such requests from others.
     private const long PodDefaultSeconds = 3607;
     private static readonly TimeSpan ExtendedLifetime = TimeSpan.FromDays(365);
 

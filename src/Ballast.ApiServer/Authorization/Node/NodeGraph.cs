@@ -20,9 +20,9 @@ internal enum NodeObject
 }
 
 /// <summary>
-/// Which nodes have to do with which objects: a node with the pods bound to it, a pod with the objects it names, a claim with its volume, a
-/// volume with its
-/// secrets. For every object it holds how many ways lead to each node, so that a decision is one lookup, however many pods share a secret.
+/// Which nodes are related to which objects: a node with the pods bound to it, a pod with the objects it names, a claim with its
+/// volume, a volume with its secrets. For every object it holds how many paths lead to each node, so that a decision is one lookup,
+/// however many pods share a secret.
 /// </summary>
 internal sealed class NodeGraph
 {
@@ -51,8 +51,10 @@ internal sealed class NodeGraph
     /// <summary>One object of the graph.</summary>
     internal readonly record struct Vertex(NodeObject Kind, string Namespace, string Name);
 
-    /// <summary>That <paramref name="Object"/> is used on <paramref name="Node"/>, or through the claim <paramref name="Through"/>,
-    /// wherever that is used.</summary>
+    /// <summary>
+    /// That <paramref name="Object"/> is used on <paramref name="Node"/>, or through the claim <paramref name="Through"/>,
+    /// wherever that is used.
+    /// </summary>
     internal readonly record struct Edge(Vertex Object, string Node, Vertex? Through = null);
 
     public Task RunAsync(CancellationToken cancel) => Task.WhenAll(_feeds.Select(f => f.RunAsync(cancel)));

@@ -16,7 +16,7 @@ internal static class NodeGraphEdges
         var ns = pod.Namespace;
         var used = new HashSet<Vertex> { new(NodeObject.Pod, ns, pod.Name) };
 
-        // A kubelet makes its mirror pods itself: what they name must open nothing to it.
+        // A kubelet creates its own mirror pods, so their references must not grant it access.
         if (!MirrorPodAnnotation.IsOn(pod))
         {
             used.UnionWith(ObjectsOf(pod, spec).Where(o => o.Name is { Length: > 0 }).Select(o => new Vertex(o.Kind, ns, o.Name!)));

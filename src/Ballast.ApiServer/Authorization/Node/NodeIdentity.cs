@@ -8,7 +8,7 @@ public static class NodeIdentity
     public const string Group = "system:nodes";
     private const string UserPrefix = "system:node:";
 
-    /// <returns>Is it a node; and its name, which is empty where a member of the group does not have a node's user name.</returns>
+    /// <returns>Is it a node; and its name, which is empty if a member of the group does not have a node's user name.</returns>
     public static (bool IsNode, string NodeName) Of(UserInfo user) =>
         !user.Groups.Contains(Group) ? (false, "")
         : user.Name.StartsWith(UserPrefix, StringComparison.Ordinal) ? (true, user.Name[UserPrefix.Length..])

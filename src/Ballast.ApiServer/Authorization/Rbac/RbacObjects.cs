@@ -8,8 +8,7 @@ namespace Ballast.ApiServer.Authorization.Rbac;
 
 /// <summary>
 /// The RBAC objects as this server last saw them. A change only marks the snapshot stale; the next decision compiles the new one, so that
-/// many
-/// changes in a row cost one.
+/// many changes in a row cost one.
 /// </summary>
 internal sealed class RbacObjects : IRuleResolver
 {

@@ -30,8 +30,10 @@ internal sealed class RbacSnapshot
     public (AuthorizationDecision Decision, string Reason) Decide(AuthorizationAttributes request) =>
         _users.GetValue(request.User, user => new UserGrants(this, user)).Decide(request);
 
-    /// <summary>Everything <paramref name="user"/> may do in <paramref name="ns"/> (or in the cluster, where it is empty), and which roles
-    /// were not found.</summary>
+    /// <summary>
+    /// Everything <paramref name="user"/> may do in <paramref name="ns"/> (or in the cluster, if it is empty), and which
+    /// roles were not found.
+    /// </summary>
     public (IReadOnlyList<PolicyRule> Rules, IReadOnlyList<string> Errors) RulesFor(UserInfo user, string ns)
     {
         var grants = GrantsFor(user, ns).ToArray();
@@ -55,7 +57,7 @@ internal sealed class RbacSnapshot
         [.. grants.Where(g => g.Rules is null).Select(g => g.MissingRole).Distinct()];
 
     /// <param name="Description">Which binding, of which role, to whom; for audit.</param>
-    /// <param name="Rules">Null where the role does not exist.</param>
+    /// <param name="Rules">Null if the role does not exist.</param>
     /// <param name="MissingRole">The error that names it.</param>
     private sealed record Grant(string Description, IReadOnlyList<PolicyRule>? Rules, string MissingRole);
 

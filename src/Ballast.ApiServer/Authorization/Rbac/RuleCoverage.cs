@@ -3,7 +3,7 @@ namespace Ballast.ApiServer.Authorization.Rbac;
 /// <summary>Whether some rules grant all that others do. Rules are compared in their smallest parts: one verb on one thing.</summary>
 public static class RuleCoverage
 {
-    /// <summary>The parts of <paramref name="wanted"/> that no rule of <paramref name="held"/> grants; empty where all are held.</summary>
+    /// <summary>The parts of <paramref name="wanted"/> that no rule of <paramref name="held"/> grants; empty if all are held.</summary>
     public static IReadOnlyList<PolicyRule> Missing(IReadOnlyList<PolicyRule> held, IReadOnlyList<PolicyRule> wanted) =>
         [.. wanted.SelectMany(Parts).Where(part => !held.Any(rule => Covers(rule, part)))];
 

@@ -4,8 +4,9 @@ using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.AdmissionRegistration;
 
-/// <summary>Where a policy applies, and with which parameters: bindings of mutating policies, and what those of validating ones share with
-/// them.</summary>
+/// <summary>
+/// Where a policy applies, and with which parameters: bindings of mutating policies, and what those of validating ones share with them.
+/// </summary>
 internal class PolicyBindingStrategy : ResourceStrategy
 {
     public override void Default(JsonObject document) => MatchRules.DefaultResources(document.Object("spec", "matchResources"));
@@ -38,7 +39,7 @@ internal class PolicyBindingStrategy : ResourceStrategy
     }
 }
 
-/// <summary>Says as well what becomes of a request that the policy does not like.</summary>
+/// <summary>Also specifies what happens to a request that fails the policy.</summary>
 internal sealed class ValidatingAdmissionPolicyBindingStrategy : PolicyBindingStrategy
 {
     protected override void Check(Field document)

@@ -6,8 +6,9 @@ using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.AdmissionRegistration;
 
-/// <summary>What validating and mutating admission policies share: which requests they look at, with which parameters and
-/// variables.</summary>
+/// <summary>
+/// What validating and mutating admission policies share: which requests they look at, with which parameters and variables.
+/// </summary>
 internal abstract class PolicyStrategy : ResourceStrategy
 {
     public override void Default(JsonObject document)

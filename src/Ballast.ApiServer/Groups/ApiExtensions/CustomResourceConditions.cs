@@ -12,7 +12,7 @@ internal static class CustomResourceConditions
 
     public static bool IsTrue(JsonObject crd, string type) => crd.Condition(type).Text("status") == "True";
 
-    /// <summary>Sets a condition; its transition time moves only with its status. True where anything changed.</summary>
+    /// <summary>Sets a condition; its transition time moves only with its status. True if anything changed.</summary>
     public static bool Set(JsonObject crd, string type, string status, string reason, string message, DateTimeOffset now)
     {
         var before = crd.Condition(type);

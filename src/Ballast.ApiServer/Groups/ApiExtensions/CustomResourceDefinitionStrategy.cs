@@ -76,8 +76,7 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
         CheckConversion(spec["conversion"]);
     }
 
-    /// <summary>What was wrong before, and is the same still, passes: rules have become stricter over time, and what was stored under older
-    /// ones lives on.</summary>
+    /// <summary>Ratcheting: unchanged invalid values pass, because rules have become stricter and older objects still exist.</summary>
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         if (Validate(document.Object!).ToList() is { Count: > 0 } errors)

@@ -4,8 +4,9 @@ using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.ApiExtensions;
 
-/// <summary>Checks the keywords of every schema in an <c>openAPIV3Schema</c>, wherever it stands: what is supported, and what goes with
-/// what.</summary>
+/// <summary>
+/// Checks the keywords of every schema in an <c>openAPIV3Schema</c>, wherever it stands: what is supported, and what goes with what.
+/// </summary>
 internal static class SchemaKeywords
 {
     private static readonly string[] Unsupported =

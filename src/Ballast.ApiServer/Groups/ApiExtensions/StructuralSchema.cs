@@ -7,8 +7,7 @@ namespace Ballast.ApiServer.Groups.ApiExtensions;
 
 /// <summary>
 /// Holds an <c>openAPIV3Schema</c> to upstream's rules for structural schemas: every value's type is said once, outside of <c>allOf</c>,
-/// <c>anyOf</c>, <c>oneOf</c> and
-/// <c>not</c>, so that pruning, defaulting and merging know what they look at.
+/// <c>anyOf</c>, <c>oneOf</c> and <c>not</c>, so that pruning, defaulting and merging know what they look at.
 /// </summary>
 internal static class StructuralSchema
 {
@@ -21,13 +20,13 @@ internal static class StructuralSchema
         CheckStructure(schema, "must not be empty at the root", isRoot: true);
         if (schema.Errors.Count == count)
             CheckDefaults(schema);
-        // Types come from the schema: while that is wrong, what expressions are told would mislead.
+        // Types come from the schema. While that is invalid, expression errors would be misleading.
         if (schema.Errors.Count == count)
             RuleChecks.CheckExpressions(schema);
     }
 
     /// <param name="schema">A schema that is part of the structure.</param>
-    /// <param name="typeMissing">What is said where it has no type.</param>
+    /// <param name="typeMissing">What is said if it has no type.</param>
     /// <param name="isRoot">Is it the object itself?</param>
     private static void CheckStructure(Field schema, string typeMissing, bool isRoot)
     {

@@ -8,12 +8,12 @@ namespace Ballast.ApiServer.Groups.ApiRegistration;
 
 internal sealed class ApiServiceStrategy : ResourceStrategy
 {
-    /// <summary>The core group's is <c>v1.</c>, which is no DNS name.</summary>
+    /// <summary>The core group's is <c>v1.</c>, which is not a DNS name.</summary>
     public override IEnumerable<string> ValidateName(string name, bool isPrefix) => NameRules.PathSegment(name, isPrefix);
 
     public override void Default(JsonObject document) => document.Object("spec", "service")?.SetDefault("port", 443);
 
-    /// <summary>What this server serves itself is available as long as anybody can ask.</summary>
+    /// <summary>What this server serves itself is available as long as anyone can ask.</summary>
     public override void PrepareForCreate(JsonObject document)
     {
         document["status"] = new JsonObject();

@@ -10,7 +10,7 @@ namespace Ballast.ApiServer.Groups.Apps;
 /// <summary>What the kinds that make pods from a template check alike.</summary>
 internal static class WorkloadValidation
 {
-    /// <summary>Selector and template of a kind whose pods run for ever.</summary>
+    /// <summary>Selector and template of a kind whose pods run forever.</summary>
     /// <param name="spec">The kind's spec.</param>
     /// <param name="kind">As messages about its pods name it: for Deployments that is the ReplicaSet.</param>
     /// <param name="selecting">As messages about its selector do.</param>

@@ -7,8 +7,7 @@ namespace Ballast.ApiServer.Groups.Autoscaling;
 
 /// <summary>
 /// Between autoscaling/v2, in which autoscalers are stored, and v1, which knows one metric, the CPU's utilization. What v1 has no field for
-/// it keeps in annotations,
-/// so that a v1 client that reads and writes loses nothing.
+/// it keeps in annotations, so that a v1 client that reads and writes loses nothing.
 /// </summary>
 internal static class HorizontalPodAutoscalerConversion
 {
@@ -81,8 +80,9 @@ internal static class HorizontalPodAutoscalerConversion
             ["resource"] = new JsonObject { ["name"] = "cpu", [field] = value },
         };
 
-    /// <summary>Takes the list <paramref name="field"/> out: the first item that <paramref name="isOwn"/>, which v1 has a field for, and
-    /// the others.</summary>
+    /// <summary>
+    /// Takes the list <paramref name="field"/> out: the first item that <paramref name="isOwn"/>, which v1 has a field for, and the others.
+    /// </summary>
     private static JsonArray? Split(JsonObject parent, string field, Func<JsonObject, bool> isOwn, out JsonObject? own)
     {
         own = null;

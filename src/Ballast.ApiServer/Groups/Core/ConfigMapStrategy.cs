@@ -36,7 +36,7 @@ internal sealed class ConfigMapStrategy : ResourceStrategy
         Check(document);
     }
 
-    /// <summary>Once <c>immutable</c>, always, and the content with it.</summary>
+    /// <summary>Once <c>immutable</c> is set, neither it nor the content can change.</summary>
     public static void CheckImmutable(Field document, JsonObject old, params ReadOnlySpan<string> contents)
     {
         if (old.BoolAt("immutable") != true)

@@ -18,8 +18,10 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
 
     protected override void Check(Field document) => CheckSpec(document["spec"]);
 
-    /// <summary>A bound claim can be made larger and given another class of attributes; the binder fills in the volume. Everything else
-    /// stands.</summary>
+    /// <summary>
+    /// A bound claim can be made larger and given another class of attributes; the binder fills in the volume.
+    /// Everything else is immutable.
+    /// </summary>
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         Check(document);

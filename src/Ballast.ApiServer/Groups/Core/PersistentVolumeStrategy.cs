@@ -29,7 +29,7 @@ internal sealed class PersistentVolumeStrategy : ResourceStrategy
         if (!JsonNode.DeepEquals(PersistentVolumeValidation.Source(spec.Object), PersistentVolumeValidation.Source(before)))
             spec["persistentvolumesource"].Forbidden("spec.persistentvolumesource is immutable after creation");
         spec["volumeMode"].Immutable(before.Node("volumeMode"));
-        // Where it can be reached from may be said later, and then stands.
+        // Node affinity may be set later, and is then immutable.
         if (before.Has("nodeAffinity"))
             spec["nodeAffinity"].Immutable(before.Node("nodeAffinity"));
         if (before.Text("volumeAttributesClassName") is { Length: > 0 } && spec["volumeAttributesClassName"].IsEmpty)

@@ -5,8 +5,9 @@ using Ballast.ApiServer.Registry.Tables;
 
 namespace Ballast.ApiServer.Groups.Events;
 
-/// <summary>Events have two groups: core/v1, in which they are stored, and events.k8s.io/v1, which shows the same objects under newer
-/// names.</summary>
+/// <summary>
+/// Events have two groups: core/v1, in which they are stored, and events.k8s.io/v1, which shows the same objects under newer names.
+/// </summary>
 internal static class Events
 {
     private static readonly Column[] Columns =

@@ -103,7 +103,7 @@ internal static class FlowRules
             _ = IsSpecific(list, what);
     }
 
-    /// <summary>False where the list says <c>*</c>, which has to stand alone.</summary>
+    /// <summary>False if the list says <c>*</c>, which has to stand alone.</summary>
     private static bool IsSpecific(Field list, string what)
     {
         if (!list.Items.Any(i => i.Text == "*"))

@@ -56,7 +56,7 @@ internal static class ResourceFormats
             field.Invalid("a fully qualified name must be a domain and a name separated by a slash");
     }
 
-    /// <summary>What a driver is told, in its own words: an object of at most 10 KiB.</summary>
+    /// <summary>Driver-specific parameters: an object of at most 10 KiB.</summary>
     public static void OpaqueConfig(this Field config)
     {
         var opaque = config["opaque"];

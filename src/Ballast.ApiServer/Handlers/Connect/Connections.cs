@@ -4,7 +4,7 @@ using Ballast.ComponentBase.Serving;
 
 namespace Ballast.ApiServer.Handlers.Connect;
 
-/// <summary>The subresources that lead through this server to somewhere else.</summary>
+/// <summary>The subresources that this server proxies elsewhere.</summary>
 public sealed class Connections : IDisposable
 {
     private readonly KubeletConnection _kubelets;

@@ -5,11 +5,12 @@ using Ballast.ApiMachinery.Objects;
 namespace Ballast.ApiServer.Handlers.Connect;
 
 /// <summary>
-/// Makes the connections that clients' requests are passed on by. They lead to other hosts alone: what listens on this host's loopback or
-/// answers on its link trusts who comes from here. It is the address connected to that counts, whatever a name stands for at that moment.
+/// Opens connections for proxied requests, to other hosts only: loopback and link-local services trust traffic from this host. The check
+/// applies to the address actually dialled, whatever a name resolves to.
 /// </summary>
-/// <param name="own">Where this server is. At a loopback address all hosts of its cluster are on this machine, and loopback addresses are
-/// their own.</param>
+/// <param name="own">
+/// Where this server is. At a loopback address all hosts of its cluster are on this machine, and loopback addresses are their own.
+/// </param>
 internal sealed class ForwardConnections(IPAddress own)
 {
     /// <summary>For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>

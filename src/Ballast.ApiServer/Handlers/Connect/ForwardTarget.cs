@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace Ballast.ApiServer.Handlers.Connect;
 
 /// <summary>
-/// Where a request goes on to. Its parts are others' input: each is checked for what it is to be, so that none can turn into another part
-/// of the URL.
+/// The destination of a proxied request. Its parts are untrusted, so each is validated to keep it from spilling into
+/// another part of the URL.
 /// </summary>
 /// <param name="Scheme"><c>http</c> or <c>https</c>.</param>
 /// <param name="Host">An IP address or a DNS name.</param>
@@ -16,7 +16,7 @@ internal readonly record struct ForwardTarget(string Scheme, string Host, long P
 {
     /// <param name="path">Unescaped, without the leading slash.</param>
     /// <param name="query">What follows the path there.</param>
-    /// <exception cref="StatusException">BadRequest: the host or the port is none.</exception>
+    /// <exception cref="StatusException">BadRequest: the host or the port is invalid.</exception>
     public Uri Uri(string path, QueryString query)
     {
         if (!FieldFormats.IsHost(Host))

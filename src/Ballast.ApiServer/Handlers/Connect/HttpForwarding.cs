@@ -5,10 +5,10 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Ballast.ApiServer.Handlers.Connect;
 
-/// <summary>Passes a request on and its answer back, as they come: a log that is followed is seen line by line.</summary>
+/// <summary>Proxies a request and streams the response back, so that a followed log arrives line by line.</summary>
 internal static class HttpForwarding
 {
-    // What belongs to one connection, or to this server alone: a client's credentials are not the other side's to see.
+    // Hop-by-hop headers, and those meant only for this server: the backend must not see a client's credentials.
     private static readonly HashSet<string> NotPassedOn = new(StringComparer.OrdinalIgnoreCase)
     {
         "Host",
@@ -26,16 +26,17 @@ internal static class HttpForwarding
         "Accept-Encoding",
     };
 
-    // Who a request is made for. A pod that trusts what comes from here would believe them.
+    // Identity headers. A pod that trusts this server would believe them.
     private static readonly string[] Identities = ["Impersonate-", "X-Remote-"];
 
     /// <param name="http">Whose connections it takes.</param>
     /// <param name="context">The request, and where the answer goes.</param>
     /// <param name="target">Where to.</param>
-    /// <param name="refusal">Makes a Status of an answer that is not to be passed on; null where every answer is.</param>
+    /// <param name="refusal">Converts a response that must not be forwarded into a Status; null to forward all.</param>
     /// <param name="cancel">Ends both sides.</param>
-    /// <exception cref="StatusException">ServiceUnavailable: the other side cannot be reached; or what <paramref name="refusal"/>
-    /// made.</exception>
+    /// <exception cref="StatusException">
+    /// ServiceUnavailable: the other side cannot be reached; or what <paramref name="refusal"/> made.
+    /// </exception>
     public static async Task ForwardAsync(
         HttpMessageInvoker http,
         HttpContext context,

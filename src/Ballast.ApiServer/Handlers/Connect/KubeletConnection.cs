@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Handlers.Connect;
 
-/// <summary>How this server speaks to kubelets: where they are, and as whom it comes.</summary>
+/// <summary>How this server connects to kubelets: their addresses, and its own client identity.</summary>
 public sealed class KubeletConnection : IDisposable
 {
     private const int DefaultPort = 10250;
@@ -26,8 +26,9 @@ public sealed class KubeletConnection : IDisposable
     /// <param name="addressTypes"><c>--kubelet-preferred-address-types</c>, best first.</param>
     /// <param name="own">Where this server is.</param>
     /// <param name="clientCertificate">Shown to kubelets; null for none. Asked on every new connection.</param>
-    /// <param name="authorities">What kubelets' certificates are verified against; null where they are not. Asked on every new
-    /// connection.</param>
+    /// <param name="authorities">
+    /// What kubelets' certificates are verified against; null if they are not. Asked on every new connection.
+    /// </param>
     public KubeletConnection(
         IResourceCatalog catalog,
         IReadOnlyList<string> addressTypes,
@@ -45,7 +46,7 @@ public sealed class KubeletConnection : IDisposable
                 UseProxy = false,
                 ConnectTimeout = TimeSpan.FromSeconds(10),
                 ConnectCallback = new ForwardConnections(own).ConnectAsync,
-                // A renewed certificate is shown to kubelets long before the one before it ends.
+                // Kubelets see a renewed certificate long before the old one expires.
                 PooledConnectionLifetime = TimeSpan.FromMinutes(5),
                 SslOptions = new SslClientAuthenticationOptions
                 {
@@ -60,13 +61,15 @@ public sealed class KubeletConnection : IDisposable
         );
     }
 
-    /// <summary>Sends a request to the kubelet of <paramref name="node"/>, and answers with what it answers, if not with what
-    /// <paramref name="refusal"/> makes of it.</summary>
+    /// <summary>
+    /// Sends a request to the kubelet of <paramref name="node"/>, and answers with what it answers, if not with what
+    /// <paramref name="refusal"/> makes of it.
+    /// </summary>
     /// <param name="context">The request, and where the answer goes.</param>
     /// <param name="node">Its name.</param>
     /// <param name="path">The kubelet's, unescaped, without the leading slash.</param>
     /// <param name="query">What follows the path there.</param>
-    /// <param name="refusal">Null where every answer is passed on.</param>
+    /// <param name="refusal">Null if every answer is passed on.</param>
     /// <param name="cancel">Ends both sides.</param>
     /// <exception cref="StatusException">NotFound: no such node. ServiceUnavailable: it cannot be reached.</exception>
     public async Task ForwardAsync(
@@ -101,9 +104,7 @@ public sealed class KubeletConnection : IDisposable
         return new("https", address, port);
     }
 
-    /// <summary>
-    /// A node can give any address for its own: also one where this server's certificate opens other doors than a kubelet's.
-    /// </summary>
+    /// <summary>A node can claim any address, including one where this server's certificate grants more than kubelet access.</summary>
     private static bool IsApiServer(X509Certificate2 presented) =>
         presented.MatchesHostname(ApiServerName, allowWildcards: false, allowCommonName: false);
 

@@ -31,7 +31,7 @@ internal sealed class PodLog(IResourceCatalog catalog, KubeletConnection kubelet
         var container = ContainerOf(pod, context.Request.Query["container"].ToString());
         if ((pod["spec"] as JsonObject)?.StringAt("nodeName") is not { Length: > 0 } node)
         {
-            // No kubelet has it yet: there is nothing to say, and nothing wrong.
+            // No kubelet has the pod yet, so there is no log. That is not an error.
             context.Response.ContentType = "text/plain";
             return;
         }

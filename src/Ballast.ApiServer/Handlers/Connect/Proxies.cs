@@ -31,7 +31,7 @@ internal sealed class PodProxy(IResourceCatalog catalog, HttpMessageInvoker http
         await HttpForwarding.ForwardAsync(http, context, to.Uri(path, context.Request.QueryString), null, cancel);
     }
 
-    /// <summary>A number, or the name of one of the pod's ports; where none is asked for, the pod's first.</summary>
+    /// <summary>A number, or the name of one of the pod's ports; if none is asked for, the pod's first.</summary>
     internal static long PortOf(JsonObject pod, string asked)
     {
         if (long.TryParse(asked, NumberStyles.None, CultureInfo.InvariantCulture, out var number))

@@ -26,7 +26,7 @@ internal static class Cells
     /// <summary>A <c>LabelSelector</c> in the syntax of the query parameter.</summary>
     public static string Selector(JsonObject? selector) => OrNone(SelectorText(selector));
 
-    /// <summary>As <see cref="Selector"/>; empty where it selects everything.</summary>
+    /// <summary>Like <see cref="Selector"/>; empty if it selects everything.</summary>
     public static string SelectorText(JsonObject? selector)
     {
         var exact = (selector.Object("matchLabels") ?? []).Select(l => (l.Key, Text: $"{l.Key}={Scalar(l.Value)}"));

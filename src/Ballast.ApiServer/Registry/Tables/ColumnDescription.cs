@@ -4,8 +4,9 @@ namespace Ballast.ApiServer.Registry.Tables;
 
 internal static class ColumnDescription
 {
-    /// <summary>The sentence <paramref name="doc"/> is, or the documentation of the field it names below
-    /// <paramref name="schemaName"/>.</summary>
+    /// <summary>
+    /// The sentence <paramref name="doc"/> is, or the documentation of the field it names below <paramref name="schemaName"/>.
+    /// </summary>
     public static string Read(string schemaName, string doc)
     {
         if (doc.Contains(' ', StringComparison.Ordinal))

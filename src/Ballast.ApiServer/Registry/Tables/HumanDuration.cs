@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Ballast.ApiServer.Registry.Tables;
 
-/// <summary>Ages as kubectl's users know them: two figures at most, the second left out where it is zero or no longer matters.</summary>
+/// <summary>Ages as kubectl's users know them: two figures at most, the second left out if it is zero or no longer matters.</summary>
 internal static class HumanDuration
 {
     public static string Format(TimeSpan duration)

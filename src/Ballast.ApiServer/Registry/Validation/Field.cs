@@ -7,9 +7,8 @@ namespace Ballast.ApiServer.Registry.Validation;
 
 /// <summary>
 /// A value of an object under validation, with its path and the list that its errors go to. A kind's validation walks down with the indexer
-/// and says of
-/// each field what it must be: <c>spec["replicas"].NonNegative()</c>. A check on a value that is absent passes; <see cref="Required"/> asks
-/// for presence.
+/// and says of each field what it must be: <c>spec["replicas"].NonNegative()</c>. A check on a value that is absent passes;
+/// <see cref="Required"/> asks for presence.
 /// </summary>
 internal readonly record struct Field(JsonNode? Value, FieldPath Path, FieldErrors Errors)
 {
@@ -20,7 +19,7 @@ internal readonly record struct Field(JsonNode? Value, FieldPath Path, FieldErro
 
     public JsonObject? Object => Value as JsonObject;
 
-    /// <summary>The empty string where it is absent.</summary>
+    /// <summary>The empty string if it is absent.</summary>
     public string Text => Value is JsonValue value && value.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : "";
 
     public long? Number =>
@@ -89,7 +88,7 @@ internal readonly record struct Field(JsonNode? Value, FieldPath Path, FieldErro
 
     public void Missing(string detail = "") => Errors.Add(FieldError.Required(Path, detail));
 
-    /// <summary>True where it is there and not empty; else that is an error.</summary>
+    /// <summary>True if it is there and not empty; else that is an error.</summary>
     public bool Required(string detail = "")
     {
         if (!IsEmpty)
@@ -105,7 +104,7 @@ internal readonly record struct Field(JsonNode? Value, FieldPath Path, FieldErro
             Errors.Add(FieldError.NotSupported(Path, Value, supported));
     }
 
-    /// <summary>As <see cref="OneOf"/>, and present.</summary>
+    /// <summary>Like <see cref="OneOf"/>, and present.</summary>
     public void RequiredOneOf(params string[] supported)
     {
         if (Required())
@@ -156,7 +155,7 @@ internal readonly record struct Field(JsonNode? Value, FieldPath Path, FieldErro
             Invalid(detail);
     }
 
-    /// <summary>Each item, a text, stands once.</summary>
+    /// <summary>Requires the string items to be unique.</summary>
     public void UniqueTexts()
     {
         var seen = new HashSet<string>();
@@ -167,7 +166,7 @@ internal readonly record struct Field(JsonNode? Value, FieldPath Path, FieldErro
         }
     }
 
-    /// <summary>Each of the items' <paramref name="key"/> stands once.</summary>
+    /// <summary>Requires each item's <paramref name="key"/> to be unique.</summary>
     public void UniqueItems(string key)
     {
         var seen = new HashSet<string>();

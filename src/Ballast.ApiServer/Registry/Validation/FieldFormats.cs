@@ -159,7 +159,7 @@ internal static partial class FieldFormats
             field.Invalid("must not be greater than 100%");
     }
 
-    /// <summary>A quantity that is not negative. Null where it is none.</summary>
+    /// <summary>A quantity that is not negative. Null if it is not a quantity.</summary>
     public static Quantity? NonNegativeQuantity(this Field field)
     {
         if (field.AnyQuantity() is not { } quantity)

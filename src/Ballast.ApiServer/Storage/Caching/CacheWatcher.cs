@@ -4,9 +4,8 @@ using System.Threading.Channels;
 namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
-/// One watch of a cache: what there was when it began, then what is queued for it. The queue is bounded; when it is full the watch ends,
-/// and nobody
-/// else notices.
+/// One watch on a cache: the initial state, then queued events. The queue is bounded. When it fills up the watch is closed, without
+/// affecting other watchers.
 /// </summary>
 internal sealed class CacheWatcher(WatchQuery query, long version, Snapshot.Range? initial, IReadOnlyList<Change> backlog)
 {
@@ -20,10 +19,10 @@ internal sealed class CacheWatcher(WatchQuery query, long version, Snapshot.Rang
 
     public bool WantsBookmarks => query.Bookmarks;
 
-    /// <summary>False where the queue is full.</summary>
+    /// <summary>False if the queue is full.</summary>
     public bool TryQueue(Change change) => _queue.Writer.TryWrite(new Delivery(change, change.Version));
 
-    /// <summary>Left out where the queue is full: there is enough to read.</summary>
+    /// <summary>Skipped if the queue is full, since the watcher has enough to read.</summary>
     public void QueueBookmark(long at) => _queue.Writer.TryWrite(new Delivery(null, at));
 
     /// <summary>Ends the watch after what is queued; null: without an error.</summary>
@@ -50,7 +49,7 @@ internal sealed class CacheWatcher(WatchQuery query, long version, Snapshot.Rang
         {
             while (_queue.Reader.TryRead(out var delivery))
             {
-                // What is not newer than the start: the watch asked to begin later than the cache was.
+                // Skip events at or before the start revision, which may have been ahead of the cache.
                 if (delivery.Change is null && delivery.Version >= version)
                     yield return new WatchEvent(WatchEventType.Bookmark, null, delivery.Version);
                 else if (

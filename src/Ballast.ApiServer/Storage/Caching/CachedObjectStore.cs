@@ -3,10 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
-/// The objects of one resource, read from memory and written to etcd. A linearizable read asks etcd only for its revision, together with
-/// all others that ask
-/// at that moment, and waits until the cache has reached it. What memory cannot answer (old revisions, a cache that is not filled) etcd
-/// does.
+/// The objects of one resource, read from memory and written to etcd. A linearizable read asks etcd only for its revision, in one call
+/// shared with concurrent readers, and waits until the cache has reached it. Reads that the cache cannot serve (old revisions, cache not
+/// yet filled) go to etcd.
 /// </summary>
 internal sealed class CachedObjectStore(
     EtcdObjectStore etcd,
@@ -20,7 +19,7 @@ internal sealed class CachedObjectStore(
     /// <summary>How long a read waits for the cache to reach a revision.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    /// <summary>The same where etcd would have to send one object only.</summary>
+    /// <summary>The same, for single-object reads.</summary>
     private static readonly TimeSpan PatienceForOne = TimeSpan.FromMilliseconds(250);
 
     public long Revision => Math.Max(feed.Revision, cache.Current.Version);
@@ -119,7 +118,7 @@ internal sealed class CachedObjectStore(
         }
     }
 
-    /// <summary>Waits until the cache is as new as etcd was at some moment of the call; false where that takes too long.</summary>
+    /// <summary>Waits until the cache is as new as etcd was at some moment of the call; false if that takes too long.</summary>
     private async ValueTask<bool> CatchUpAsync(TimeSpan patience, CancellationToken cancel)
     {
         var revision = await CurrentRevisionAsync(cancel);

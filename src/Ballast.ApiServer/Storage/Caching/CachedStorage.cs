@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Storage.Caching;
 
-/// <summary>A server's storage: etcd, one watch on it, and a cache a resource. Starts at once; disposing ends every watch.</summary>
+/// <summary>A server's storage: etcd, one watch on it, and one cache per resource. Starts at once; disposing ends every watch.</summary>
 public sealed partial class CachedStorage : IStorage
 {
     private static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
@@ -31,9 +31,9 @@ public sealed partial class CachedStorage : IStorage
     /// <param name="etcd">The caller's to dispose of, after this.</param>
     /// <param name="root">What every key starts with: <c>/registry/</c>.</param>
     /// <param name="compactionInterval">How often old revisions are dropped; zero for never.</param>
-    /// <param name="metrics">Where the figures go.</param>
+    /// <param name="metrics">Receives the metrics.</param>
     /// <param name="time">For intervals and waits.</param>
-    /// <param name="logs">For what operators should know.</param>
+    /// <param name="logs">For operator-facing logs.</param>
     public CachedStorage(
         EtcdClient etcd,
         string root,
@@ -69,7 +69,7 @@ public sealed partial class CachedStorage : IStorage
         );
     }
 
-    /// <summary>Fails when a part of the storage does, which then is not to be used any more; never completes otherwise.</summary>
+    /// <summary>Faults when a part of the storage fails, after which it must not be used. Never completes otherwise.</summary>
     public Task Failed => _failed.Task;
 
     public IRawStore Raw { get; }
@@ -178,7 +178,7 @@ public sealed partial class CachedStorage : IStorage
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // the storage was disposed of
+            // the storage was disposed
         }
     }
 
@@ -204,7 +204,7 @@ public sealed partial class CachedStorage : IStorage
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // as asked
+            // Cancellation was requested.
         }
         catch (Exception e)
         {

@@ -1,7 +1,7 @@
 namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
-/// The last changes of one resource, for watches that start in the past. Holds those of the last <see cref="Kept"/>, but never fewer than
+/// The last changes of one resource, for watches that start in the past. Holds the last <see cref="Kept"/>, but never fewer than
 /// <see cref="Fewest"/>, and beyond those never more than <see cref="MostBytes"/>. Guarded by its owner.
 /// </summary>
 internal sealed class EventWindow(TimeProvider time)

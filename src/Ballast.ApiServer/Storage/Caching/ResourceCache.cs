@@ -4,8 +4,7 @@ namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
 /// One resource in memory: the objects, the last changes, the watchers. It is filled by a list, and from then on the feed applies every
-/// change; changes
-/// that come before the list is there are kept until it is. Writes come from the feed alone; reads never wait for them.
+/// change; changes that come before the list is there are kept until it is. Writes come from the feed alone; reads never wait for them.
 /// </summary>
 internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, TimeProvider time)
 {
@@ -35,7 +34,7 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
         }
     }
 
-    /// <summary>Starts anew: what is here may have missed changes. From now on changes are kept for <see cref="TryJoin"/>.</summary>
+    /// <summary>Resets the cache, which may have missed changes. From now on changes are buffered for <see cref="TryJoin"/>.</summary>
     public void Restart(object epoch)
     {
         lock (_gate)
@@ -51,7 +50,7 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
         }
     }
 
-    /// <summary>Takes up a list that was begun after <see cref="Restart"/>; false where there was another restart since.</summary>
+    /// <summary>Installs a list that was started after <see cref="Restart"/>; false if there was another restart since.</summary>
     public bool TryJoin(ObjectList list, object epoch)
     {
         lock (_gate)
@@ -114,7 +113,7 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
         return previous is null ? null : new Change(previous.AtVersion(e.KeyValue.ModRevision), previous, IsDelete: true);
     }
 
-    /// <summary>To those who watch everything, the namespace, or the one object.</summary>
+    /// <summary>Notifies the watchers of the whole resource, of the namespace and of the single object.</summary>
     private void Dispatch(Change change)
     {
         var key = change.Object.Key;
@@ -156,7 +155,7 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
             watcher.QueueBookmark(Math.Max(version, _state.Version));
     }
 
-    /// <summary>A watcher that misses nothing after its start; null where the cache is not filled.</summary>
+    /// <summary>A watcher that misses nothing after its start; null if the cache is not filled.</summary>
     /// <param name="query">What to watch.</param>
     /// <param name="feedRevision">The feed's revision, read before the call.</param>
     /// <exception cref="StorageException"><see cref="StorageError.Compacted"/>.</exception>
@@ -182,7 +181,7 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
         }
     }
 
-    /// <summary>What is remembered of one key; null where changes since <paramref name="after"/> may be forgotten.</summary>
+    /// <summary>What is remembered of one key; null if changes since <paramref name="after"/> may be forgotten.</summary>
     public IReadOnlyList<KeyChange>? ChangesOf(string key, long after)
     {
         lock (_gate)
@@ -226,6 +225,6 @@ internal sealed class ResourceCache(string root, ResourceCacheMetrics metrics, T
 
     /// <param name="Objects">The objects.</param>
     /// <param name="Version">The revision of the last change among them, or of the list they came from.</param>
-    /// <param name="IsFilled">Whether they are all, and kept up to date.</param>
+    /// <param name="IsFilled">Whether the objects are complete and being kept up to date.</param>
     internal sealed record State(Snapshot Objects, long Version, bool IsFilled);
 }

@@ -3,7 +3,7 @@ using Prometheus;
 
 namespace Ballast.ApiServer.Storage.Caching;
 
-/// <summary>One resource's share of the watch cache's figures.</summary>
+/// <summary>The watch cache metrics of one resource.</summary>
 internal sealed class ResourceCacheMetrics(StorageMetrics metrics, GroupResource resource)
 {
     private readonly Counter.Child _received = metrics.EventsReceived.WithLabels(resource.Group, resource.Resource);

@@ -1,6 +1,6 @@
 namespace Ballast.ApiServer.Storage.Caching;
 
-/// <summary>The revision that every cache has reached, and those who wait for a later one. Safe for concurrent use.</summary>
+/// <summary>The revision that every cache has reached, and the callers waiting for a later one. Safe for concurrent use.</summary>
 internal sealed class RevisionClock(TimeProvider time)
 {
     private readonly Lock _gate = new();

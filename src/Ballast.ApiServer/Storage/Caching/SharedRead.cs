@@ -1,10 +1,8 @@
 namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
-/// One read for all who ask at the same time. Whoever asks gets the answer of a read that began after they asked: never one that was
-/// already under
-/// way. At most one read is under way. When it fails, those who already wait for the next fail with it: etcd was asked just now. Whoever
-/// asks later has another read.
+/// Coalesces concurrent reads. Each caller gets the result of a read that started after its call, never one already in flight. At most one
+/// read runs at a time. If it fails, callers queued for the next read fail too, since etcd was just tried. Later callers get a new read.
 /// </summary>
 internal sealed class SharedRead<T>(Func<Task<T>> read)
 {
@@ -16,7 +14,7 @@ internal sealed class SharedRead<T>(Func<Task<T>> read)
     {
         lock (_gate)
         {
-            // What has failed before says nothing of now.
+            // An earlier failure says nothing about the current state.
             _next ??= ReadAfterAsync(_running is { IsCompleted: false } ? _running : null);
             return _next.WaitAsync(cancel);
         }
@@ -34,7 +32,7 @@ internal sealed class SharedRead<T>(Func<Task<T>> read)
         {
             lock (_gate)
             {
-                // Whoever asks from here on is too late for this read.
+                // Callers from here on are too late for this read.
                 _running = _next;
                 _next = null;
             }

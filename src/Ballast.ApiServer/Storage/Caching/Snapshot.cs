@@ -4,8 +4,7 @@ namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
 /// Objects in key order, immutable. A change copies one chunk of at most <see cref="MostInChunk"/> references and the list of chunks;
-/// readers keep what they
-/// have, without locks.
+/// readers keep what they have, without locks.
 /// </summary>
 internal sealed class Snapshot
 {
@@ -38,7 +37,7 @@ internal sealed class Snapshot
         return at.Chunk < _chunks.Length && _chunks[at.Chunk][at.Index].Key == key ? _chunks[at.Chunk][at.Index] : null;
     }
 
-    /// <summary>With <paramref name="added"/> in the place of what had its key, if anything had.</summary>
+    /// <summary>A copy with <paramref name="added"/>, replacing any object with the same key.</summary>
     public Snapshot With(StoredObject added)
     {
         if (_chunks.Length == 0)
@@ -75,7 +74,7 @@ internal sealed class Snapshot
         StoredObject[] shrunk = [.. chunk.AsSpan(0, at.Index), .. chunk.AsSpan(at.Index + 1)];
         if (shrunk.Length == 0)
             return new Snapshot(WithChunks(at.Chunk, 1), Count - 1);
-        // Small neighbours become one, so that deletions do not leave many chunks of few.
+        // Merge small neighbours, so that deletions do not leave many tiny chunks.
         if (at.Chunk + 1 < _chunks.Length && shrunk.Length + _chunks[at.Chunk + 1].Length <= MostInChunk / 2)
             return new Snapshot(WithChunks(at.Chunk, 2, [.. shrunk, .. _chunks[at.Chunk + 1]]), Count - 1);
         return new Snapshot(WithChunks(at.Chunk, 1, shrunk), Count - 1);
@@ -93,7 +92,7 @@ internal sealed class Snapshot
     private StoredObject[][] WithChunks(int at, int removed, params ReadOnlySpan<StoredObject[]> inserted) =>
         [.. _chunks.AsSpan(0, at), .. inserted, .. _chunks.AsSpan(at + removed)];
 
-    /// <summary>Where the first object is whose key is not before <paramref name="key"/>.</summary>
+    /// <summary>The position of the first object whose key is not before <paramref name="key"/>.</summary>
     private Position LowerBound(string key)
     {
         int low = 0,
@@ -127,8 +126,9 @@ internal sealed class Snapshot
         public bool IsBefore(Position other) => Chunk < other.Chunk || (Chunk == other.Chunk && Index < other.Index);
     }
 
-    /// <summary>A part of a snapshot, not copied. <paramref name="to"/>, the first that is not in it, is not before
-    /// <paramref name="from"/>.</summary>
+    /// <summary>
+    /// A part of a snapshot, not copied. <paramref name="to"/>, the first that is not in it, is not before <paramref name="from"/>.
+    /// </summary>
     public readonly struct Range(StoredObject[][] chunks, Position from, Position to)
     {
         public int Count

@@ -5,9 +5,8 @@ namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
 /// The one etcd watch of a server. It watches every key, not only those below <c>/registry/</c>: each revision of etcd then shows up here,
-/// so that the
-/// revision of the last event is the revision every cache has reached, also those of resources that nobody changes. (etcd's progress
-/// notifications are not used for that: before 3.4.25 and 3.5.8 they can overtake events.)
+/// so that the revision of the last event is the revision every cache has reached, also those of resources that nobody changes. (etcd's
+/// progress notifications are not used for that: before 3.4.25 and 3.5.8 they can overtake events.)
 /// </summary>
 internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, TimeProvider time, ILogger<WatchFeed> log)
 {
@@ -51,8 +50,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
 
     /// <summary>
     /// etcd was found at <paramref name="revision"/>, though it had been seen at <paramref name="seen"/> before: its data was replaced by
-    /// older data, and
-    /// everything here is wrong. No read is answered from it any more; the watch begins anew and has the caches filled.
+    /// older data, and everything here is wrong. No read is answered from it any more; the watch restarts and the caches are refilled.
     /// </summary>
     public void ReportReplacedData(long revision, long seen)
     {
@@ -90,7 +88,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
             }
             catch (Exception e) when (!stop.IsCancellationRequested)
             {
-                // Nothing that a member or its connection does may leave the caches standing still.
+                // No member or connection failure may stall the caches.
                 NotReadyBecause = e.Message;
                 LogFailed(e);
                 await Task.Delay(Pause, time, stop);
@@ -103,7 +101,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         }
     }
 
-    /// <summary>Goes on from the last revision seen, until the watch tells nothing though etcd goes on.</summary>
+    /// <summary>Resumes from the last revision seen and runs until the watch stalls while etcd advances.</summary>
     private async Task FollowAsync(CancellationToken restart)
     {
         using var stalled = CancellationTokenSource.CreateLinkedTokenSource(restart);
@@ -125,9 +123,8 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
     }
 
     /// <summary>
-    /// A member that answers can still keep a watch waiting (3.4 does, where large reads fill the connection). Stalled is a watch that did
-    /// not move for a whole
-    /// interval, though etcd was ahead of it at the interval's start.
+    /// A member that answers can still keep a watch waiting (3.4 does, when large reads fill the connection). A watch is stalled if it did
+    /// not advance for a whole interval, though etcd was ahead of it at the interval's start.
     /// </summary>
     private async Task CancelWhenStalledAsync(CancellationTokenSource stalled)
     {
@@ -177,8 +174,10 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         NeedsFilling(cache, epoch);
     }
 
-    /// <summary>Each revision's changes go to each cache at once, so that no reader sees half a transaction (an expired lease removes many
-    /// keys in one).</summary>
+    /// <summary>
+    /// Each revision's changes go to each cache at once, so that no reader sees half a transaction (an expired lease
+    /// removes many keys in one).
+    /// </summary>
     private void Dispatch(EtcdEventBatch batch)
     {
         var caches = _caches;
@@ -211,8 +210,9 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         }
     }
 
-    /// <summary>The cache with the longest root that the key starts with: <c>/registry/services/specs/</c> before
-    /// <c>/registry/services/</c>.</summary>
+    /// <summary>
+    /// The cache with the longest root that the key starts with: <c>/registry/services/specs/</c> before <c>/registry/services/</c>.
+    /// </summary>
     private static ResourceCache? CacheOf(EtcdEvent e, Dictionary<string, ResourceCache> caches)
     {
         var key = e.KeyValue.Key.AsSpan();

@@ -11,7 +11,7 @@ internal static class LimitRangeItem
     /// <param name="item">With <c>min</c>, <c>max</c> and <c>maxLimitRequestRatio</c>.</param>
     /// <param name="requests">What is requested.</param>
     /// <param name="limits">What it is limited to; null for things without limits, which a maximum then holds by their request.</param>
-    /// <returns>What is wrong, in upstream's words.</returns>
+    /// <returns>What is wrong, in upstream's wording.</returns>
     public static IEnumerable<string> Check(
         JsonObject item,
         IReadOnlyDictionary<string, Quantity> requests,

@@ -4,8 +4,9 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins.LimitRanger;
 
-/// <summary>Containers without requests and limits get the namespace's, and nothing may be smaller or larger than its LimitRanges
-/// say.</summary>
+/// <summary>
+/// Containers without requests and limits get the namespace's, and nothing may be smaller or larger than its LimitRanges say.
+/// </summary>
 internal sealed class LimitRanger(AdmissionObjects objects) : IMutatingAdmission, IValidatingAdmission
 {
     private const string Annotation = "kubernetes.io/limit-ranger";

@@ -7,9 +7,8 @@ using Ballast.ApiServer.Registry;
 namespace Ballast.ApiServer.Admission.Plugins.NodeRestriction;
 
 /// <summary>
-/// Keeps a kubelet to its own node: what the Node authorizer lets it write, it may only write about itself and the pods bound to it. A node
-/// taken over must not
-/// be able to draw the workloads of others to itself.
+/// Restricts a kubelet to its own node: what the Node authorizer lets it write, it may only write about itself and the pods bound to it. A
+/// compromised node must not be able to draw the workloads of others to itself.
 /// </summary>
 internal sealed class NodeRestriction(AdmissionObjects objects, IAuthorizer authorizer) : IValidatingAdmission
 {

@@ -6,8 +6,8 @@ using Ballast.ApiServer.Registry;
 namespace Ballast.ApiServer.Admission.Plugins.NodeRestriction;
 
 /// <summary>
-/// For whom a kubelet may have tokens made: for those that the pod's volumes name, or the drivers of these volumes. A node taken over
-/// must not be able to speak for its pods' service accounts to everybody who trusts this cluster. The verb
+/// The audiences that a kubelet may request tokens for: those that the pod's volumes name, or the drivers of these volumes. A compromised
+/// node must not be able to speak for its pods' service accounts to everyone who trusts this cluster. The verb
 /// <c>request-serviceaccounts-token-audience</c> allows a node more.
 /// </summary>
 internal sealed class TokenAudience(AdmissionObjects objects, IAuthorizer authorizer)

@@ -13,7 +13,7 @@ namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 /// <param name="IsIn">Whether a quota with these scopes is about it.</param>
 internal sealed record ObjectUsage(Func<string, bool> Tracks, IReadOnlyDictionary<string, Quantity> Amounts, Func<Scopes, bool> IsIn)
 {
-    /// <summary>What the object must say, and does not, where a quota has these names; null where nothing is missing.</summary>
+    /// <summary>What the object must say, and does not, if a quota has these names; null if nothing is missing.</summary>
     public Func<IReadOnlyCollection<string>, string?> Missing { get; private init; } = _ => null;
 
     public static ObjectUsage Of(GroupResource resource, JsonObject document, DateTime now)

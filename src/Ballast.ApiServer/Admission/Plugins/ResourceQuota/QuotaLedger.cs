@@ -4,8 +4,8 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 
 /// <summary>
-/// Charges writes to the quotas of their namespace. Those that come while others are being decided are decided together next: one write of
-/// a quota for many, and no races but those with other servers.
+/// Charges writes to the quotas of their namespace. Writes that arrive during a decision form the next batch, which needs one quota update
+/// and races only with other servers.
 /// </summary>
 internal sealed class QuotaLedger(AdmissionObjects objects, TimeProvider time)
 {
@@ -26,7 +26,7 @@ internal sealed class QuotaLedger(AdmissionObjects objects, TimeProvider time)
             else
             {
                 _waiting[ns] = [charge];
-                // The work is for many: it must not end with the first one's request.
+                // The batch serves many requests, so it must not be cancelled with the first.
                 using (ExecutionContext.SuppressFlow())
                     _ = Task.Run(() => WorkAsync(ns), CancellationToken.None);
             }
@@ -78,7 +78,7 @@ internal sealed class QuotaLedger(AdmissionObjects objects, TimeProvider time)
             var lost = await WriteAsync(quotas.Where(q => q.IsChanged), cancel);
             if (lost.Count == 0)
                 break;
-            // Somebody else wrote these meanwhile; the others have taken the charges already.
+            // Someone else wrote these meanwhile; the others have taken the charges already.
             quotas = [.. (await ReadAsync(ns, cancel)).Where(q => lost.Contains(q.Name))];
         }
         charges.ForEach(c => c.Allow());

@@ -2,12 +2,12 @@ using k8s.Models;
 
 namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 
-/// <summary>Where a quota limits CPU or memory, each container must say how much it wants, unless its pod does for all.</summary>
+/// <summary>If a quota limits CPU or memory, each container must say how much it wants, unless its pod does for all.</summary>
 internal static class RequiredResources
 {
     private static readonly HashSet<string> Required = ["cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"];
 
-    /// <summary>In upstream's words; null where nothing is missing.</summary>
+    /// <summary>In upstream's wording; null if nothing is missing.</summary>
     public static string? Missing(V1PodSpec pod, IEnumerable<string> limited)
     {
         if (pod.Resources is { } all && (all.Requests?.Count > 0 || all.Limits?.Count > 0))

@@ -5,8 +5,8 @@ using Ballast.ApiServer.Registry;
 namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 
 /// <summary>
-/// No namespace gets more than its ResourceQuotas allow. What a write takes is in their status before it is made, so that all servers
-/// together keep to them. What was taken for a write that then failed, the controller's next count gives back.
+/// No namespace gets more than its ResourceQuotas allow. Usage is charged to their status before the write, so the limits hold across all
+/// servers. The controller's next recount releases charges for failed writes.
 /// </summary>
 internal sealed class ResourceQuota(AdmissionObjects objects, TimeProvider time) : IValidatingAdmission
 {

@@ -18,15 +18,15 @@ internal sealed class CustomResourceRules
 
     private readonly Lazy<RuleTree?> _rules;
 
-    // A request may end before it has compiled them. The next one begins anew.
+    // A request may end before it has compiled them. The next one begins again.
     private CustomResourceRules(Schema schema) => _rules = new(() => RuleTree.Of(schema), LazyThreadSafetyMode.PublicationOnly);
 
-    /// <summary>Null where the schema has no rules.</summary>
+    /// <summary>Null if the schema has no rules.</summary>
     public static CustomResourceRules? Of(Schema schema) => RuleTree.HasRules(schema) ? new(schema) : null;
 
-    /// <param name="found">What is wrong by the schema. Rules rely on types and limits: where those are not kept, none is checked.</param>
+    /// <param name="found">What is wrong by the schema. Rules rely on types and limits: if those are not kept, none is checked.</param>
     /// <param name="document">The object.</param>
-    /// <param name="old">As it was; null where it is new.</param>
+    /// <param name="old">As it was; null if it is new.</param>
     /// <returns>All that is wrong.</returns>
     public IEnumerable<FieldError> Validate(IEnumerable<FieldError> found, JsonObject document, JsonObject? old)
     {

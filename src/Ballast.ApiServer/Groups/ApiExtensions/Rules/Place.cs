@@ -12,13 +12,13 @@ internal sealed class Place
     private readonly Place? _around;
     private readonly JsonElement? _before;
 
-    /// <summary>Items that are known by their position alone are the same for what was wrong before, and not for <c>oldSelf</c>.</summary>
+    /// <summary>Items identified only by position are correlated for ratcheting, but not for <c>oldSelf</c>.</summary>
     private readonly bool _isComparable;
     private bool? _isUnchanged;
     private Dictionary<string, JsonElement>? _fieldsBefore;
 
     /// <param name="value">The object, or a part of one.</param>
-    /// <param name="before">As it was; null where it is new.</param>
+    /// <param name="before">As it was; null if it is new.</param>
     /// <param name="path">Of the value.</param>
     public Place(JsonElement value, JsonElement? before, FieldPath path)
         : this(value, before, path, isComparable: true, null) { }
@@ -30,10 +30,10 @@ internal sealed class Place
 
     public FieldPath Path { get; }
 
-    /// <summary>What <c>oldSelf</c> is; null where there is no such thing.</summary>
+    /// <summary>What <c>oldSelf</c> is; null if there is no such thing.</summary>
     public JsonElement? Before => _isComparable && _before is { ValueKind: not JsonValueKind.Null } ? _before : null;
 
-    /// <summary>The value is what it was. Where it cannot be told which it was: all around it is.</summary>
+    /// <summary>The value is unchanged or, if it cannot be correlated, its enclosing value is.</summary>
     public bool IsUnchanged =>
         _isUnchanged ??= _before is { } before ? JsonElement.DeepEquals(Value, before) : _around is { IsUnchanged: true };
 
@@ -73,7 +73,7 @@ internal sealed class Place
         return Find(_fieldsBefore, name);
     }
 
-    /// <summary>What tells an item of a list map from the others; null where it lacks a key.</summary>
+    /// <summary>What tells an item of a list map from the others; null if it lacks a key.</summary>
     private static string? Identity(JsonElement item, Schema list)
     {
         if (item.ValueKind != JsonValueKind.Object)

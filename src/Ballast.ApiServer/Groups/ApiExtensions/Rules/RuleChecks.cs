@@ -69,7 +69,7 @@ internal static class RuleChecks
     private static bool HasLineBreak(string text) => text.AsSpan().ContainsAny('\n', '\r');
 
     /// <summary>Where a schema stands among the others.</summary>
-    /// <param name="MaxCount">How many values an object can have there; null where no limit says it.</param>
+    /// <param name="MaxCount">How many values an object can have there; null if no limit says it.</param>
     /// <param name="Uncorrelatable">The list around it whose items cannot be told from each other, if there is one.</param>
     private sealed record Context(ulong? MaxCount, FieldPath? Uncorrelatable)
     {

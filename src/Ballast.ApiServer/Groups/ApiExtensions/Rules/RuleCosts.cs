@@ -14,7 +14,7 @@ internal sealed class RuleCosts
     private readonly List<(Field Expression, ulong Cost)> _expensive = [];
     private CelEstimate _total;
 
-    /// <param name="expression">Gets the error where it is too expensive.</param>
+    /// <param name="expression">Gets the error if it is too expensive.</param>
     /// <param name="what">The cost, as messages have it.</param>
     /// <param name="cost">In all the places that an object can have for the value.</param>
     public void Add(Field expression, string what, ulong cost)

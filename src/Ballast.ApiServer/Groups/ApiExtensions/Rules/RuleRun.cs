@@ -10,8 +10,7 @@ using Prometheus;
 namespace Ballast.ApiServer.Groups.ApiExtensions.Rules;
 
 /// <summary>
-/// Holds an object to its rules, with upstream's budget and words. What an update leaves as it was is not refused for a rule that is newer
-/// than it.
+/// Validates an object against its rules, with upstream's cost budget and messages. Values that an update leaves unchanged are ratcheted.
 /// </summary>
 internal sealed class RuleRun
 {
@@ -29,7 +28,7 @@ internal sealed class RuleRun
 
     /// <param name="rules">Of the value.</param>
     /// <param name="value">A custom resource, or a part of one.</param>
-    /// <param name="old">As it was; null where it is new.</param>
+    /// <param name="old">As it was; null if it is new.</param>
     /// <param name="path">Of the value.</param>
     public static IReadOnlyList<FieldError> Validate(RuleTree rules, JsonNode value, JsonNode? old, FieldPath path)
     {
@@ -124,7 +123,7 @@ internal sealed class RuleRun
         };
     }
 
-    /// <summary>Null where the expression has none to give: then the rule's fixed message has to do.</summary>
+    /// <summary>Null if the expression has none to give: then the rule's fixed message has to do.</summary>
     private string? Message(ValidationRule rule, CelProgram program, IReadOnlyDictionary<string, CelValue> variables)
     {
         var result = program.Evaluate(variables, MaxCostOfExpression, _cancel);

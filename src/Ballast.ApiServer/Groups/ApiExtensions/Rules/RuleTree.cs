@@ -13,7 +13,7 @@ internal sealed class RuleTree
 
     public required Schema Schema { get; init; }
 
-    /// <summary>What the rules see; null where they cannot see the value, since its schema leaves open what it is.</summary>
+    /// <summary>What the rules see; null if they cannot see the value, since its schema leaves open what it is.</summary>
     public required CelType? Type { get; init; }
 
     /// <summary>In the schema's order.</summary>
@@ -32,7 +32,7 @@ internal sealed class RuleTree
         || (schema.AdditionalProperties is { } values && HasRules(values))
         || (schema.Items is { } items && HasRules(items));
 
-    /// <summary>Null where the schema has no rules.</summary>
+    /// <summary>Null if the schema has no rules.</summary>
     /// <param name="schema">Of a custom resource.</param>
     public static RuleTree? Of(Schema schema)
     {

@@ -8,7 +8,7 @@ namespace Ballast.ApiServer.Groups.ApiExtensions.Rules;
 /// <param name="Schema">Of the field.</param>
 internal sealed record SchemaPath(string FieldPath, JsonObject Schema)
 {
-    /// <summary>Null where the schema has no such field.</summary>
+    /// <summary>Null if the schema has no such field.</summary>
     public static SchemaPath? Find(JsonObject schema, string path)
     {
         if (!path.StartsWith('.') && !path.StartsWith('['))

@@ -38,10 +38,10 @@ internal sealed class ValidationRule
 
     public string Text { get; }
 
-    /// <summary>Empty where it has none.</summary>
+    /// <summary>Empty if it has none.</summary>
     public string Message { get; }
 
-    /// <summary>What an object is refused for: <c>FieldValueInvalid</c>, which is meant by none too, and its kin.</summary>
+    /// <summary>The failure reason, such as <c>FieldValueInvalid</c> (the default).</summary>
     public string Reason { get; }
 
     /// <summary>The field below the value that an error names; null for the value itself.</summary>
@@ -55,7 +55,7 @@ internal sealed class ValidationRule
     /// <summary>Why there is no <see cref="Program"/>.</summary>
     public string Problem { get; }
 
-    /// <summary>Makes the message; null where it is fixed.</summary>
+    /// <summary>Creates the message; null if it is fixed.</summary>
     public CelProgram? MessageProgram { get; }
 
     /// <summary>Why there is no <see cref="MessageProgram"/> although the rule has an expression for it.</summary>
@@ -65,7 +65,7 @@ internal sealed class ValidationRule
     public bool UsesOldSelf => Program?.Uses(OldSelf) == true;
 
     /// <param name="self">The value.</param>
-    /// <param name="oldSelf">Null where there was none.</param>
+    /// <param name="oldSelf">Null if there was none.</param>
     public IReadOnlyDictionary<string, CelValue> Variables(CelValue self, CelValue? oldSelf)
     {
         var variables = new Dictionary<string, CelValue> { ["self"] = self };

@@ -3,8 +3,9 @@ using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.Core;
 
-/// <summary>Containers of a pod spec: the ordinary ones, the init containers (sidecars among them), and those added to a running
-/// pod.</summary>
+/// <summary>
+/// Containers of a pod spec: the ordinary ones, the init containers (sidecars among them), and those added to a running pod.
+/// </summary>
 /// <param name="spec">The pod's spec.</param>
 internal sealed class ContainerValidation(Field spec)
 {

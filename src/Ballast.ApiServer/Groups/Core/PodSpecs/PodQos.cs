@@ -23,7 +23,7 @@ internal static class PodQos
         return guaranteed ? "Guaranteed" : "Burstable";
     }
 
-    /// <summary>Null where it is absent or zero.</summary>
+    /// <summary>Null if it is absent or zero.</summary>
     private static Quantity? Amount(JsonObject? resources, string list, string resource) =>
         Quantity.TryParse(Cells.Scalar(resources.Node(list, resource)), out var quantity) && quantity.Sign > 0 ? quantity : null;
 }

@@ -9,8 +9,7 @@ namespace Ballast.ApiServer.Groups.Core;
 
 /// <summary>
 /// Gives services their addresses. An IPAddress object is the allocation of the address it is named by: creating it is the one atomic step,
-/// so no two servers
-/// ever give out the same one, and what a crash leaves behind is there to be found.
+/// so no two servers ever give out the same one, and what a crash leaves behind is there to be found.
 /// </summary>
 /// <param name="catalog">For the ranges (ServiceCIDR) and the allocations (IPAddress).</param>
 /// <param name="random">Where in a range the search begins.</param>
@@ -36,11 +35,11 @@ internal sealed class ClusterIPAllocator(IResourceCatalog catalog, Random random
         ];
     }
 
-    /// <summary>True too where no controller has said anything yet.</summary>
+    /// <summary>True too if no controller has said anything yet.</summary>
     private static bool IsReady(JsonObject range) =>
         range.Objects("status", "conditions").All(c => c.Text("type") != "Ready" || c.Text("status") == "True");
 
-    /// <summary>Takes <paramref name="address"/> itself. Null where that worked, else why not.</summary>
+    /// <summary>Takes <paramref name="address"/> itself. Null if that worked, else why not.</summary>
     public async Task<string?> AllocateAsync(
         JsonObject service,
         IPAddress address,
@@ -56,7 +55,7 @@ internal sealed class ClusterIPAllocator(IResourceCatalog catalog, Random random
         return "provided IP is already allocated";
     }
 
-    /// <summary>Takes any free address of <paramref name="range"/>; null where there is none.</summary>
+    /// <summary>Takes any free address of <paramref name="range"/>; null if there is none.</summary>
     public async Task<IPAddress?> AllocateNextAsync(JsonObject service, IPRange range, bool dryRun, CancellationToken cancel)
     {
         foreach (var number in Numbers(range))
@@ -95,7 +94,7 @@ internal sealed class ClusterIPAllocator(IResourceCatalog catalog, Random random
         }
         catch (StatusException gone) when (gone.Code is 404 or 409)
         {
-            // Somebody else gave it back already.
+            // Someone else gave it back already.
         }
     }
 
@@ -139,8 +138,9 @@ internal sealed class ClusterIPAllocator(IResourceCatalog catalog, Random random
         }
     }
 
-    /// <summary>Every number of the range once: from a random one above the reserved part round to where it began, then the reserved
-    /// part.</summary>
+    /// <summary>
+    /// Every number of the range once: from a random one above the reserved part round to where it began, then the reserved part.
+    /// </summary>
     private IEnumerable<UInt128> Numbers(IPRange range)
     {
         var (reserved, count) = (range.Reserved, range.Count);

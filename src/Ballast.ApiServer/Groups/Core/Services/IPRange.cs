@@ -24,7 +24,7 @@ internal readonly struct IPRange
     public UInt128 Count => Family == AddressFamily.InterNetwork && _size > 2 ? _size - 2 : _size - 1;
 
     /// <summary>
-    /// The first so many are left to those who ask for one by name, and given out by chance only when all else is taken: a sixteenth of the
+    /// The size of the static band at the start of the range, which is allocated dynamically only when the rest is full: a sixteenth of the
     /// range, at least 16, at most 256.
     /// </summary>
     public UInt128 Reserved

@@ -6,16 +6,15 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Groups.Core;
 
 /// <summary>
-/// Gives services their node ports, from one RangeAllocation that all servers share: a bit a port, changed in one etcd transaction that
-/// fails where another
-/// server was faster, and is then tried again.
+/// Gives services their node ports, from one RangeAllocation that all servers share: one bit per port, changed in one etcd transaction that
+/// fails if another server got there first, and is then tried again.
 /// </summary>
 internal sealed class NodePortAllocator(IRawStore raw, PortRange range, Random random)
 {
     private const string Key = "ranges/servicenodeports";
 
     /// <summary>Takes <paramref name="wanted"/>, and <paramref name="any"/> more of the allocator's choice: all, or nothing.</summary>
-    /// <returns>The chosen ones, and in the case of failure the wanted one that is taken (0 where the range is full).</returns>
+    /// <returns>The chosen ones, and in the case of failure the wanted one that is taken (0 if the range is full).</returns>
     public async Task<(IReadOnlyList<int> Chosen, int? Failed)> AllocateAsync(
         IReadOnlyList<int> wanted,
         int any,
@@ -83,7 +82,7 @@ internal sealed class NodePortAllocator(IRawStore raw, PortRange range, Random r
             }
             catch (StorageException lost) when (lost.Error is StorageError.Conflict or StorageError.KeyExists or StorageError.NotFound)
             {
-                // Another server was faster: again, with what it left.
+                // Another server got there first: again, with what it left.
             }
         }
     }
@@ -93,7 +92,7 @@ internal sealed class NodePortAllocator(IRawStore raw, PortRange range, Random r
         if (await raw.GetAsync(Key, cancel).ConfigureAwait(false) is not { } found)
             return (BigInteger.Zero, null);
         var allocation = JsonNode.Parse(found.Value.Span)?.AsObject();
-        // Bits of another range mean other ports: the repair loop allocates anew what services have.
+        // Bits of another range mean other ports: the repair loop allocates again what services have.
         if (allocation.Text("range") != range.ToString())
             return (BigInteger.Zero, found.Version);
         return (new BigInteger(Convert.FromBase64String(allocation.Text("data")), isUnsigned: true, isBigEndian: true), found.Version);

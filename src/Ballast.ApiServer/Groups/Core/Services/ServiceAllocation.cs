@@ -6,8 +6,10 @@ using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Groups.Core;
 
-/// <summary>What services take from the cluster: addresses and node ports. Given back when the write fails, and when the service no longer
-/// needs them.</summary>
+/// <summary>
+/// What services take from the cluster: addresses and node ports. Given back when the write fails, and when the service
+/// no longer needs them.
+/// </summary>
 internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAllocator ports) : IWriteEffects
 {
     private static readonly GroupKind Service = new("", "Service");

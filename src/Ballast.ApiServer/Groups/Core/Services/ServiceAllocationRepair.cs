@@ -9,8 +9,7 @@ namespace Ballast.ApiServer.Groups.Core;
 
 /// <summary>
 /// Finds what crashes and lost answers leave: addresses and node ports that no service has, and services whose own are not allocated. Runs
-/// on every server;
-/// all it does is conditional, so two at once do no harm.
+/// on every server; all it does is conditional, so two at once do no harm.
 /// </summary>
 public sealed class ServiceAllocationRepair(
     IResourceCatalog catalog,
@@ -33,7 +32,7 @@ public sealed class ServiceAllocationRepair(
     private readonly ClusterIPAllocator _addresses = new(catalog, Random.Shared);
     private readonly NodePortAllocator _ports = new(raw, nodePorts, Random.Shared);
 
-    /// <summary>Ports that no service had the last time; taken back when none has them the next time either.</summary>
+    /// <summary>Ports that no Service used in the last pass. They are released if that is still so in the next.</summary>
     private HashSet<int> _suspects = [];
 
     public async Task RunAsync(CancellationToken cancel)

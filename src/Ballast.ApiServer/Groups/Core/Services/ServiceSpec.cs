@@ -30,7 +30,7 @@ internal static class ServiceSpec
         public bool NeedsHealthCheckPort =>
             service.ServiceType == "LoadBalancer" && service.Text("spec", "externalTrafficPolicy") == "Local";
 
-        /// <summary>The cluster's addresses it has; none where it is headless.</summary>
+        /// <summary>The cluster's addresses it has; none if it is headless.</summary>
         public IEnumerable<string> ClusterIps => service.Strings("spec", "clusterIPs").Where(ip => ip is not ("" or Headless));
 
         public IEnumerable<JsonObject> Ports => service.Objects("spec", "ports");

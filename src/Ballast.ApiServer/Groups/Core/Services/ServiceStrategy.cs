@@ -7,8 +7,9 @@ using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.Core;
 
-/// <summary>Services. Addresses and node ports come from <see cref="ServiceAllocation"/>; here an update keeps what was given
-/// once.</summary>
+/// <summary>
+/// Services. Addresses and node ports come from <see cref="ServiceAllocation"/>; here an update keeps what was given once.
+/// </summary>
 internal sealed class ServiceStrategy : ResourceStrategy
 {
     public ServiceStrategy()
