@@ -6,12 +6,12 @@ using Ballast.Admin;
 namespace Ballast.Backups;
 
 /// <summary>
-/// One backup: a snapshot and the sealed PKI that belongs to it. Its manifest, <c>NAME.json</c>, is written last: where there is one the
-/// backup is whole, and where there is none
-/// there is no backup. The other files' names end in something random, so that two who take the same backup never write into one another's.
+/// One backup: a snapshot and the sealed PKI that belongs to it. Its manifest, <c>NAME.json</c>, is written last: the backup
+/// exists, complete, exactly when the manifest does. The other file names have a random suffix, so that two writers of the same
+/// backup never collide.
 /// </summary>
 /// <param name="Version">Of the manifest's form: 1.</param>
-/// <param name="Name"><c>snapshot-20261125T060000Z</c>: by name is by time.</param>
+/// <param name="Name"><c>snapshot-20261125T060000Z</c>: names sort chronologically.</param>
 /// <param name="Time">When the snapshot was taken. The name has the time that it was due.</param>
 /// <param name="Member">The etcd member that it came from.</param>
 /// <param name="Revision">The store's.</param>
@@ -80,13 +80,13 @@ public sealed record BackupPart(string File, long Bytes, string Sha256);
 
 /// <summary>What came of restoring a backup; kept beside it as <c>NAME.proof.json</c>.</summary>
 /// <param name="Version">Of this form: 1.</param>
-/// <param name="Proven">Restored, it was what the snapshot holds.</param>
+/// <param name="Proven">The restored data matched the snapshot.</param>
 /// <param name="Time">When.</param>
 /// <param name="Reason">What was compared, or what was wrong, in one sentence.</param>
 public sealed record BackupProof(int Version, bool Proven, DateTimeOffset Time, string Reason);
 
 /// <param name="Backup">The backup.</param>
-/// <param name="Proof">Null where it has not been restored yet.</param>
+/// <param name="Proof">Null if it has not been restored yet.</param>
 public sealed record StoredBackup(Backup Backup, BackupProof? Proof)
 {
     public string Name => Backup.Name;

@@ -77,9 +77,10 @@ public sealed class BackupKey
     }
 
     /// <param name="sealedBytes">What <see cref="Seal"/> made.</param>
-    /// <param name="name">What to call it where it cannot be opened.</param>
-    /// <exception cref="ClusterException">It is something else, was sealed with another key, or is damaged: the sentence says
-    /// which.</exception>
+    /// <param name="name">What to call it if it cannot be opened.</param>
+    /// <exception cref="ClusterException">
+    /// It is something else, was sealed with another key, or is damaged: the sentence says which.
+    /// </exception>
     public byte[] Open(ReadOnlySpan<byte> sealedBytes, string name)
     {
         if (sealedBytes.Length < DataAt || !sealedBytes.StartsWith(Magic))

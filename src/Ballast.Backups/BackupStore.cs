@@ -5,11 +5,12 @@ using Ballast.Backups.Targets;
 
 namespace Ballast.Backups;
 
-/// <summary>The backups in a target. Each method may die at any point: what is listed is whole, and what is left over is not listed and
-/// goes later.</summary>
+/// <summary>
+/// The backups in a target. Every method is crash-safe: listed backups are complete, and leftovers are unlisted and cleaned up later.
+/// </summary>
 public sealed class BackupStore(IBackupTarget target, TimeProvider time)
 {
-    /// <summary>How long files without a manifest are taken for those of a backup that is being written.</summary>
+    /// <summary>How long files without a manifest are assumed to belong to a backup in progress.</summary>
     private static readonly TimeSpan Unfinished = TimeSpan.FromHours(1);
 
     public string Description => target.Description;
@@ -33,7 +34,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
         return found;
     }
 
-    /// <summary>Null where there is none of this name.</summary>
+    /// <summary>Null if there is none of this name.</summary>
     public Task<StoredBackup?> FindAsync(string name, CancellationToken cancel) => FindAsync(name, mayHaveProof: true, cancel);
 
     /// <summary>Writes a snapshot and its PKI, and then the manifest that makes them a backup.</summary>
@@ -42,7 +43,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     /// <param name="member">Where it came from.</param>
     /// <param name="taken">When.</param>
     /// <param name="pki">A sealed <see cref="PkiArchive"/>.</param>
-    /// <param name="cancel">Gives up; the backup is there whole or not at all.</param>
+    /// <param name="cancel">Cancels the operation; the backup is there whole or not at all.</param>
     public async Task<Backup> AddAsync(
         string name,
         SnapshotFile snapshot,
@@ -69,7 +70,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
             await target.WriteAsync(Backup.ManifestOf(name), new MemoryStream(Backup.Serialize(backup)), cancel);
             return backup;
         }
-        // Whoever cancels wants an end now: what is there without a manifest goes later.
+        // Return promptly on cancellation. Files without a manifest are cleaned up later.
         catch (ClusterException)
         {
             await RemoveQuietlyAsync([$"{attempt}.db", $"{attempt}.pki"], cancel);
@@ -78,7 +79,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     }
 
     /// <summary>Brings a file of a backup here, and compares it with its manifest.</summary>
-    /// <returns>Null where it is what it was; else what is wrong with it.</returns>
+    /// <returns>Null if it matches, otherwise what is wrong.</returns>
     public async Task<string?> FetchAsync(BackupPart part, string path, CancellationToken cancel)
     {
         await using var file = new FileStream(
@@ -103,7 +104,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     public Task RecordAsync(string name, BackupProof proof, CancellationToken cancel) =>
         target.WriteAsync(Backup.ProofOf(name), new MemoryStream(Backup.Serialize(proof)), cancel);
 
-    /// <summary>Keeps the newest backups, and besides them the newest that is proven where none of those is.</summary>
+    /// <summary>Keeps the newest backups, plus the newest proven one if none of those is proven.</summary>
     /// <param name="keep">How many; at least 1.</param>
     /// <param name="cancel">Stops after the backup that is being removed.</param>
     /// <returns>What was removed, the oldest first.</returns>
@@ -121,7 +122,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
         return removed;
     }
 
-    /// <summary>Removes what was left by those who died in the middle; what may be still in work stays.</summary>
+    /// <summary>Removes leftovers of crashed writers. Files that may still be in progress stay.</summary>
     public async Task RemoveUnfinishedAsync(CancellationToken cancel)
     {
         var before = time.GetUtcNow() - Unfinished;
@@ -153,7 +154,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
         return await target.ReadAsync(file, content, cancel) ? Backup.Deserialize(content.ToArray(), file, version) : null;
     }
 
-    /// <summary>The manifest first: from then on there is no backup of which something could be missing.</summary>
+    /// <summary>Removes the manifest first, so that an incomplete backup is never listed.</summary>
     private async Task RemoveAsync(StoredBackup backup, CancellationToken cancel)
     {
         foreach (

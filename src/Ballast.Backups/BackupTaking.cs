@@ -9,13 +9,14 @@ namespace Ballast.Backups;
 /// <param name="store">Where it goes.</param>
 /// <param name="etcd">The cluster's members.</param>
 /// <param name="host">The control plane whose PKI is taken.</param>
-/// <param name="key">The operator's.</param>
+/// <param name="key">The operator's key.</param>
 /// <param name="scratch">A folder with room for a snapshot.</param>
 /// <param name="time">The clock.</param>
 public sealed class BackupTaking(BackupStore store, EtcdClient etcd, HostPaths host, BackupKey key, string scratch, TimeProvider time)
 {
-    /// <exception cref="ClusterException">There is one of this name already, no member is healthy, or the target cannot be
-    /// used.</exception>
+    /// <exception cref="ClusterException">
+    /// There is one of this name already, no member is healthy, or the target cannot be used.
+    /// </exception>
     public async Task<Backup> RunAsync(string name, CancellationToken cancel)
     {
         if (await store.FindAsync(name, cancel) is not null)

@@ -26,7 +26,7 @@ internal sealed class BoltFile : IDisposable
     private const int LeafFlag = 2;
     private const uint BucketFlag = 1;
 
-    // Far deeper than any tree of pages is; a damaged file may have a circle.
+    // Far deeper than any tree of pages is; a damaged file may have a cycle.
     private const int MaxDepth = 32;
 
     private readonly SafeFileHandle _file;
@@ -56,8 +56,9 @@ internal sealed class BoltFile : IDisposable
     /// <exception cref="InvalidDataException">There is no such bucket, or a page is damaged.</exception>
     public IEnumerable<BoltEntry> Entries(string bucket) => Walk(Top(bucket), 0).Where(e => !e.IsBucket);
 
-    /// <summary>From a bucket's top page down to its last entry: the last element of each page on the way. Empty where the bucket
-    /// is.</summary>
+    /// <summary>
+    /// From a bucket's top page down to its last entry: the last element of each page on the way. Empty if the bucket is.
+    /// </summary>
     /// <exception cref="InvalidDataException">There is no such bucket, or a page is damaged.</exception>
     public IReadOnlyList<BoltEntry> WayToLast(string bucket)
     {
@@ -190,7 +191,7 @@ internal sealed class BoltFile : IDisposable
         return hash;
     }
 
-    /// <param name="Bytes">With its header, and the pages that it goes on for.</param>
+    /// <param name="Bytes">Including its header and overflow pages.</param>
     /// <param name="At">Where it begins in the file.</param>
     private readonly record struct Page(ReadOnlyMemory<byte> Bytes, long At);
 }

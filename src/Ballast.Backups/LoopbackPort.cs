@@ -3,10 +3,10 @@ using System.Net.Sockets;
 
 namespace Ballast.Backups;
 
-/// <summary>Ports of loopback for servers of one's own.</summary>
+/// <summary>Loopback ports for private servers.</summary>
 internal static class LoopbackPort
 {
-    /// <summary>One that nobody has at this moment; whoever starts a server on it may still come second.</summary>
+    /// <summary>A port that is free right now. Another process may still take it first.</summary>
     public static int Free()
     {
         using var probe = new TcpListener(IPAddress.Loopback, 0);

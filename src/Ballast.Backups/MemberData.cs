@@ -3,8 +3,9 @@ using Ballast.Admin;
 
 namespace Ballast.Backups;
 
-/// <summary>A member's data folder, made from a snapshot by <c>etcdctl snapshot restore</c>, for a cluster that did not exist
-/// before.</summary>
+/// <summary>
+/// A member's data folder, made from a snapshot by <c>etcdctl snapshot restore</c>, for a cluster that did not exist before.
+/// </summary>
 public static class MemberData
 {
     /// <param name="snapshot">The file.</param>
@@ -12,8 +13,9 @@ public static class MemberData
     /// <param name="name">The member's name.</param>
     /// <param name="peerUrl">Where its peers will reach it.</param>
     /// <param name="members">All members' names and peer URLs, this one's included.</param>
-    /// <param name="token">Tells this cluster from every other with the same members: with the same snapshot, members and token the ids are
-    /// the same.</param>
+    /// <param name="token">
+    /// Tells this cluster from every other with the same members: with the same snapshot, members and token the ids are the same.
+    /// </param>
     /// <param name="cancel">Ends etcdctl, and leaves what it has written so far.</param>
     /// <exception cref="ClusterException">etcdctl refuses, with its reason.</exception>
     public static async Task MakeAsync(

@@ -8,18 +8,17 @@ using Ballast.Admin.Pki;
 namespace Ballast.Backups;
 
 /// <summary>
-/// What a cluster needs besides its store to be the same again: the CAs and the service-account key that all control planes share, and the
-/// file with the keys by which
-/// the API server encrypts Secrets, where it has one. Of an external etcd, whose CA somebody else has, it is what the API server is let in
-/// with. A tar archive with paths
-/// below the host's root, <c>etc/kubernetes/pki/ca.crt</c>, sealed with the operator's key.
+/// What a cluster needs besides its store to be the same again: the CAs and the service-account key that all control planes share, and
+/// the file with the keys by which the API server encrypts Secrets, if it has one. For an external etcd, whose CA is managed elsewhere,
+/// it holds the API server's client credentials. A tar archive with paths below the host's root, <c>etc/kubernetes/pki/ca.crt</c>,
+/// sealed with the operator's key.
 /// </summary>
 public static class PkiArchive
 {
     private static readonly string[] EtcdFlags = ["etcd-cafile", "etcd-certfile", "etcd-keyfile"];
 
     /// <param name="host">A control plane.</param>
-    /// <param name="key">The operator's.</param>
+    /// <param name="key">The operator's key.</param>
     /// <exception cref="ClusterException">A file is missing on the host.</exception>
     public static byte[] Pack(HostPaths host, BackupKey key)
     {
@@ -36,12 +35,12 @@ public static class PkiArchive
         return key.Seal(archive.ToArray());
     }
 
-    /// <summary>Writes the files below a folder, keys for their owner alone. What is there already is not overwritten.</summary>
+    /// <summary>Writes the files below a folder, keys for their owner alone. What is already present is not overwritten.</summary>
     /// <param name="archive">The file that <see cref="Pack"/> made.</param>
-    /// <param name="key">The operator's.</param>
+    /// <param name="key">The operator's key.</param>
     /// <param name="folder">Gets the files.</param>
     /// <returns>The files' full paths.</returns>
-    /// <exception cref="ClusterException">It cannot be opened, or a file is there already; nothing is written then.</exception>
+    /// <exception cref="ClusterException">It cannot be opened, or a file is already present; nothing is written then.</exception>
     public static IReadOnlyList<string> Unpack(string archive, BackupKey key, string folder)
     {
         if (!File.Exists(archive))

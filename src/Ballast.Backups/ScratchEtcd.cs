@@ -9,11 +9,10 @@ using Ballast.Etcd;
 namespace Ballast.Backups;
 
 /// <summary>
-/// A single etcd for oneself, to look at a snapshot as it would be restored. It has a folder of its own (0700), and listens for clients on
-/// loopback alone, with
-/// certificates made for it. Disposing of it ends the process and removes the folder; where this process dies without, the etcd ends too,
-/// and the folder is left
-/// for <see cref="RemoveLeftovers"/>. Keys that hang on leases go when those expire, as they would in the cluster.
+/// A private single-member etcd, to inspect a snapshot as it would be restored. It has a folder of its own (0700), and listens for clients
+/// on loopback alone, with certificates made for it. Disposing of it ends the process and removes the folder; if this process dies first,
+/// etcd exits too, and the folder is left for <see cref="RemoveLeftovers"/>. Keys that are attached to leases go when those expire, as they
+/// would in the cluster.
 /// </summary>
 public sealed class ScratchEtcd : IAsyncDisposable
 {
@@ -27,8 +26,9 @@ public sealed class ScratchEtcd : IAsyncDisposable
     private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(15);
 
-    /// <summary>Runs etcd until it ends, is told TERM on standard input, or standard input ends, as it does when the other side
-    /// dies.</summary>
+    /// <summary>
+    /// Runs etcd until it exits, receives TERM on standard input, or standard input closes, as it does when the other side dies.
+    /// </summary>
     private const string Guarded = """
         exec 3<&0 >>etcd.log 2>&1
         "$@" </dev/null 3<&- &
@@ -62,11 +62,11 @@ public sealed class ScratchEtcd : IAsyncDisposable
     /// <summary>Its data folder.</summary>
     public string Data => Path.Combine(_folder, "data");
 
-    /// <summary>Restores the snapshot into a new etcd and starts that. Ends when it answers.</summary>
+    /// <summary>Restores the snapshot into a new etcd and starts that. Completes when it answers.</summary>
     /// <param name="snapshot">The file; <see cref="SnapshotFile.CheckAsync"/> tells better what may be wrong with it.</param>
     /// <param name="parent">The folder to make its own folder in.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="cancel">Gives up, and leaves nothing.</param>
+    /// <param name="cancel">Cancels the operation and cleans up.</param>
     /// <exception cref="ClusterException">etcdctl refuses the file, or etcd does not start from it, with what they say.</exception>
     public static Task<ScratchEtcd> FromSnapshotAsync(string snapshot, string parent, TimeProvider time, CancellationToken cancel) =>
         CreateAsync(
@@ -78,13 +78,12 @@ public sealed class ScratchEtcd : IAsyncDisposable
 
     /// <summary>
     /// Copies the data of a member that does not run, and makes a cluster of one member of it, with everything that had reached that
-    /// member's disk. The original is
-    /// only read.
+    /// member's disk. The original is only read.
     /// </summary>
     /// <param name="data">The member's data folder.</param>
     /// <param name="parent">The folder to make its own folder in.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="cancel">Gives up, and leaves nothing.</param>
+    /// <param name="cancel">Cancels the operation and cleans up.</param>
     /// <exception cref="ClusterException">etcd does not start from it, with what it says.</exception>
     public static Task<ScratchEtcd> FromDataAsync(string data, string parent, TimeProvider time, CancellationToken cancel) =>
         CreateAsync(
@@ -99,7 +98,7 @@ public sealed class ScratchEtcd : IAsyncDisposable
             cancel
         );
 
-    /// <summary>Ends etcd in order, lets its data folder be changed, and starts it again.</summary>
+    /// <summary>Stops etcd gracefully, lets its data folder be changed, and starts it again.</summary>
     public async Task EditAsync(Action<string> edit, CancellationToken cancel)
     {
         await StopAsync();
@@ -107,7 +106,7 @@ public sealed class ScratchEtcd : IAsyncDisposable
         await StartAsync(cancel);
     }
 
-    /// <summary>Removes what commands left behind that were killed. None may be at work in this folder.</summary>
+    /// <summary>Removes leftovers of killed commands. No command may be using this directory.</summary>
     public static void RemoveLeftovers(string parent)
     {
         foreach (var folder in Directory.Exists(parent) ? Directory.EnumerateDirectories(parent, FolderPrefix + "*") : [])
@@ -145,7 +144,7 @@ public sealed class ScratchEtcd : IAsyncDisposable
     {
         for (var attempt = 1; ; attempt++)
         {
-            // Somebody else may take the port before etcd does.
+            // Someone else may take the port before etcd does.
             Endpoint = new Uri($"https://127.0.0.1:{LoopbackPort.Free()}");
             _client = new EtcdClient(new EtcdOptions([Endpoint]) { Tls = Tls }, _time);
             _process = Launch();
@@ -160,7 +159,7 @@ public sealed class ScratchEtcd : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends it in order, so that its data is whole on the disk.</summary>
+    /// <summary>Stops etcd gracefully, so that its data on disk is complete.</summary>
     private async Task StopAsync()
     {
         _client?.Dispose();
@@ -231,7 +230,7 @@ public sealed class ScratchEtcd : IAsyncDisposable
             "--log-level=warn",
             .. _forceNewCluster ? ["--force-new-cluster"] : Array.Empty<string>(),
         ];
-        // A session of its own: the terminal's interrupt is for the command, which ends it in its way.
+        // Use a new session, so that Ctrl-C reaches only the command, which then stops etcd itself.
         return Process.Start(
             new ProcessStartInfo("setsid", ["sh", "-c", Guarded, "sh", .. command])
             {

@@ -8,8 +8,7 @@ namespace Ballast.Backups;
 
 /// <summary>
 /// What a snapshot holds, read from its bytes alone, so that what etcd makes of it can be compared with it. Every change is an entry of the
-/// bucket <c>key</c>, under its
-/// revision (8 bytes, <c>_</c>, 8 bytes for its place in the transaction, and a <c>t</c> where it is a deletion).
+/// bucket <c>key</c>, under its revision (8 bytes, <c>_</c>, 8 bytes for its place in the transaction, and a <c>t</c> if it is a deletion).
 /// </summary>
 public sealed class SnapshotContents
 {
@@ -35,7 +34,7 @@ public sealed class SnapshotContents
     public IReadOnlyCollection<string> Names => _revisions.Keys;
 
     /// <param name="path">A file that <see cref="SnapshotFile.CheckAsync"/> takes.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">It is not etcd's.</exception>
     public static SnapshotContents Read(string path, CancellationToken cancel)
     {
@@ -53,15 +52,17 @@ public sealed class SnapshotContents
                 else
                     revisions[key] = entry.Key.ToArray();
             }
-            // Where all that was newest has been deleted and forgotten, only this is left of it.
+            // If all that was newest has been deleted and forgotten, only this is left of it.
             foreach (var entry in file.Entries(Meta).Where(e => e.Key.Span.SequenceEqual("finishedCompactRev"u8)))
                 newest = Math.Max(newest, BinaryPrimitives.ReadInt64BigEndian(entry.Value.Span));
         });
         return new(path, newest, revisions);
     }
 
-    /// <summary>The values of these keys and the revisions of their last change, those that hang on leases left out: they may be gone at
-    /// any moment.</summary>
+    /// <summary>
+    /// The values of these keys and the revisions of their last change, those that are attached to leases left out: they
+    /// may be gone at any moment.
+    /// </summary>
     public IReadOnlyDictionary<string, (ReadOnlyMemory<byte> Value, long ModRevision)> ValuesOf(IEnumerable<string> names)
     {
         var wanted = names.Select(n => Convert.ToHexString(_revisions[n])).ToHashSet();

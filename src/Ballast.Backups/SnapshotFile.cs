@@ -47,11 +47,11 @@ public sealed record SnapshotFile(string Path, long Bytes, string Sha256)
             : throw Damaged(path, "its content does not match its hash");
     }
 
-    /// <summary>Makes a snapshot's file, for its owner alone. It is there whole and checked, or not at all.</summary>
+    /// <summary>Creates a snapshot's file, for its owner alone. It is there whole and checked, or not at all.</summary>
     /// <param name="path">Nothing may be there.</param>
     /// <param name="write">Writes the content.</param>
     /// <param name="before">Done when it is whole, before it has its name; null for nothing.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">What was written is no snapshot.</exception>
     public static async Task<SnapshotFile> CreateAsync(
         string path,

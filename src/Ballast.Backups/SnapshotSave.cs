@@ -8,11 +8,11 @@ namespace Ballast.Backups;
 public sealed class SnapshotSave(EtcdClient etcd, TimeProvider time)
 {
     /// <summary>
-    /// From the healthy member that is furthest on, and of those not from the leader, which has enough to do. The file is there whole and
-    /// checked, or not at all.
+    /// Saves from the most up-to-date healthy member, preferring a follower to the busy leader. The file is either complete and
+    /// verified, or absent.
     /// </summary>
     /// <returns>The file, and the member it came from.</returns>
-    /// <exception cref="ClusterException">The file is there already, or no member is healthy.</exception>
+    /// <exception cref="ClusterException">The file is already present, or no member is healthy.</exception>
     public async Task<(SnapshotFile File, MemberStatus From)> RunAsync(string path, CancellationToken cancel)
     {
         path = Path.GetFullPath(path);

@@ -11,8 +11,9 @@ namespace Ballast.Backups.Proofs;
 /// <param name="time">The clock.</param>
 public sealed class BackupProving(BackupStore store, SnapshotProof proof, BackupKey? key, string scratch, TimeProvider time)
 {
-    /// <exception cref="ClusterException">It cannot be tried: the target does not answer, or something is missing on this
-    /// machine.</exception>
+    /// <exception cref="ClusterException">
+    /// It cannot be tried: the target does not answer, or something is missing on this machine.
+    /// </exception>
     public async Task<Verdict> RunAsync(Backup backup, CancellationToken cancel)
     {
         AtomicFile.Folder(scratch);

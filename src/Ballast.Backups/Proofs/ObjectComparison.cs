@@ -15,8 +15,8 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
 
     /// <param name="stored">The object as it was stored.</param>
     /// <param name="modRevision">Of its last change.</param>
-    /// <param name="cancel">Gives up.</param>
-    /// <returns>Null where they are the same; else the difference, in one clause.</returns>
+    /// <param name="cancel">Cancels the operation.</param>
+    /// <returns>Null if they are the same; else the difference, in one clause.</returns>
     public async Task<string?> DifferenceAsync(JsonObject stored, long modRevision, CancellationToken cancel)
     {
         var (apiVersion, kind) = ((string?)stored["apiVersion"] ?? "", (string?)stored["kind"] ?? "");

@@ -3,13 +3,13 @@ using Ballast.Admin.Files;
 
 namespace Ballast.Backups.Proofs;
 
-/// <summary>Where a process proves snapshots: a folder that only its user may enter, for it holds all of a cluster's data.</summary>
+/// <summary>Where a process proves snapshots: a folder that only its user may enter, because it holds all of a cluster's data.</summary>
 public static class ProofFolder
 {
     private const string Prefix = "ballast-verify-";
 
-    /// <summary>Makes one that nobody had before, and removes those of this user whose process was killed.</summary>
-    /// <param name="parent">The machine's folder for such things; everybody may write there.</param>
+    /// <summary>Creates a fresh directory, and removes those left by this user's killed processes.</summary>
+    /// <param name="parent">The machine's folder for such things; everyone may write there.</param>
     public static string Make(string parent)
     {
         foreach (var left in Directory.EnumerateDirectories(parent, Prefix + "*").Where(f => !IsInUse(f) && FolderOwner.IsThisUser(f)))

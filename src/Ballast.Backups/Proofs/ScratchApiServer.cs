@@ -12,9 +12,8 @@ using Ballast.Client;
 namespace Ballast.Backups.Proofs;
 
 /// <summary>
-/// A kube-apiserver for oneself on a <see cref="ScratchEtcd"/>: this program as a child, on loopback alone, with a PKI of its own and the
-/// flags that a control plane's has.
-/// Disposing of it ends the process and removes its folder; where this process dies without, both go as well.
+/// A private kube-apiserver on a <see cref="ScratchEtcd"/>: this program as a child, on loopback alone, with a PKI of its own and the flags
+/// that a control plane's has. Disposing of it ends the process and removes its folder; if this process dies first, both go as well.
 /// </summary>
 internal sealed class ScratchApiServer : IAsyncDisposable
 {
@@ -22,8 +21,10 @@ internal sealed class ScratchApiServer : IAsyncDisposable
     private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(15);
 
-    /// <summary>Runs the server until it ends or a line comes on standard input. Where that ends without, the other side has died: its
-    /// folder goes too.</summary>
+    /// <summary>
+    /// Runs the server until it exits or a line arrives on stdin. EOF without a line means that the parent died, so the
+    /// directory is removed too.
+    /// </summary>
     private const string Guarded = """
         folder=$1; shift
         exec 3<&0
@@ -47,13 +48,13 @@ internal sealed class ScratchApiServer : IAsyncDisposable
 
     private HostPaths Paths => new(_folder);
 
-    /// <summary>Ends when it is ready.</summary>
+    /// <summary>Completes when it is ready.</summary>
     /// <param name="program">Full path of the ballast executable.</param>
     /// <param name="etcd">Its store.</param>
     /// <param name="prefix">Where in it the objects are.</param>
     /// <param name="parent">The folder to make its own folder in.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="cancel">Gives up, and leaves nothing.</param>
+    /// <param name="cancel">Cancels the operation and cleans up.</param>
     /// <exception cref="ClusterException">It ends, or is not ready in time.</exception>
     public static async Task<ScratchApiServer> StartAsync(
         string program,
@@ -135,7 +136,7 @@ internal sealed class ScratchApiServer : IAsyncDisposable
                 new("shutdown-delay-duration", "0s"),
             ])
             .Command;
-        // A session of its own: the terminal's interrupt is for the command, which ends it in its way.
+        // Use a new session, so that Ctrl-C reaches only the command, which then stops the server itself.
         _process = Process.Start(
             new ProcessStartInfo("setsid", ["sh", "-c", Guarded, "sh", _folder, program, .. command])
             {

@@ -11,12 +11,11 @@ namespace Ballast.Backups.Proofs;
 
 /// <summary>
 /// Proves a snapshot by restoring it into a scratch etcd and a scratch kube-apiserver. The number of keys, the revision and a sample of
-/// objects must be those that the snapshot's
-/// own bytes hold. Nothing of it is left when it ends, also by cancellation.
+/// objects must be those that the snapshot's own bytes hold. Nothing of it is left when it ends, also by cancellation.
 /// </summary>
 /// <param name="program">Full path of the ballast executable.</param>
 /// <param name="scratch">A folder with room for the snapshot's data.</param>
-/// <param name="steps">Told how it goes.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 /// <param name="random">Draws the sample.</param>
 /// <param name="prefix">Where the API server keeps its objects. Keys that are not below it are another program's; they are counted.</param>
@@ -29,7 +28,7 @@ public sealed class SnapshotProof(
     string prefix = ControlPlaneManifests.DefaultEtcdPrefix
 )
 {
-    /// <summary>Of each resource so many, at random.</summary>
+    /// <summary>The random sample size per resource.</summary>
     private const int ObjectsOfEach = 3;
 
     private const int MostObjects = 200;
@@ -131,7 +130,7 @@ public sealed class SnapshotProof(
         );
     }
 
-    /// <summary>Keys that hang on leases may be gone again by now, but not at the snapshot's revision.</summary>
+    /// <summary>Keys that are attached to leases may be gone again by now, but not at the snapshot's revision.</summary>
     private static async Task<string?> StoreDifferenceAsync(EtcdClient etcd, SnapshotContents contents, CancellationToken cancel)
     {
         var now = await etcd.KeyValues.CurrentRevisionAsync(cancel);
@@ -180,8 +179,9 @@ public sealed class SnapshotProof(
         ];
     }
 
-    /// <summary><c>/registry/pods/default/web</c> → <c>pods</c>; <c>/registry/services/specs/default/web</c> →
-    /// <c>services/specs</c>.</summary>
+    /// <summary>
+    /// <c>/registry/pods/default/web</c> → <c>pods</c>; <c>/registry/services/specs/default/web</c> → <c>services/specs</c>.
+    /// </summary>
     private string ResourceOf(string key)
     {
         var parts = key[_registry.Length..].Split('/');
@@ -190,7 +190,7 @@ public sealed class SnapshotProof(
             : parts[0];
     }
 
-    /// <summary>Null for what is no object in JSON, such as what is encrypted.</summary>
+    /// <summary>Null for values that are not JSON objects, such as encrypted ones.</summary>
     private static JsonObject? Parse(ReadOnlyMemory<byte> value)
     {
         try

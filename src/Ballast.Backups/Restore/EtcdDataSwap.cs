@@ -9,11 +9,9 @@ using Ballast.Etcd;
 namespace Ballast.Backups.Restore;
 
 /// <summary>
-/// Gives the hosts in reach other etcd data, all or none: it is laid ready beside the old, the journal is written, everything that could
-/// know the old
-/// state is ended, the folders change places, everything is started. Interrupted before the journal, nothing has changed; after it,
-/// <see cref="FinishAsync"/>
-/// goes on from wherever it was.
+/// Replaces the etcd data of all reachable hosts, or of none: stage the data, write the journal, stop everything that could know the
+/// old state, swap the directories, start everything. An interruption before the journal changes nothing; after it,
+/// <see cref="FinishAsync"/> resumes.
 /// </summary>
 internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider time)
 {
@@ -27,7 +25,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
     public string WorkFolder => Path.Combine(site.Folder, "restore");
 
     /// <summary>Begins a restore: what does not get as far as its journal leaves nothing behind.</summary>
-    /// <param name="prepare">Ends with the journal; null where it was not confirmed.</param>
+    /// <param name="prepare">Ends with the journal; null if it was not confirmed.</param>
     public async Task<RestoreJournal?> BeginAsync(Func<Task<RestoreJournal?>> prepare)
     {
         RemoveLeftovers();
@@ -59,11 +57,13 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
         }
     }
 
-    /// <summary>Raises the store's revision, lays it ready on every host that is to be a member, and writes the journal: from here on there
-    /// is no way back.</summary>
+    /// <summary>
+    /// Raises the store's revision, stages it on every host that is to be a member, and writes the journal: from here on
+    /// there is no way back.
+    /// </summary>
     /// <param name="command">The command that will finish it, should this one be interrupted.</param>
     /// <param name="source">The store.</param>
-    /// <param name="plan">What is to be done with it.</param>
+    /// <param name="plan">What will be done with it.</param>
     /// <param name="cancel">Gives up, and nothing has changed.</param>
     public async Task<RestoreJournal> CommitAsync(string command, RestoreSource source, RestorePlan plan, CancellationToken cancel)
     {
@@ -93,7 +93,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
                         $"{site.Name}-{journal.Id}",
                         token
                     );
-                // A journal must not outlive what it speaks of.
+                // The journal must not survive a crash that the staged data does not.
                 AtomicFile.SyncAll();
                 return $"{members.Count} members";
             },
@@ -104,8 +104,10 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
         return journal;
     }
 
-    /// <summary>From the journal to an etcd that runs on the restored data. Can be run again wherever it was interrupted, until the restore
-    /// is <see cref="Finished"/>.</summary>
+    /// <summary>
+    /// From the journal to an etcd that runs on the restored data. Can be run again wherever it was interrupted, until the restore is
+    /// <see cref="Finished"/>.
+    /// </summary>
     public async Task FinishAsync(RestoreJournal journal, CancellationToken cancel)
     {
         await site.RemoveElsewhereAsync(steps, cancel);
@@ -116,7 +118,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
             {
                 foreach (var host in site.Hosts)
                     Swap(host, journal);
-                // Whoever was started by somebody else meanwhile may have the old data open.
+                // A process that someone started in the meantime may have the old data open.
                 await site.StopAsync(token);
                 AtomicFile.SyncAll();
                 return "";
@@ -127,7 +129,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
         await steps.RunAsync("Wait for etcd", token => HealthyAsync(journal, token), cancel);
     }
 
-    /// <summary>Nothing has to be gone on with: what is still to be started starts by itself.</summary>
+    /// <summary>Nothing is left to resume: the remaining components start by themselves.</summary>
     public void Finished()
     {
         site.Journals.Finished();

@@ -7,9 +7,8 @@ namespace Ballast.Backups.Restore;
 
 /// <summary>
 /// The database of a member, <c>member/snap/db</c>, read without etcd. Keys of the bucket <c>key</c> are revisions (main number, <c>_</c>,
-/// sub number, and <c>t</c> where the
-/// change is a deletion), so the last one is the newest. A file that a member has open may be read too: pages are never changed in place.
-/// It then is a moment behind.
+/// sub number, and <c>t</c> if the change is a deletion), so the last one is the newest. A file that a member has open may be read too:
+/// pages are never changed in place. It then is a moment behind.
 /// </summary>
 internal sealed partial class EtcdDatabaseFile(string path)
 {
@@ -21,19 +20,21 @@ internal sealed partial class EtcdDatabaseFile(string path)
     public static string In(string data) => Path.Combine(data, "member", "snap", "db");
 
     /// <summary>The newest revision in it.</summary>
-    /// <exception cref="InvalidDataException">It is no database of etcd, or a member was just changing it.</exception>
+    /// <exception cref="InvalidDataException">It is not an etcd database, or a member was just changing it.</exception>
     public long Revision()
     {
         using var file = new BoltFile(OpenToRead());
-        // A compaction may have removed the newest change, where that was a deletion.
+        // A compaction may have removed the newest change, if that was a deletion.
         var compacted = file.Entries("meta")
             .Where(e => e.Key.Span.SequenceEqual("finishedCompactRev"u8) || e.Key.Span.SequenceEqual("scheduledCompactRev"u8))
             .Select(e => Main(e.Value));
         return file.WayToLast(Keys).TakeLast(1).Select(e => Main(e.Key)).Concat(compacted).DefaultIfEmpty().Max();
     }
 
-    /// <summary>Gives the newest change a higher revision. False, and nothing is changed, where that is not the deletion of
-    /// <paramref name="key"/>. No member may have it open.</summary>
+    /// <summary>
+    /// Gives the newest change a higher revision. False, and nothing is changed, if that is not the deletion of <paramref name="key"/>. No
+    /// member may have it open.
+    /// </summary>
     public bool MoveDeletion(string key, long revision)
     {
         using var handle = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
@@ -50,7 +51,7 @@ internal sealed partial class EtcdDatabaseFile(string path)
             throw new ArgumentOutOfRangeException(nameof(revision), $"the newest change is at {Main(newest.Key)}");
         var main = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(main, revision);
-        // Where it is the first of its page, the pages above say so too.
+        // If it is the first of its page, the pages above say so too.
         foreach (var element in way.Where(e => e.Key.Span.SequenceEqual(newest.Key.Span)))
             RandomAccess.Write(handle, main, element.KeyAt);
         RandomAccess.FlushToDisk(handle);

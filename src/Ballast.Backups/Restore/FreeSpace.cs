@@ -2,7 +2,7 @@ using Ballast.Admin;
 
 namespace Ballast.Backups.Restore;
 
-/// <summary>Whether the disks have room for what is to be written, before anything is.</summary>
+/// <summary>Checks for enough disk space before anything is written.</summary>
 internal static class FreeSpace
 {
     /// <summary>Folders on the same file system need their room together.</summary>

@@ -11,8 +11,9 @@ internal sealed class PresentStore(IEtcdHosts site, TimeProvider time)
 {
     private const int Attempts = 5;
 
-    /// <summary>What a host's data is at, by its file, a moment behind where its member runs; null where there is none, or it is
-    /// damaged.</summary>
+    /// <summary>
+    /// What a host's data is at, by its file, a moment behind if its member runs; null if there is none, or it is damaged.
+    /// </summary>
     public static long? RevisionOn(Host host)
     {
         for (var attempt = 1; ; attempt++)
@@ -38,11 +39,12 @@ internal sealed class PresentStore(IEtcdHosts site, TimeProvider time)
     public static long BytesOn(Host host) =>
         new DirectoryInfo(EtcdDataFolders.DataIn(host.Paths.EtcdData)).EnumerateFiles("*", SearchOption.AllDirectories).Sum(f => f.Length);
 
-    /// <summary>The newest that is known of: on any host, or what the last restore began with; 0 where nothing is.</summary>
+    /// <summary>The newest that is known of: on any host, or what the last restore began with; 0 if nothing is.</summary>
     public long Revision() => Math.Max(site.Hosts.Max(RevisionOn) ?? 0, site.Journals.Last?.Revision ?? 0);
 
-    /// <summary>Whose store it is: any member is asked, and where none answers, a copy of what one that does not run has on its disk. Null
-    /// where there is nothing to ask.</summary>
+    /// <summary>
+    /// The store's identity, from any member or, if none responds, from a copy of a stopped member's data. Null if neither is available.
+    /// </summary>
     public async Task<StoreIdentity?> IdentityAsync(string workFolder, CancellationToken cancel)
     {
         try

@@ -7,24 +7,24 @@ using Ballast.Admin.Sites;
 namespace Ballast.Backups.Restore;
 
 /// <summary>
-/// Brings a cluster back whose etcd has lost its quorum for good: one host becomes a cluster of one member, with its own data or with a
-/// snapshot; then the others
-/// join one at a time, as learners without data: those in reach by this command, other machines by their own. Interrupted, the same command
-/// goes on.
+/// Brings a cluster back whose etcd has lost its quorum permanently: one host becomes a cluster of one member, with its own data or with a
+/// snapshot; then the others join one at a time, as learners without data: those in reach by this command, other machines by their own.
+/// Rerunning the command resumes an interrupted recovery.
 /// </summary>
 /// <param name="site">The hosts that can be reached from here.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider time)
 {
     private const string Command = "ballast etcd recover --from";
 
     /// <param name="from">A host with etcd data, or the file of a snapshot.</param>
-    /// <param name="confirm">Told what is going to be done; nothing is where it answers false.</param>
-    /// <param name="cancel">Stops it; the same command goes on.</param>
+    /// <param name="confirm">Receives the plan; returning false aborts.</param>
+    /// <param name="cancel">Stops it; the same command continues.</param>
     /// <returns>Whether anything was done.</returns>
-    /// <exception cref="ClusterException">There is a quorum, or nothing to recover from, and nothing was touched; or a member does not come
-    /// up.</exception>
+    /// <exception cref="ClusterException">
+    /// There is a quorum, or nothing to recover from, and nothing was touched; or a member does not come up.
+    /// </exception>
     public async Task<bool> RunAsync(string from, Func<RestorePlan, bool> confirm, CancellationToken cancel)
     {
         var host = site.Hosts.FirstOrDefault(h => h.Name == from);
@@ -75,7 +75,7 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
                 return false;
         }
         await swap.FinishAsync(journal, cancel);
-        // There is a quorum, of one: what follows adds to it, and is found to be missing when it is interrupted.
+        // There is now a quorum of one. The remaining steps add members, and a rerun detects any that are missing.
         swap.Finished();
         return await RejoinAsync(site.Hosts.Where(h => !journal.Members.Contains(h.Name)), cancel);
     }
@@ -144,7 +144,7 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
         }
         catch
         {
-            // As it was: without a quorum, but with whoever was there.
+            // Back to the previous state: no quorum, but the same members.
             if (site.Journals.Unfinished is null)
                 site.Start();
             throw;

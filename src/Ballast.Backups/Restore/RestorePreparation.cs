@@ -11,10 +11,10 @@ internal sealed record PreparedRestore(RestoreSource Source, RestorePlan Plan) :
     public ValueTask DisposeAsync() => Source.DisposeAsync();
 }
 
-/// <summary>Looks whether a restore can go well, before anything is touched.</summary>
+/// <summary>Checks that a restore can succeed, before anything is touched.</summary>
 /// <param name="site">The hosts with etcd.</param>
 /// <param name="workFolder">For what is looked at.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 internal sealed class RestorePreparation(IEtcdHosts site, string workFolder, ISteps steps, TimeProvider time)
 {
@@ -22,7 +22,7 @@ internal sealed class RestorePreparation(IEtcdHosts site, string workFolder, ISt
 
     /// <param name="file">The snapshot.</param>
     /// <param name="members">The hosts that are to have its data.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">It cannot be used for this cluster, or there is no room for it.</exception>
     public async Task<PreparedRestore> FromSnapshotAsync(string file, IReadOnlyList<string> members, CancellationToken cancel)
     {

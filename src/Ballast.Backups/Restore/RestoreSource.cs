@@ -5,8 +5,7 @@ namespace Ballast.Backups.Restore;
 
 /// <summary>
 /// A store that is to become the cluster's, in a scratch etcd: looked at first, then taken beyond every revision the cluster has been at,
-/// and written to one snapshot
-/// that all members are made from. Nothing of the cluster is touched.
+/// and written to one snapshot that all members are made from. Nothing of the cluster is touched.
 /// </summary>
 internal sealed class RestoreSource : IAsyncDisposable
 {
@@ -25,11 +24,11 @@ internal sealed class RestoreSource : IAsyncDisposable
     /// <summary>From a snapshot of this cluster.</summary>
     /// <param name="file">The snapshot.</param>
     /// <param name="prefix">Where the API servers keep their objects in it.</param>
-    /// <param name="present">Tells whose store the cluster has; null where that cannot be told.</param>
+    /// <param name="present">Tells whose store the cluster has; null if that cannot be determined.</param>
     /// <param name="caFile">The cluster's CA.</param>
     /// <param name="workFolder">For the scratch etcd, and for the snapshot that is made of it.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">It is of another cluster, or of another kind of store.</exception>
     public static async Task<RestoreSource> FromSnapshotAsync(
         string file,
@@ -61,7 +60,7 @@ internal sealed class RestoreSource : IAsyncDisposable
     /// <param name="scratch">Belongs to the source from now on.</param>
     /// <param name="prefix">Where the API servers keep their objects in it.</param>
     /// <param name="workFolder">For the snapshot.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public static async Task<RestoreSource> OpenAsync(ScratchEtcd scratch, string prefix, string workFolder, CancellationToken cancel)
     {
         try
@@ -78,7 +77,7 @@ internal sealed class RestoreSource : IAsyncDisposable
 
     /// <summary>The snapshot to make members from. Ends the scratch etcd.</summary>
     /// <param name="revision">What the restored cluster begins with.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public async Task<string> RaiseAsync(long revision, CancellationToken cancel)
     {
         await RevisionRaise.RunAsync(_scratch, revision, cancel);

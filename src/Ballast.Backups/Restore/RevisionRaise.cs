@@ -3,9 +3,8 @@ using Ballast.Admin;
 namespace Ballast.Backups.Restore;
 
 /// <summary>
-/// Takes a restored store to a revision that no client has seen yet, and forgets all revisions before it. Clients compare resourceVersions,
-/// so they must never go back:
-/// who watches from one of the old ones is told that it is gone (410), and lists again.
+/// Bumps a restored store to a revision that no client has seen yet, and compacts all revisions before it. Clients compare
+/// resourceVersions, so they must never go back: a watch from an old version gets 410 Gone and relists.
 /// </summary>
 internal static class RevisionRaise
 {
@@ -16,15 +15,15 @@ internal static class RevisionRaise
 
     /// <summary>
     /// One change is one revision; so the last one, a deletion of a key of our own, is given the new revision in the database file. That
-    /// costs the same however far the way is.
+    /// costs the same for any size of jump.
     /// </summary>
     public static async Task RunAsync(ScratchEtcd scratch, long revision, CancellationToken cancel)
     {
-        // With an alarm for want of space, which a snapshot keeps, nothing could be written.
+        // A NOSPACE alarm, which snapshots preserve, would block all writes.
         await scratch.Client.Maintenance.DisarmAsync(scratch.Endpoint, cancel);
         for (var attempt = 1; !await MoveAsync(scratch, revision, cancel); attempt++)
         {
-            // A lease ended in between, and its keys were deleted after ours.
+            // A lease expired in between, and its keys were deleted after ours.
             if (attempt == 5)
                 throw new ClusterException("the revision of the snapshot could not be raised: its store keeps changing")
                 {

@@ -8,13 +8,12 @@ using Ballast.Etcd;
 namespace Ballast.Backups.Restore;
 
 /// <summary>
-/// Makes of a snapshot the one that an external etcd is taken back to by etcd's own tools, on its own hosts: the same, but at a revision
-/// beyond every one that clients have seen, and with all
-/// before forgotten. (From etcd 3.6 on, <c>etcdutl snapshot restore --bump-revision --mark-compacted</c> does so too.) Nothing of the
-/// cluster is touched.
+/// Prepares a snapshot for restoring an external etcd with etcd's own tools: the same data at a revision beyond any that clients have seen,
+/// with all earlier revisions compacted. (From etcd 3.6 on, <c>etcdutl snapshot restore --bump-revision --mark-compacted</c> does so too.)
+/// Nothing of the cluster is touched.
 /// </summary>
 /// <param name="site">A control plane.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 public sealed class SnapshotRaise(ISite site, ISteps steps, TimeProvider time)
 {
@@ -27,9 +26,10 @@ public sealed class SnapshotRaise(ISite site, ISteps steps, TimeProvider time)
     /// <param name="file">The snapshot.</param>
     /// <param name="raised">The file to make.</param>
     /// <param name="cancel">Stops it; nothing is left then.</param>
-    /// <returns>The revision that the cluster will go on from.</returns>
-    /// <exception cref="ClusterException">The snapshot cannot be used for this cluster, the file is there already, there is no room, or
-    /// etcd is not external.</exception>
+    /// <returns>The revision that the cluster will continue from.</returns>
+    /// <exception cref="ClusterException">
+    /// The snapshot cannot be used for this cluster, the file is already present, there is no room, or etcd is not external.
+    /// </exception>
     public async Task<long> RunAsync(string file, string raised, CancellationToken cancel)
     {
         (file, raised) = (Path.GetFullPath(file), Path.GetFullPath(raised));
@@ -103,7 +103,7 @@ public sealed class SnapshotRaise(ISite site, ISteps steps, TimeProvider time)
         return revision;
     }
 
-    /// <summary>Whose store the cluster has, and the newest revision that a member knows of; null and 0 where none answers.</summary>
+    /// <summary>Whose store the cluster has, and the newest revision that a member knows of; null and 0 if none answers.</summary>
     private async Task<(StoreIdentity? Identity, long Revision)> PresentAsync(CancellationToken cancel)
     {
         using var client = await site.ConnectEtcdAsync(cancel);

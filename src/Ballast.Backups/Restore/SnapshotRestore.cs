@@ -6,24 +6,24 @@ using Ballast.Admin.Sites;
 namespace Ballast.Backups.Restore;
 
 /// <summary>
-/// Takes a cluster back to a snapshot: every member in reach gets the same data, and resourceVersions go on beyond all that were seen
-/// before. Members on other machines leave first, and come
-/// back one by one with that data. Interrupted at any moment the cluster is the old one or, once the same command has been run again, the
-/// new one.
+/// Restores a cluster from a snapshot: every member in reach gets the same data, and resourceVersions continue beyond all that were seen
+/// before. Members on other machines leave first, and come back one by one with that data. After an interruption at any point, the cluster
+/// is the old one or, once the same command has been run again, the new one.
 /// </summary>
 /// <param name="site">The hosts that can be reached from here.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 public sealed class SnapshotRestore(IEtcdHosts site, ISteps steps, TimeProvider time)
 {
     private const string Command = "ballast etcd snapshot restore";
 
     /// <param name="file">The snapshot.</param>
-    /// <param name="confirm">Told what is going to be done; nothing is where it answers false.</param>
+    /// <param name="confirm">Receives the plan; returning false aborts.</param>
     /// <param name="cancel">Stops it: before anything was touched, or after, to be finished by the same command.</param>
-    /// <returns>The restore that was made; null where it was not confirmed.</returns>
-    /// <exception cref="ClusterException">The snapshot cannot be used or there is no room, and nothing was touched; or the restored cluster
-    /// does not come up.</exception>
+    /// <returns>The restore that was made; null if it was not confirmed.</returns>
+    /// <exception cref="ClusterException">
+    /// The snapshot cannot be used or there is no room, and nothing was touched; or the restored cluster does not come up.
+    /// </exception>
     public async Task<RestoreJournal?> RunAsync(string file, Func<RestorePlan, bool> confirm, CancellationToken cancel)
     {
         file = Path.GetFullPath(file);
@@ -62,7 +62,7 @@ public sealed class SnapshotRestore(IEtcdHosts site, ISteps steps, TimeProvider 
         }
         catch (ClusterException)
         {
-            // The data is in its place. That something else does not run is no reason to keep the operator from repairing it.
+            // The data is in place. Another component being down must not keep the operator from repairing it.
             swap.Finished();
             throw;
         }

@@ -5,18 +5,18 @@ using Ballast.Etcd;
 
 namespace Ballast.Backups.Restore;
 
-/// <summary>Whose store it is.</summary>
+/// <summary>Identifies the cluster that a store belongs to.</summary>
 /// <param name="Registry">What its objects' keys begin with.</param>
 /// <param name="Objects">How many Kubernetes objects it holds.</param>
-/// <param name="Uid">That of the namespace kube-system, which no two clusters share; null where it cannot be read.</param>
-/// <param name="Authorities">The fingerprints of the cluster's CAs, as pods are told to trust them; none where that cannot be read.</param>
+/// <param name="Uid">That of the namespace kube-system, which no two clusters share; null if it cannot be read.</param>
+/// <param name="Authorities">The fingerprints of the cluster's CAs, as pods are told to trust them; none if that cannot be read.</param>
 /// <param name="Protobuf">Whether its objects are stored as protobuf.</param>
 internal sealed record StoreIdentity(string Registry, long Objects, string? Uid, IReadOnlySet<string> Authorities, bool Protobuf)
 {
     /// <summary>Asks any member, also one without a quorum.</summary>
     /// <param name="keys">The store.</param>
     /// <param name="prefix">Where the API servers keep their objects in it.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public static async Task<StoreIdentity> ReadAsync(IKeyValues keys, string prefix, CancellationToken cancel)
     {
         var registry = prefix.TrimEnd('/') + "/";
@@ -43,14 +43,14 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
             }
             catch (JsonException)
             {
-                // No JSON, or encrypted: whose it is cannot be told by this.
+                // Not JSON, or encrypted, so it does not identify the cluster.
                 return null;
             }
         }
     }
 
-    /// <summary>Why this snapshot must not be given to that cluster; null where it may.</summary>
-    /// <param name="present">What the cluster holds now; null where nothing of it can be read.</param>
+    /// <summary>Why this snapshot must not be given to that cluster; null if it may.</summary>
+    /// <param name="present">What the cluster holds now; null if nothing of it can be read.</param>
     /// <param name="authorities">The file with the CA that the cluster's hosts have.</param>
     public string? RefusalFor(StoreIdentity? present, string authorities)
     {

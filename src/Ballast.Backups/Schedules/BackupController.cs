@@ -4,14 +4,11 @@ using Ballast.Etcd;
 
 namespace Ballast.Backups.Schedules;
 
-/// <summary>
-/// Takes a backup whenever one is due, proves it, and prunes. For the one that leads.
-/// </summary>
+/// <summary>Takes a backup whenever one is due, proves it, and prunes. Runs on the leader only.</summary>
 /// <remarks>
-/// A backup is named after the time it was due, so whether it is done can be seen in the target by anyone who leads after: each is done
-/// once, whoever dies in the middle. Of
-/// times that nobody was there for, the last is made up. Every step looks first at what is there; a step that fails is tried again, ever
-/// more rarely, until the next is due.
+/// A backup is named after its due time, so any later leader can see in the target whether it was taken. Each is taken once, even across
+/// crashes. Of several missed runs, only the last is made up. Every step checks the current state first; failed steps are retried with
+/// backoff until the next backup is due.
 /// </remarks>
 internal sealed class BackupController(
     BackupSchedule schedule,
@@ -22,7 +19,7 @@ internal sealed class BackupController(
     TimeProvider time
 )
 {
-    /// <summary>The wall clock is looked at so often: it may be set.</summary>
+    /// <summary>How often the wall clock is checked, since it can jump.</summary>
     private static readonly TimeSpan Glance = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(5);

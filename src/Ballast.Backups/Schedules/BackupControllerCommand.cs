@@ -33,7 +33,7 @@ public static class BackupControllerCommand
     /// <returns>The exit code: 0 after a signal, 1 after leadership was lost.</returns>
     private static async Task<int> RunAsync(Flags flags, ComponentContext context, CancellationToken cancel)
     {
-        // What it starts is not of this host: it is nobody's etcd and nobody's API server.
+        // Its scratch servers must not be mistaken for this host's etcd or API server.
         Environment.SetEnvironmentVariable(HostProcesses.Marker, null);
         try
         {
@@ -94,7 +94,7 @@ public static class BackupControllerCommand
         }
     }
 
-    /// <summary>What the process before this one left, where it was killed.</summary>
+    /// <summary>What the process before this one left, if it was killed.</summary>
     private static void RemoveLeftovers(string scratch, ILogger logger)
     {
         try

@@ -6,7 +6,7 @@ using Prometheus;
 
 namespace Ballast.Backups.Schedules;
 
-/// <summary>Tells by metrics, events on the controller's Lease, and the log.</summary>
+/// <summary>Reports through metrics, events on the controller's Lease, and the log.</summary>
 internal sealed class BackupReports(IEventRecorder events, V1ObjectReference about, ILogger logger) : IBackupReports
 {
     private static readonly Counter Attempts = Metrics.CreateCounter(

@@ -11,7 +11,7 @@ internal sealed class BackupWork(BackupStore store, EtcdClient etcd, HostPaths h
     public Task<Backup> TakeAsync(string name, CancellationToken cancel) =>
         new BackupTaking(store, etcd, host, BackupKey.Read(keyFile), host.BackupScratch, time).RunAsync(name, cancel);
 
-    // A backup from before the key was changed opens with the old one: whether it opens is for who holds that to see.
+    // A backup from before a key change needs the old key, so only that key's holder can check that it decrypts.
     public Task<Verdict> ProveAsync(Backup backup, CancellationToken cancel) =>
         new BackupProving(store, proof, null, host.BackupScratch, time).RunAsync(backup, cancel);
 }

@@ -3,7 +3,7 @@ using Ballast.Admin;
 namespace Ballast.Backups.Schedules;
 
 /// <summary>The two long steps of a scheduled backup. Cancelled, each ends at once and leaves nothing that counts.</summary>
-/// <exception cref="ClusterException">It could not be done now; it may be tried again.</exception>
+/// <exception cref="ClusterException">It could not be done now; it may be retried.</exception>
 internal interface IBackupWork
 {
     Task<Backup> TakeAsync(string name, CancellationToken cancel);
@@ -12,7 +12,7 @@ internal interface IBackupWork
     Task<Verdict> ProveAsync(Backup backup, CancellationToken cancel);
 }
 
-/// <summary>Who is told how it goes. Never fails and never blocks.</summary>
+/// <summary>Receives backup results. Never fails and never blocks.</summary>
 internal interface IBackupReports
 {
     void Taken(Backup backup, TimeSpan took);

@@ -19,23 +19,23 @@ public sealed class ScheduledBackups(ISite site, TimeProvider time)
 {
     private HostBackups First => new(site.First);
 
-    /// <summary>The operator's key, where one was given before.</summary>
+    /// <summary>The operator's key, if one was given before.</summary>
     public string? KeyFile => First.KeyFile;
 
-    /// <summary>The S3 credentials, where they were given before.</summary>
+    /// <summary>The S3 credentials, if they were given before.</summary>
     public string? S3CredentialsFile => First.S3CredentialsFile;
 
     private IEnumerable<Host> ControlPlanes => site.Hosts.Where(h => h.IsControlPlane).Select(h => h.Host);
 
-    /// <summary>Null where backups are not scheduled.</summary>
+    /// <summary>Null if backups are not scheduled.</summary>
     public async Task<BackupSettings?> FindAsync(CancellationToken cancel) =>
         BackupSettings.Find(site.First) ?? await WithApiAsync(api => BackupSettingsMap.FindAsync(api, cancel));
 
-    /// <summary>Gives the control planes the schedule; done again it repairs those that lack it.</summary>
+    /// <summary>Applies the schedule to the control planes. A rerun repairs those that lack it.</summary>
     /// <param name="settings">The schedule.</param>
     /// <param name="keyFile">The operator's key.</param>
-    /// <param name="s3Credentials">Where the target is a bucket.</param>
-    /// <param name="cancel">Gives up; done again it goes on.</param>
+    /// <param name="s3Credentials">Needed if the target is a bucket.</param>
+    /// <param name="cancel">Cancels the operation; a rerun resumes.</param>
     /// <returns>The hosts where something changed.</returns>
     /// <exception cref="ClusterException">Something of it cannot be used; nothing is changed then.</exception>
     public Task<IReadOnlyList<string>> ApplyAsync(
@@ -63,7 +63,7 @@ public sealed class ScheduledBackups(ISite site, TimeProvider time)
         });
 
     /// <summary>Backups that were taken stay.</summary>
-    /// <returns>False where none were scheduled.</returns>
+    /// <returns>False if none were scheduled.</returns>
     public Task<bool> RemoveAsync(CancellationToken cancel) =>
         WithApiAsync(async api =>
         {

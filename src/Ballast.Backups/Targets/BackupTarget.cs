@@ -6,7 +6,7 @@ namespace Ballast.Backups.Targets;
 public static class BackupTarget
 {
     /// <param name="target">A folder's full path, or a bucket as <c>https://HOST[:PORT]/BUCKET[/PREFIX]</c>.</param>
-    /// <param name="s3Credentials">The file of <see cref="S3Credentials"/>; null where none was given.</param>
+    /// <param name="s3Credentials">The file of <see cref="S3Credentials"/>; null if none was given.</param>
     /// <exception cref="ClusterException">It is neither, or credentials are missing.</exception>
     public static IBackupTarget Open(string target, string? s3Credentials)
     {

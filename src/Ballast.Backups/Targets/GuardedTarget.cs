@@ -2,8 +2,9 @@ using Ballast.Admin;
 
 namespace Ballast.Backups.Targets;
 
-/// <summary>A target that is changed only while this process may: a leader that lost its lease, and does not know it yet, does nothing more
-/// to it.</summary>
+/// <summary>
+/// A target that is changed only while this process may: a leader that lost its lease, and does not know it yet, does nothing more to it.
+/// </summary>
 internal sealed class GuardedTarget(IBackupTarget inner, Func<bool> mayWrite) : IBackupTarget
 {
     public string Description => inner.Description;

@@ -2,7 +2,7 @@ using Ballast.Admin;
 
 namespace Ballast.Backups.Targets;
 
-/// <summary>Whom an S3 server lets in, from a file in the form of AWS's own tools.</summary>
+/// <summary>S3 credentials, from a file in the format of the AWS tools.</summary>
 public sealed record S3Credentials(string AccessKeyId, string SecretAccessKey)
 {
     /// <summary>

@@ -6,14 +6,15 @@ using Minio.Exceptions;
 
 namespace Ballast.Backups.Targets;
 
-/// <summary>A bucket of a server that speaks S3's protocol. An object is there once the server has it whole: nothing needs a temporary
-/// name.</summary>
+/// <summary>
+/// A bucket of a server that speaks S3's protocol. An object is there once the server has it whole: nothing needs a temporary name.
+/// </summary>
 internal sealed class S3Target : IBackupTarget
 {
     /// <summary>For one request: a small object, or one part of a large one.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
-    /// <summary>E_NOTIMPL: what the package throws where the server answers that it does not have this.</summary>
+    /// <summary>E_NOTIMPL: what the package throws if the server answers that it does not have this.</summary>
     private const int NotKnownToServer = unchecked((int)0x80004001);
 
     private readonly SocketsHttpHandler _connections;
