@@ -59,13 +59,13 @@ public sealed class CelEnvironment
     /// <summary>All elements of a list that is written out have one type; so have the keys and the values of a map.</summary>
     internal bool HasUniformLiterals { get; init; } = true;
 
-    /// <summary>Where false, mistakes in types are errors when the expression runs.</summary>
+    /// <summary>If false, mistakes in types are errors when the expression runs.</summary>
     internal bool IsChecked { get; init; } = true;
 
     /// <summary>The same, and a variable.</summary>
     public CelEnvironment With(string variable, CelType type) => new(this, new Declaration(variable, type));
 
-    /// <exception cref="CelCompilationException">The expression is none, or its types do not fit.</exception>
+    /// <exception cref="CelCompilationException">The expression is invalid, or its types do not fit.</exception>
     public CelProgram Compile(string expression)
     {
         var source = new Source(expression);

@@ -22,7 +22,7 @@ public enum CelKind : byte
     Opaque,
     Type,
 
-    /// <summary>What went wrong, passed on as a value: <c>||</c> and <c>&amp;&amp;</c> may do without it.</summary>
+    /// <summary>What went wrong, passed on as a value: <c>||</c> and <c>&amp;&amp;</c> may absorb it.</summary>
     Error,
 
     /// <summary>A type that is known only when the expression runs.</summary>

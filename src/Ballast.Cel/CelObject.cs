@@ -38,6 +38,6 @@ public abstract class CelOpaque
 {
     public abstract CelType Type { get; }
 
-    /// <summary>For messages, and for <c>string(x)</c> where a library allows it.</summary>
+    /// <summary>For messages, and for <c>string(x)</c> if a library allows it.</summary>
     public abstract override string ToString();
 }

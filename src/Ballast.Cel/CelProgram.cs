@@ -29,10 +29,10 @@ public sealed class CelProgram
 
     public bool Uses(string variable) => _variables.Any(v => v.Name == variable);
 
-    /// <param name="variables">Those that were declared. One that is missing is an error only where the expression needs it.</param>
-    /// <param name="costLimit">An evaluation that costs more is broken off.</param>
+    /// <param name="variables">Those that were declared. One that is missing is an error only if the expression needs it.</param>
+    /// <param name="costLimit">An evaluation that costs more is aborted.</param>
     /// <param name="cancel">Ends the evaluation early.</param>
-    /// <exception cref="OperationCanceledException">Nobody waits for the result any more.</exception>
+    /// <exception cref="OperationCanceledException">The evaluation was cancelled.</exception>
     public CelResult Evaluate(IReadOnlyDictionary<string, CelValue> variables, ulong costLimit, CancellationToken cancel)
     {
         var run = new Run(_slots, costLimit, cancel);
@@ -51,5 +51,5 @@ public sealed class CelProgram
 
 /// <param name="Value">May be an error.</param>
 /// <param name="Cost">What the evaluation has cost.</param>
-/// <param name="IsOverLimit">Whether it was broken off for that.</param>
+/// <param name="IsOverLimit">Whether it was aborted for that.</param>
 public readonly record struct CelResult(CelValue Value, ulong Cost, bool IsOverLimit);

@@ -47,7 +47,7 @@ public readonly record struct CelTimestamp(long Seconds, int Nanoseconds) : ICom
             : new(Seconds + seconds, (int)rest);
     }
 
-    /// <summary>In nanoseconds; null where a duration cannot hold it.</summary>
+    /// <summary>In nanoseconds; null if a duration cannot hold it.</summary>
     internal long? Since(CelTimestamp other)
     {
         var difference = (Int128)(Seconds - other.Seconds) * NanosecondsPerSecond + (Nanoseconds - other.Nanoseconds);

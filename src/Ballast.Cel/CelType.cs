@@ -46,10 +46,10 @@ public sealed class CelType : IEquatable<CelType>
     /// <summary>Of an object: what can be selected.</summary>
     public IReadOnlyDictionary<string, CelType> Fields { get; private init; } = NoFields;
 
-    /// <summary>The bytes of the shortest JSON that a schema allows; 0 where the type is of no schema.</summary>
+    /// <summary>The bytes of the shortest JSON that a schema allows; 0 if the type is of no schema.</summary>
     public long MinJsonSize => Shape?.MinJsonSize ?? 0;
 
-    /// <summary>How stored JSON becomes a value of this type; null where the JSON alone says it.</summary>
+    /// <summary>How stored JSON becomes a value of this type; null if the JSON alone says it.</summary>
     internal JsonShape? Shape { get; private init; }
 
     /// <summary>Of the type written out. A short expression can have a type that is longer than any memory.</summary>
@@ -74,13 +74,13 @@ public sealed class CelType : IEquatable<CelType>
 
     public static CelType Object(string name, IReadOnlyDictionary<string, CelType> fields) => new(CelKind.Object, name) { Fields = fields };
 
-    /// <summary>The type that values of a schema have; null where expressions cannot see them.</summary>
+    /// <summary>The type that values of a schema have; null if expressions cannot see them.</summary>
     /// <param name="schema">Of a custom resource, or of a part of one.</param>
     /// <param name="name">Of the type in messages.</param>
     /// <param name="isResource">Whether it is a whole resource, whose name and kind can always be seen.</param>
     public static CelType? Of(Schema schema, string name, bool isResource) => SchemaTypes.Of(schema, name, isResource);
 
-    /// <summary>The type of an object's field by its name in JSON; null where expressions cannot see it.</summary>
+    /// <summary>The type of an object's field by its name in JSON; null if expressions cannot see it.</summary>
     public CelType? Field(string nameInJson) => FieldNames.Escape(nameInJson) is { } name ? Fields.GetValueOrDefault(name) : null;
 
     /// <summary>Made of fields, and something else when it is made: a number, a map.</summary>
@@ -93,7 +93,7 @@ public sealed class CelType : IEquatable<CelType>
 
     internal CelType With(JsonShape shape) => new(Kind, Name, [.. Parameters]) { Fields = Fields, Shape = shape };
 
-    /// <summary>Objects are the same type where they have the same name.</summary>
+    /// <summary>Objects are the same type if they have the same name.</summary>
     public bool Equals(CelType? other)
     {
         if (ReferenceEquals(this, other))

@@ -65,7 +65,7 @@ public readonly struct CelValue : IEquatable<CelValue>
 
     public CelType AsType => (CelType)Reference(CelKind.Type);
 
-    /// <summary>What went wrong, in upstream's words.</summary>
+    /// <summary>What went wrong, in upstream's wording.</summary>
     public string AsError => (string)Reference(CelKind.Error);
 
     /// <summary>The type that <c>type(x)</c> says.</summary>

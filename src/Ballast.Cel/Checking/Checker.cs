@@ -306,7 +306,7 @@ internal sealed class Checker
         return result;
     }
 
-    /// <summary><c>a.b.c</c> as one name; null where it starts with something else, or with the variable of a loop.</summary>
+    /// <summary><c>a.b.c</c> as one name; null if it starts with something else, or with the variable of a loop.</summary>
     private string? QualifiedName(Expression expression)
     {
         var fields = new Stack<string>();

@@ -96,7 +96,7 @@ internal sealed class Unifier
         return true;
     }
 
-    /// <summary>False where the type would contain itself.</summary>
+    /// <summary>False if the type would contain itself.</summary>
     private bool Set(CelType parameter, CelType type)
     {
         if (!IsFreeOf(parameter, type))

@@ -8,7 +8,7 @@ internal delegate ulong ActualCost(ReadOnlySpan<CelValue> arguments, CelValue re
 /// <summary>What a call will cost, and how large its result is, if that is known.</summary>
 internal delegate (CelEstimate Cost, CelEstimate? ResultSize) EstimatedCost(Argument[] arguments);
 
-/// <param name="Size">As <c>size()</c> says; unknown where nothing limits it.</param>
+/// <param name="Size">As <c>size()</c> says; unknown if nothing limits it.</param>
 /// <param name="Type">As checked.</param>
 internal sealed record Argument(CelEstimate Size, CelType Type)
 {
@@ -19,8 +19,7 @@ internal sealed record Argument(CelEstimate Size, CelType Type)
 
 /// <summary>
 /// What a function costs whose work grows with its arguments: estimated when a rule is written, and counted when it runs. The two have to
-/// agree, and
-/// the estimate decides which rules are accepted: the factors are upstream's.
+/// agree, and the estimate decides which rules are accepted: the factors are upstream's.
 /// </summary>
 internal sealed record CallCost(ActualCost Actual, EstimatedCost Estimate)
 {

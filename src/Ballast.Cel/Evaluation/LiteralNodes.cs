@@ -4,10 +4,10 @@ using Ballast.Cel.Values;
 namespace Ballast.Cel.Evaluation;
 
 /// <param name="Value">What is in the list, map or object.</param>
-/// <param name="IsOptional">Left out where it is none.</param>
+/// <param name="IsOptional">Left out if it is none.</param>
 internal readonly record struct Part(Node Value, bool IsOptional)
 {
-    /// <summary>False where there is nothing to put in; the value may be an error.</summary>
+    /// <summary>False if there is nothing to put in; the value may be an error.</summary>
     public bool TryEvaluate(Run run, out CelValue value)
     {
         value = Value.Evaluate(run);

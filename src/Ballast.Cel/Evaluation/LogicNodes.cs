@@ -48,7 +48,7 @@ internal sealed class ConditionalNode(Node condition, Node whenTrue, Node whenFa
     }
 }
 
-/// <summary>Whether a loop goes on: an error now may be of no account later.</summary>
+/// <summary>Whether a loop continues: an error now may be of no account later.</summary>
 internal sealed class NotStrictlyFalseNode(Node operand) : Node
 {
     public override CelValue Evaluate(Run run)

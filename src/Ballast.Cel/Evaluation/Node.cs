@@ -1,6 +1,6 @@
 namespace Ballast.Cel.Evaluation;
 
-/// <summary>A part of a compiled expression. Errors are values, which <c>||</c>, <c>&amp;&amp;</c> and loops may do without.</summary>
+/// <summary>A part of a compiled expression. Errors are values, which <c>||</c>, <c>&amp;&amp;</c> and loops may absorb.</summary>
 internal abstract class Node
 {
     protected static CelValue NoSuchOverload { get; } = CelValue.Error("no such overload");

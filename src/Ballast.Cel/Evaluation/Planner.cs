@@ -3,10 +3,10 @@ using Ballast.Cel.Syntax;
 
 namespace Ballast.Cel.Evaluation;
 
-/// <summary>Makes of a checked expression what evaluates it.</summary>
+/// <summary>Compiles a checked expression into an evaluation tree.</summary>
 internal sealed class Planner(CelEnvironment environment)
 {
-    /// <summary>Conversions whose result is known where their argument is.</summary>
+    /// <summary>Conversions whose result is known if their argument is.</summary>
     private static readonly HashSet<string> Conversions = ["bool", "bytes", "double", "duration", "int", "string", "timestamp", "uint"];
 
     private readonly Dictionary<Declaration, int> _slots = [];

@@ -27,7 +27,7 @@ internal sealed class CharacterSet
 
     public static CharacterSet Empty { get; } = new([]);
 
-    /// <summary>Halves of characters are none.</summary>
+    /// <summary>Excludes surrogates.</summary>
     public static CharacterSet All { get; } = new([(0, 0xd7ff), (0xe000, Last)]);
 
     public static CharacterSet Of(int first, int last) => new([(first, last)]);

@@ -14,5 +14,5 @@ internal sealed class Declaration(string name, CelType type, CelValue? constant 
 
 /// <summary>A type whose objects expressions can make.</summary>
 /// <param name="Type">With its fields.</param>
-/// <param name="Create">Makes one of the fields that are set; an error where they do not do.</param>
+/// <param name="Create">Creates an object from the fields that are set; an error if they are invalid.</param>
 internal sealed record ObjectType(CelType Type, Func<IReadOnlyDictionary<string, CelValue>, CelValue> Create);

@@ -8,7 +8,7 @@ namespace Ballast.Cel.Libraries;
 /// <summary>IP addresses and networks as Go reads and prints them: no short forms, no leading zeros, no zones.</summary>
 internal static partial class NetworkAddress
 {
-    /// <summary>Null, and what is wrong, where it is none.</summary>
+    /// <summary>Null, and what is wrong, if it is invalid.</summary>
     public static (IPAddress? Address, string Problem) Parse(string text)
     {
         if (text.Contains('%', StringComparison.Ordinal))

@@ -23,7 +23,7 @@ internal static class Ordering
         ("duration", CelType.Duration, CelType.Duration),
     ];
 
-    /// <summary>Null where there is no order.</summary>
+    /// <summary>Null if there is no order.</summary>
     public static int? Compare(CelValue left, CelValue right) =>
         left.IsNumber && right.IsNumber ? Numbers.Compare(left, right)
         : left.Kind != right.Kind ? null

@@ -12,7 +12,7 @@ internal static class Patterns
 
     /// <param name="pattern">In RE2's syntax.</param>
     /// <param name="regex">Matches as RE2 does.</param>
-    /// <param name="problem">In upstream's words.</param>
+    /// <param name="problem">In upstream's wording.</param>
     public static bool TryGet(string pattern, [NotNullWhen(true)] out Regex? regex, out string problem)
     {
         if (!Kept.TryGetValue(pattern, out var found))

@@ -5,7 +5,7 @@ namespace Ballast.Cel.Libraries;
 
 /// <summary>
 /// Reads a regular expression as RE2 does, and writes it for .NET. What differs: <c>$</c> is the end of the text, <c>\d</c>, <c>\w</c> and
-/// <c>\s</c> are ASCII, and <c>.</c> is a whole character, also where that is two in UTF-16.
+/// <c>\s</c> are ASCII, and <c>.</c> is a whole character, even if that is two in UTF-16.
 /// </summary>
 internal sealed class Re2
 {
@@ -35,7 +35,7 @@ internal sealed class Re2
 
     private bool AtEnd => _at >= _pattern.Length;
 
-    /// <exception cref="FormatException">The pattern is none, in upstream's words.</exception>
+    /// <exception cref="FormatException">The pattern is invalid, in upstream's wording.</exception>
     public static string Translate(string pattern)
     {
         if (pattern.Length > MaxLength)
@@ -191,7 +191,7 @@ internal sealed class Re2
         return repeats;
     }
 
-    /// <summary>False where the group only sets flags.</summary>
+    /// <summary>False if the group only sets flags.</summary>
     private bool ReadGroupKind(int start)
     {
         _at++;
@@ -258,7 +258,7 @@ internal sealed class Re2
         return 1;
     }
 
-    /// <summary><c>\d</c>, <c>\pL</c> and their like; null where there is none here.</summary>
+    /// <summary><c>\d</c>, <c>\pL</c> and their like; null if there is none here.</summary>
     private CharacterSet? TryReadNamedClass()
     {
         if (Current != '\\' || _at + 1 >= _pattern.Length)

@@ -4,11 +4,11 @@ using System.Text.RegularExpressions;
 
 namespace Ballast.Cel.Libraries;
 
-/// <summary>A version as semver.org has it. Build metadata is of no account for order and equality.</summary>
+/// <summary>A version as semver.org has it. Build metadata is irrelevant for order and equality.</summary>
 internal sealed partial record SemanticVersion(ulong Major, ulong Minor, ulong Patch, string Prerelease, string Build)
     : IComparable<SemanticVersion>
 {
-    /// <summary>Null where the text is none.</summary>
+    /// <summary>Null if the text is not a version.</summary>
     public static SemanticVersion? Parse(string text)
     {
         if (Shape().Match(text) is not { Success: true } match)

@@ -3,7 +3,7 @@ using static Ballast.Cel.Libraries.Signatures;
 
 namespace Ballast.Cel.Libraries;
 
-/// <summary>Lists as sets: order and repetition are of no account.</summary>
+/// <summary>Lists as sets: order and repetition are irrelevant.</summary>
 internal static class SetsLibrary
 {
     public static Library Instance { get; } =

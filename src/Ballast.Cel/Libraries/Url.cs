@@ -13,7 +13,7 @@ internal sealed record Url(string Scheme, string Host, string Path, string Query
 
     public string Port => PortStart() is { } colon ? Host[(colon + 1)..] : "";
 
-    /// <summary>As written, where that is a valid path; else with what must not stand there escaped.</summary>
+    /// <summary>As written, if that is a valid path; else with what must not stand there escaped.</summary>
     public string EscapedPath
     {
         get
@@ -30,7 +30,7 @@ internal sealed record Url(string Scheme, string Host, string Path, string Query
         }
     }
 
-    /// <summary>Null, and what is wrong, where it is none.</summary>
+    /// <summary>Null, and what is wrong, if it is invalid.</summary>
     public static (Url? Url, string Problem) Parse(string text)
     {
         (Url?, string) Wrong(string problem) => (null, $"parse \"{text}\": {problem}");
@@ -103,7 +103,7 @@ internal sealed record Url(string Scheme, string Host, string Path, string Query
         return null;
     }
 
-    /// <summary>Null where an escape is none.</summary>
+    /// <summary>Null if an escape is invalid.</summary>
     private static string? Unescape(string text, bool isQuery)
     {
         var bytes = new List<byte>();

@@ -33,7 +33,7 @@ internal static class FieldNames
     /// <summary>A word of the language, which stands as <c>__word__</c>.</summary>
     public static bool IsReserved(string name) => Reserved.Contains(name);
 
-    /// <summary>Null where expressions cannot name the field.</summary>
+    /// <summary>Null if expressions cannot name the field.</summary>
     public static string? Escape(string name)
     {
         if (name.Length == 0 || char.IsAsciiDigit(name[0]))

@@ -5,7 +5,7 @@ using Ballast.Cel.Values;
 namespace Ballast.Cel.Schemas;
 
 /// <summary>
-/// Makes types of OpenAPI schemas, as upstream does for validation rules: what a schema leaves open is not to be seen. Sizes are what the
+/// Derives types from OpenAPI schemas, as upstream does for validation rules: what a schema leaves open is not visible. Sizes are what the
 /// schema allows, or else what fits into a request.
 /// </summary>
 internal static class SchemaTypes

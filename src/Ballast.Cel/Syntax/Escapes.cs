@@ -9,7 +9,7 @@ internal static class Escapes
     private const string Single = "abfnrtv\\?\"'`";
     private const string Meaning = "\a\b\f\n\r\t\v\\?\"'`";
 
-    /// <summary>Of the escape sequence at the start; null where it is none.</summary>
+    /// <summary>Of the escape sequence at the start; null if it is invalid.</summary>
     public static int? Length(ReadOnlySpan<char> text)
     {
         if (text.Length < 2)
@@ -44,7 +44,7 @@ internal static class Escapes
         return text.ToString();
     }
 
-    /// <summary>As <see cref="ReadString"/>, but <c>\xff</c> and <c>\377</c> are bytes, and the rest is UTF-8.</summary>
+    /// <summary>Like <see cref="ReadString"/>, but <c>\xff</c> and <c>\377</c> are bytes, and the rest is UTF-8.</summary>
     public static byte[] ReadBytes(string literal)
     {
         var (content, isRaw) = Strip(literal[1..]);

@@ -19,10 +19,10 @@ internal sealed class Literal(int position, CelValue value) : Expression(positio
 
 internal sealed class Identifier(int position, string name) : Expression(position)
 {
-    /// <summary>With a leading dot where only the root's names count.</summary>
+    /// <summary>With a leading dot if only the root's names count.</summary>
     public string Name => name;
 
-    /// <summary>What the name stands for; null where nothing is declared.</summary>
+    /// <summary>What the name stands for; null if nothing is declared.</summary>
     public Declaration? Declaration { get; set; }
 }
 
@@ -35,26 +35,26 @@ internal sealed class Selection(int position, Expression operand, string field, 
 
     public bool IsTest => isTest;
 
-    /// <summary>Set where the whole chain is the name of one thing, such as <c>google.protobuf.Duration</c>.</summary>
+    /// <summary>Set if the whole chain is the name of one thing, such as <c>google.protobuf.Duration</c>.</summary>
     public Declaration? Declaration { get; set; }
 }
 
 /// <summary>A function, an operator, or a method of <paramref name="target"/>.</summary>
 internal sealed class Call(int position, string function, Expression? target, params Expression[] arguments) : Expression(position)
 {
-    /// <summary>Where the target is part of the name (<c>optional.of</c>), the checker writes down the whole.</summary>
+    /// <summary>If the target is part of the name (<c>optional.of</c>), the checker writes down the whole.</summary>
     public string Function { get; set; } = function;
 
     public Expression? Target { get; set; } = target;
 
     public Expression[] Arguments => arguments;
 
-    /// <summary>Which may be meant, going by the types; null where they were not found out.</summary>
+    /// <summary>Which may be meant, going by the types; null if they were not found out.</summary>
     public IReadOnlyList<Overload>? Overloads { get; set; }
 }
 
 /// <param name="Value">What is in the list.</param>
-/// <param name="IsOptional"><c>?x</c>: left out where it is none.</param>
+/// <param name="IsOptional"><c>?x</c>: left out if it is none.</param>
 internal sealed record Element(Expression Value, bool IsOptional);
 
 internal sealed class ListLiteral(int position, params Element[] elements) : Expression(position)
@@ -65,7 +65,7 @@ internal sealed class ListLiteral(int position, params Element[] elements) : Exp
 /// <param name="Position">Of the colon.</param>
 /// <param name="Key">Of any type.</param>
 /// <param name="Value">Of any type.</param>
-/// <param name="IsOptional"><c>?k: v</c>: left out where the value is none.</param>
+/// <param name="IsOptional"><c>?k: v</c>: left out if the value is none.</param>
 internal sealed record Entry(int Position, Expression Key, Expression Value, bool IsOptional);
 
 internal sealed class MapLiteral(int position, params Entry[] entries) : Expression(position)
@@ -76,7 +76,7 @@ internal sealed class MapLiteral(int position, params Entry[] entries) : Express
 /// <param name="Position">Of the colon.</param>
 /// <param name="Name">As declared.</param>
 /// <param name="Value">What it is set to.</param>
-/// <param name="IsOptional"><c>?f: v</c>: not set where the value is none.</param>
+/// <param name="IsOptional"><c>?f: v</c>: not set if the value is none.</param>
 internal sealed record FieldInitializer(int Position, string Name, Expression Value, bool IsOptional);
 
 /// <summary><c>Object.spec{replicas: 1}</c>.</summary>
@@ -106,7 +106,7 @@ internal sealed class Comprehension(int position) : Expression(position)
 
     public required Expression Start { get; init; }
 
-    /// <summary>The loop ends where this is false.</summary>
+    /// <summary>The loop ends if this is false.</summary>
     public required Expression Condition { get; init; }
 
     public required Expression Step { get; init; }

@@ -1,6 +1,6 @@
 namespace Ballast.Cel.Syntax;
 
-/// <summary>Cuts a source into tokens. What is none is reported, and left out.</summary>
+/// <summary>Splits a source into tokens. Invalid input is reported and skipped.</summary>
 internal sealed class Lexer(Source source)
 {
     private static readonly (string Text, TokenKind Kind)[] Marks =
@@ -63,7 +63,7 @@ internal sealed class Lexer(Source source)
         return false;
     }
 
-    /// <summary>Moves behind the token; null where there is none, and then behind what is wrong.</summary>
+    /// <summary>Moves behind the token; null if there is none, and then behind what is wrong.</summary>
     private TokenKind? ReadKind()
     {
         var first = Peek();
@@ -104,7 +104,7 @@ internal sealed class Lexer(Source source)
         };
     }
 
-    /// <summary><c>`a-b.c/d`</c>: a field whose name is none of the language.</summary>
+    /// <summary><c>`a-b.c/d`</c>: a field whose name is not a valid identifier.</summary>
     private TokenKind? ReadEscaped()
     {
         _at++;

@@ -70,7 +70,7 @@ internal sealed class Parser
 
     private Token Next => _tokens[Math.Min(_at + 1, _tokens.Count - 1)];
 
-    /// <summary>Null where the source has problems, which are reported there.</summary>
+    /// <summary>Null if the source has problems, which are reported there.</summary>
     public static Expression? Parse(Source source, IReadOnlyDictionary<MacroKey, Macro> macros)
     {
         // A code point takes two chars at most: this needs no count for ordinary sizes.
@@ -420,7 +420,7 @@ internal sealed class Parser
                 or TokenKind.Not
                 or (>= TokenKind.Identifier and <= TokenKind.Null and not TokenKind.EscapedIdentifier);
 
-    /// <summary>Upstream tells a token too many from a wrong one.</summary>
+    /// <summary>Upstream distinguishes an extraneous token from a mismatched one.</summary>
     private SyntaxException Unexpected(string expected, Func<Token, bool> isExpected) =>
         Fail(
             Current.Kind != TokenKind.End && isExpected(Next) ? "extraneous input" : "mismatched input",

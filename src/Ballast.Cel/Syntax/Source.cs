@@ -13,8 +13,8 @@ internal sealed class Source(string text)
 
     public bool HasProblems => _problems.Count > 0;
 
-    /// <param name="position">Where in the text; negative where the text as a whole is meant.</param>
-    /// <param name="message">In upstream's words.</param>
+    /// <param name="position">If in the text; negative if the text as a whole is meant.</param>
+    /// <param name="message">In upstream's wording.</param>
     public void Report(int position, string message)
     {
         if (position < 0)

@@ -14,7 +14,7 @@ internal sealed record JsonShape
     /// <summary>An int or a string: nothing else is one.</summary>
     public bool IsIntOrString { get; init; }
 
-    /// <summary><c>set</c> or <c>map</c>: the order is of no account. Null for all other lists.</summary>
+    /// <summary><c>set</c> or <c>map</c>: the order is irrelevant. Null for all other lists.</summary>
     public string? ListType { get; init; }
 
     /// <summary>By which elements of a map list are the same one, as expressions name them.</summary>

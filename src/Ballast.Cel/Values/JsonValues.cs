@@ -5,7 +5,7 @@ namespace Ballast.Cel.Values;
 /// <summary>Stored JSON as values. Only what an expression looks at is read.</summary>
 internal static class JsonValues
 {
-    /// <summary>What does not fit the type is an error, in upstream's words.</summary>
+    /// <summary>What does not fit the type is an error, in upstream's wording.</summary>
     public static CelValue Read(JsonElement json, CelType type)
     {
         if (json.ValueKind == JsonValueKind.Null)

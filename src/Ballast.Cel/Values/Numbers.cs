@@ -9,7 +9,7 @@ internal static class Numbers
     private const double TwoTo64 = 18446744073709551616.0;
 
     /// <summary>
-    /// Null where there is no order, as with NaN. Beside a double, an integer is rounded to one: the largest int equals 2^63.
+    /// Null if there is no order, as with NaN. Beside a double, an integer is rounded to one: the largest int equals 2^63.
     /// </summary>
     public static int? Compare(CelValue left, CelValue right) =>
         (left.Kind, right.Kind) switch
@@ -24,7 +24,7 @@ internal static class Numbers
             _ => -Compare(right, left),
         };
 
-    /// <summary>Without its fraction; null where an int cannot hold it.</summary>
+    /// <summary>Without its fraction; null if an int cannot hold it.</summary>
     public static long? ToInt(double value) => value > -TwoTo63 && value < TwoTo63 ? (long)value : null;
 
     public static ulong? ToUint(double value) => value > -1 && value < TwoTo64 ? (ulong)value : null;

@@ -18,7 +18,7 @@ internal static class Text
 
     public static bool IsPlain(string text) => text.AsSpan().IndexOfAnyInRange('\uD800', '\uDFFF') < 0;
 
-    /// <summary>Where the code point with this number starts; null where the text is shorter.</summary>
+    /// <summary>Where the code point with this number starts; null if the text is shorter.</summary>
     public static int? Offset(string text, long codePoint)
     {
         if (codePoint < 0 || codePoint > text.Length)
