@@ -5,17 +5,17 @@ using k8s.Models;
 namespace Ballast.Client;
 
 /// <summary>
-/// A connection to the API: KubernetesClient's whole typed surface, and <see cref="Resources{T}"/> for code that is generic
-/// over the kind (informers, controllers). Thread-safe; one a component is enough.
+/// A connection to the API: KubernetesClient's whole typed surface, and <see cref="Resources{T}"/> for code that is generic over the kind
+/// (informers, controllers). Thread-safe; one per component is enough.
 /// </summary>
 /// <remarks>
-/// Answers that are not successes are thrown as <see cref="k8s.Autorest.HttpOperationException"/>, whose <see cref="ApiErrors"/> members
-/// say what went wrong; a server that could not be reached is an <see cref="HttpRequestException"/>.
+/// Error responses are thrown as <see cref="k8s.Autorest.HttpOperationException"/>, whose <see cref="ApiErrors"/> members say what went
+/// wrong; a server that could not be reached is an <see cref="HttpRequestException"/>.
 /// </remarks>
 public sealed class ApiClient : Kubernetes
 {
-    // Once in a process, before the serializer is used: then its options are fixed. A program that uses it before it has a client keeps the
-    // serializer's own limit.
+    // Must run once per process, before the serializer's first use freezes its options. A program that uses the serializer before it
+    // creates a client keeps the default limit.
     static ApiClient() =>
         KubernetesJson.AddJsonOptions(options =>
         {
@@ -27,7 +27,7 @@ public sealed class ApiClient : Kubernetes
 
     /// <param name="config">Where the API is, and the credentials that go into headers.</param>
     /// <param name="transport">Sends the requests; disposed with the client.</param>
-    /// <param name="userAgent">What this component calls itself.</param>
+    /// <param name="userAgent">The component's name.</param>
     public ApiClient(KubernetesClientConfiguration config, HttpMessageHandler transport, string userAgent)
         : base(config)
     {
@@ -46,8 +46,8 @@ public sealed class ApiClient : Kubernetes
     /// <summary>The verbs on any kind's metadata alone; the server leaves spec and status out of its answers.</summary>
     public ResourceClient<PartialObjectMetadata> MetadataOf(GroupVersionResource resource) => new(this, resource, kind: null);
 
-    /// <summary>Sends one request and gives the successful answer, its body not yet read.</summary>
-    /// <exception cref="HttpRequestException">Among others: the path does not lead where it says.</exception>
+    /// <summary>Sends one request and returns the successful response with its body unread.</summary>
+    /// <exception cref="HttpRequestException">Among others: a name would escape its path segment.</exception>
     internal async Task<HttpResponseMessage> SendAsync(
         HttpMethod method,
         string path,
@@ -61,7 +61,7 @@ public sealed class ApiClient : Kubernetes
         return await SendRequestRaw("", request, cancel);
     }
 
-    /// <summary>GETs a path that is no resource (discovery, /version) and reads its JSON.</summary>
+    /// <summary>GETs a path that is not a resource (discovery, /version) and reads its JSON.</summary>
     public async Task<T> GetAsync<T>(string path, CancellationToken cancel)
     {
         using var response = await SendAsync(HttpMethod.Get, path, null, "application/json", cancel);
@@ -70,7 +70,8 @@ public sealed class ApiClient : Kubernetes
     }
 
     /// <summary>
-    /// Names in a path may be others' input. One like <c>..</c> would lead out of its folder, to what this client may do and they may not.
+    /// Names in a path may be untrusted. One like <c>..</c> could reach a resource that this client may access but the
+    /// name's author may not.
     /// </summary>
     private Uri UriOf(string path)
     {
@@ -90,7 +91,7 @@ public sealed class ApiClient : Kubernetes
             var entity = (KubernetesEntityAttribute?)Attribute.GetCustomAttribute(typeof(T), typeof(KubernetesEntityAttribute))
                 ?? throw new InvalidOperationException($"{typeof(T)} is no kind of the Kubernetes API");
             Kind = new(entity.Group, entity.ApiVersion, entity.Kind);
-            // Of a kind that shares its name with a part of another one (ResourceClaim) the package does not know the plural.
+            // The package does not know the plural of a kind that shares its name with a nested type of another kind (ResourceClaim).
             var plural = string.IsNullOrEmpty(entity.PluralName) ? entity.Kind.ToLowerInvariant() + "s" : entity.PluralName;
             Resource = new(entity.Group, entity.ApiVersion, plural);
         }

@@ -6,7 +6,7 @@ using k8s.Models;
 
 namespace Ballast.Client;
 
-/// <summary>What an answer that is no success means.</summary>
+/// <summary>Interprets error responses.</summary>
 public static class ApiErrors
 {
     internal const string LeaseLost = "LeaseLost";
@@ -15,7 +15,7 @@ public static class ApiErrors
     {
         public int Code => (int)error.Response.StatusCode;
 
-        /// <summary>The server's Status; null where the body is none (a proxy's page, for instance).</summary>
+        /// <summary>The server's Status; null if the body is not a Status (a proxy's page, for instance).</summary>
         public V1Status? Status => StatusIn(error.Response.Content);
 
         public bool IsNotFound => error.Response.StatusCode == HttpStatusCode.NotFound;
@@ -33,7 +33,7 @@ public static class ApiErrors
 
         public bool IsForbidden => error.Response.StatusCode == HttpStatusCode.Forbidden;
 
-        /// <summary>Somebody else has the Lease that the write was made under: see <see cref="WriteFence"/>.</summary>
+        /// <summary>Someone else has the Lease that the write was made under: see <see cref="WriteFence"/>.</summary>
         public bool IsLeaseLost => error.Response.StatusCode == HttpStatusCode.PreconditionFailed && error.Status?.Reason == LeaseLost;
 
         public bool IsTooManyRequests => error.Response.StatusCode == HttpStatusCode.TooManyRequests;
@@ -42,8 +42,9 @@ public static class ApiErrors
         public bool IsNamespaceTerminating =>
             error.IsForbidden && error.Status?.Details?.Causes?.Any(c => c.Reason == "NamespaceTerminating") == true;
 
-        /// <summary>The server's words, for logs and events. Of an API that is not served there are none: client-go's stand for
-        /// them.</summary>
+        /// <summary>
+        /// The server's message, for logs and events. An API that is not served returns none, so client-go's text is used.
+        /// </summary>
         public string Words =>
             error.Status?.Message ?? (error.IsNotFound ? "the server could not find the requested resource" : error.Message);
     }
@@ -67,7 +68,7 @@ public static class ExceptionExtensions
 {
     extension(Exception error)
     {
-        /// <summary>The server's own words where it answered, else the exception's.</summary>
+        /// <summary>The server's message if it responded, otherwise the exception's.</summary>
         public string ApiMessage => error is HttpOperationException answer ? answer.Words : error.Message;
     }
 }

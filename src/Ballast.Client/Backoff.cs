@@ -1,7 +1,8 @@
 namespace Ballast.Client;
 
-/// <summary>Delays that double from <paramref name="initial"/> to <paramref name="max"/>, each lengthened by up to half at random. Not
-/// thread-safe.</summary>
+/// <summary>
+/// Delays that double from <paramref name="initial"/> to <paramref name="max"/>, with up to 50% added jitter. Not thread-safe.
+/// </summary>
 internal sealed class Backoff(TimeSpan initial, TimeSpan max, Random random)
 {
     private int _doublings;

@@ -3,9 +3,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Ballast.Client;
 
 /// <summary>
-/// Sends new requests over new connections once the kubeconfig's client certificate has changed: a server judges a connection by the
-/// certificate that it began with.
-/// What is under way, a watch above all, ends where it is; the connections left behind are closed when they have been idle for a minute.
+/// Sends new requests over new connections once the kubeconfig's client certificate has changed: a server authenticates a connection by its
+/// handshake certificate. In-flight requests, watches in particular, finish on the old connections, which close after a minute of idleness.
 /// </summary>
 internal sealed class CertificateRotationHandler(
     KubeconfigFile file,

@@ -6,13 +6,13 @@ using k8s;
 
 namespace Ballast.Client;
 
-/// <summary>Makes API clients that live through the death of the server they talk to.</summary>
+/// <summary>Creates API clients that survive the failure of their server.</summary>
 /// <remarks>
-/// A dead or stopped server is noticed within about four seconds (HTTP/2 pings while anything is in flight, a watch included);
-/// a refused connection at once. Reads, and writes that were never sent, are tried again for about two seconds; a write whose
-/// answer was lost is not, because only the caller knows what it means to do it twice. The CA is read again for every new connection.
-/// A changed client certificate is used for new requests about a second later; what is under way ends on the connection it has.
-/// A connection is not used for new requests for longer than five minutes.
+/// A dead or stopped server is noticed within about four seconds (HTTP/2 pings while anything is in flight, a watch included); a refused
+/// connection at once. Reads, and writes that were never sent, are retried for about two seconds; a write whose response was lost is not,
+/// because only the caller knows whether it is safe to repeat. The CA is read again for every new connection. A changed client certificate
+/// is used for new requests about a second later; in-flight requests finish on their existing connection. A connection is not used for new
+/// requests for longer than five minutes.
 /// </remarks>
 public static class ClientFactory
 {
@@ -24,7 +24,7 @@ public static class ClientFactory
     /// <summary>A client for the current context of a kubeconfig file.</summary>
     /// <param name="kubeconfigPath">The file; paths in it are relative to it.</param>
     /// <param name="userAgent">The component's name, as the server's audit and metrics show it.</param>
-    /// <param name="fence">The leadership that all writes are made under; null for a client that writes whoever leads.</param>
+    /// <param name="fence">The leadership that all writes are made under; null for a client that writes regardless of leadership.</param>
     /// <exception cref="k8s.Exceptions.KubeConfigException">The file is missing or wrong.</exception>
     public static ApiClient Create(string kubeconfigPath, string userAgent, WriteFence? fence = null)
     {
@@ -32,9 +32,9 @@ public static class ClientFactory
         return new ApiClient(file.Current.Config, Transport(file, withCertificate: true, fence), userAgent);
     }
 
-    /// <summary>A client with a token. Nothing of it is in a file.</summary>
+    /// <summary>Creates a client from a token, without reading any file.</summary>
     /// <param name="server"><c>https://HOST:PORT</c>.</param>
-    /// <param name="caPem">The CA that the server's certificate must end at.</param>
+    /// <param name="caPem">The CA that the server's certificate must chain to.</param>
     /// <param name="token">The bearer token.</param>
     /// <param name="userAgent">The component's name.</param>
     public static ApiClient Create(string server, string caPem, string token, string userAgent)
@@ -51,8 +51,9 @@ public static class ClientFactory
         return new ApiClient(config, Patient(sockets, null, TimeProvider.System), userAgent);
     }
 
-    /// <summary>As <see cref="Create(string, string, WriteFence)"/>, for clients that each have a token instead of the kubeconfig's
-    /// credentials.</summary>
+    /// <summary>
+    /// Like <see cref="Create(string, string, WriteFence)"/>, for clients that each have a token instead of the kubeconfig's credentials.
+    /// </summary>
     public static TokenClients CreateTokenClients(string kubeconfigPath, WriteFence? fence = null)
     {
         var file = new KubeconfigFile(kubeconfigPath);
@@ -83,7 +84,7 @@ public static class ClientFactory
         return Patient(sockets, fence, TimeProvider.System);
     }
 
-    /// <summary>What is around the connections: each attempt has a time of its own, and is made under the fence.</summary>
+    /// <summary>Wraps the transport so that each attempt has its own timeout and is fenced.</summary>
     internal static RetryHandler Patient(HttpMessageHandler sockets, WriteFence? fence, TimeProvider time) =>
         new(time, Random.Shared, new RequestTimeoutHandler(time, fence is null ? sockets : new WriteFenceHandler(fence, sockets)));
 

@@ -13,8 +13,10 @@ public static class Json
     internal static readonly MediaTypeHeaderValue StrategicMergePatch = new("application/strategic-merge-patch+json");
     internal static readonly MediaTypeHeaderValue JsonPatch = new("application/json-patch+json");
 
-    /// <summary>How deep an object may nest: a custom one, and the fields in its <c>managedFields</c>, go deeper than the serializer's own
-    /// limit of 64.</summary>
+    /// <summary>
+    /// How deep an object may nest: a custom one, and the fields in its <c>managedFields</c>, go deeper than the
+    /// serializer's own limit of 64.
+    /// </summary>
     internal const int MaxDepth = 1000;
 
     internal static HttpContent Content(object value) => Text(KubernetesJson.Serialize(value), MediaType);
@@ -34,7 +36,7 @@ public static class Json
     internal static T Read<T>(ArraySegment<byte> json) =>
         KubernetesJson.Deserialize<T>(new MemoryStream(json.Array!, json.Offset, json.Count));
 
-    /// <summary>True where both would be the same on the wire, whatever the order of their fields.</summary>
+    /// <summary>True if both would be the same on the wire, whatever the order of their fields.</summary>
     public static bool Same(object? left, object? right)
     {
         if (ReferenceEquals(left, right))

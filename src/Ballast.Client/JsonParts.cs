@@ -5,7 +5,7 @@ namespace Ballast.Client;
 /// <summary>Takes a JSON document apart without decoding its parts, so that a faulty one spoils no other.</summary>
 internal static class JsonParts
 {
-    /// <summary>Reading on takes no stack, however deep a part nests; decoding has its own limit.</summary>
+    /// <summary>Skipping a part uses no stack, however deeply it nests. Decoding has its own limit.</summary>
     private static readonly JsonReaderOptions AnyDepth = new() { MaxDepth = int.MaxValue };
 
     /// <summary>The values of an object by name; empty for anything else.</summary>

@@ -18,7 +18,7 @@ internal sealed class KubeconfigFile
         _current = Load();
     }
 
-    /// <summary>What the files say now. Where they cannot be read at the moment (half-written), what they said before.</summary>
+    /// <summary>The current contents of the files, or the last good contents while they are unreadable (half-written).</summary>
     public Loaded Current
     {
         get
@@ -28,7 +28,7 @@ internal sealed class KubeconfigFile
         }
     }
 
-    /// <summary>True where the server's certificate is for the name asked and ends at a CA of the kubeconfig.</summary>
+    /// <summary>True if the server's certificate matches the requested name and chains to a CA in the kubeconfig.</summary>
     public bool Trusts(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         Current.Trusts(certificate, chain, errors);
 
@@ -36,7 +36,7 @@ internal sealed class KubeconfigFile
     {
         try
         {
-            // The texts themselves: the times of a link say nothing of the file it points to, and the kubelet's certificate is one.
+            // Compare contents: a symlink's timestamps say nothing about its target, and the kubelet's certificate is a symlink.
             if (File.ReadAllText(_path) != _current.Text || TextOf(_current.Files) != _current.FilesText)
                 _current = Load();
         }
@@ -51,7 +51,7 @@ internal sealed class KubeconfigFile
                         or FormatException
             )
         {
-            // Rotation writes several files; the next handshake looks again. A file that stays wrong shows as a refused connection.
+            // Rotation writes several files; the next handshake retries. A file that stays wrong shows as a refused connection.
         }
         return _current;
     }
@@ -75,7 +75,7 @@ internal sealed class KubeconfigFile
 
     private static string TextOf(IEnumerable<string> files) => string.Concat(files.Select(File.ReadAllText));
 
-    /// <summary>The certificate with its key, from files or from base64 in the kubeconfig itself; null where it names none.</summary>
+    /// <summary>The certificate with its key, from files or from base64 in the kubeconfig itself; null if it names none.</summary>
     private static X509Certificate2? ClientCertificate(KubernetesClientConfiguration config)
     {
         var certificate = Pem(config.ClientCertificateData, config.ClientCertificateFilePath);
@@ -89,10 +89,10 @@ internal sealed class KubeconfigFile
         : null;
 
     /// <param name="Config">As the package reads it.</param>
-    /// <param name="ClientCertificate">Null where it names none.</param>
-    /// <param name="Text">Of the kubeconfig.</param>
-    /// <param name="Files">Those that the kubeconfig names.</param>
-    /// <param name="FilesText">What they held, one after the other.</param>
+    /// <param name="ClientCertificate">Null if it names none.</param>
+    /// <param name="Text">The kubeconfig's contents.</param>
+    /// <param name="Files">The files that the kubeconfig references.</param>
+    /// <param name="FilesText">Their concatenated contents.</param>
     internal sealed record Loaded(
         KubernetesClientConfiguration Config,
         X509Certificate2? ClientCertificate,

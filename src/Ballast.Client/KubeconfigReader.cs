@@ -5,16 +5,16 @@ using YamlDotNet.Serialization;
 namespace Ballast.Client;
 
 /// <summary>
-/// Reads kubeconfigs. The package's own reader looks at every type of the Kubernetes API first, which costs each process a quarter of
-/// a second of processor time and 25 MB at its start.
+/// Reads kubeconfigs. The package's own reader looks at every type of the Kubernetes API first, which costs each process a quarter of a
+/// second of CPU time and 25 MB at its start.
 /// </summary>
 public static class KubeconfigReader
 {
     private static readonly IDeserializer Yaml = new DeserializerBuilder().IgnoreUnmatchedProperties().Build();
 
-    /// <summary>What the file says, with nothing that it names read yet.</summary>
+    /// <summary>Parses the file without reading the files it references.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    /// <exception cref="YamlDotNet.Core.YamlException">It is no kubeconfig.</exception>
+    /// <exception cref="YamlDotNet.Core.YamlException">The file is not a kubeconfig.</exception>
     public static K8SConfiguration Read(string path)
     {
         var config = Yaml.Deserialize<K8SConfiguration?>(File.ReadAllText(path)) ?? new K8SConfiguration();
@@ -26,6 +26,6 @@ public static class KubeconfigReader
     /// <summary>How a client reaches the server of the current context.</summary>
     /// <exception cref="k8s.Exceptions.KubeConfigException">The context, its cluster or its user is missing or incomplete.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
-    /// <exception cref="YamlDotNet.Core.YamlException">It is no kubeconfig.</exception>
+    /// <exception cref="YamlDotNet.Core.YamlException">The file is not a kubeconfig.</exception>
     public static KubernetesClientConfiguration Load(string path) => KubernetesClientConfiguration.BuildConfigFromConfigObject(Read(path));
 }

@@ -6,7 +6,7 @@ using k8s.Models;
 namespace Ballast.Client;
 
 /// <summary>One object of a list or a watch: usable, or with the reason why not.</summary>
-/// <param name="Object">Null where it cannot be used.</param>
+/// <param name="Object">Null if it cannot be used.</param>
 /// <param name="Metadata">The object's own; of one that cannot be decoded, its names, uid and resourceVersion.</param>
 /// <param name="Fault">Why it cannot be used.</param>
 internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Exception? Fault)
@@ -14,7 +14,7 @@ internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Ex
 {
     public ObjectKey Key => ObjectKey.Of(Metadata);
 
-    /// <summary>For callers that cannot do without it.</summary>
+    /// <summary>For callers that cannot skip an unusable object.</summary>
     /// <exception cref="JsonException">It cannot be decoded.</exception>
     public T Value => Object ?? throw new JsonException($"{typeof(T).Name} {Key} cannot be decoded: {Fault?.Message}", Fault);
 
@@ -32,8 +32,8 @@ internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Ex
     }
 
     /// <remarks>
-    /// A null in a list says nothing, and no code expects one: it is dropped. The server writes no blanks: a look at the bytes finds
-    /// every one; a text that looks alike costs time only.
+    /// Nulls in lists carry no meaning and no code expects them, so they are dropped. The server writes no whitespace, so a byte scan finds
+    /// them all; a false match inside a string only costs time.
     /// </remarks>
     private static T Decode(ArraySegment<byte> json)
     {

@@ -1,6 +1,6 @@
 namespace Ballast.Client;
 
-/// <summary>Bounds how long an answer's head may take. Its body is bounded by the connection's pings.</summary>
+/// <summary>Limits the wait for response headers. The connection's pings cover the body.</summary>
 internal sealed class RequestTimeoutHandler(TimeProvider time, HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);

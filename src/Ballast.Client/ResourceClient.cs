@@ -11,8 +11,8 @@ using k8s.Models;
 namespace Ballast.Client;
 
 /// <summary>
-/// The API's verbs on one kind. An object names its own namespace; where only a name is given, the namespace comes with it
-/// (null or empty for cluster-scoped kinds). Objects that come back carry <c>apiVersion</c> and <c>kind</c>, in lists too.
+/// The API's verbs on one kind. An object names its own namespace; if only a name is given, the namespace comes with it (null or empty for
+/// cluster-scoped kinds). Objects that come back carry <c>apiVersion</c> and <c>kind</c>, in lists too.
 /// </summary>
 public sealed class ResourceClient<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
@@ -38,7 +38,7 @@ public sealed class ResourceClient<T>
     public Task<T> GetAsync(string? ns, string name, CancellationToken cancel) =>
         ReadAsync<T>(HttpMethod.Get, Path(ns, name), null, Accept, cancel);
 
-    /// <summary>As <see cref="GetAsync"/>, and null where there is none.</summary>
+    /// <summary>Like <see cref="GetAsync"/>, and null if there is none.</summary>
     public async Task<T?> FindAsync(string? ns, string name, CancellationToken cancel)
     {
         try
@@ -59,7 +59,7 @@ public sealed class ResourceClient<T>
         return new() { Metadata = list.Metadata, Items = [.. list.Items.Select(i => i.Value)] };
     }
 
-    /// <summary>As <see cref="ListAsync"/>, for those who can do without an object that cannot be decoded.</summary>
+    /// <summary>Like <see cref="ListAsync"/>, for callers that can skip an object that cannot be decoded.</summary>
     internal async Task<ResourceList<Received<T>>> ListEachAsync(ListScope scope, CancellationToken cancel)
     {
         using var response = await _api.SendAsync(
@@ -95,7 +95,7 @@ public sealed class ResourceClient<T>
             yield return new(change.Type, change.Object.Value);
     }
 
-    /// <summary>As <see cref="WatchAsync"/>, for those who can do without an object that cannot be decoded.</summary>
+    /// <summary>Like <see cref="WatchAsync"/>, for callers that can skip an object that cannot be decoded.</summary>
     internal async IAsyncEnumerable<WatchEvent<Received<T>>> WatchEachAsync(
         ListScope scope,
         string resourceVersion,
@@ -130,7 +130,7 @@ public sealed class ResourceClient<T>
     public Task<T> CreateAsync(T item, CancellationToken cancel) =>
         ReadAsync<T>(HttpMethod.Post, Path(item.Metadata.NamespaceProperty), Json.Content(Identify(item)), JsonAccept, cancel);
 
-    /// <summary>Replaces the object; refused with a conflict where its resourceVersion is no longer the current one.</summary>
+    /// <summary>Replaces the object; refused with a conflict if its resourceVersion is no longer the current one.</summary>
     public Task<T> UpdateAsync(T item, CancellationToken cancel) =>
         ReadAsync<T>(
             HttpMethod.Put,
@@ -169,8 +169,9 @@ public sealed class ResourceClient<T>
         using var response = await _api.SendAsync(HttpMethod.Delete, Path(ns, name), Body(options), JsonAccept, cancel);
     }
 
-    /// <summary>As <see cref="DeleteAsync"/>; false where the object was gone already, or is not the one with
-    /// <paramref name="uid"/>.</summary>
+    /// <summary>
+    /// Like <see cref="DeleteAsync"/>; false if the object was gone already, or is not the one with <paramref name="uid"/>.
+    /// </summary>
     public async Task<bool> TryDeleteAsync(string? ns, string name, string uid, CancellationToken cancel, string? propagationPolicy = null)
     {
         try
@@ -193,8 +194,8 @@ public sealed class ResourceClient<T>
         }
     }
 
-    /// <summary>Deletes this very object, of a kind whose deletion is answered with the object.</summary>
-    /// <returns>What the deletion left of it; null where it was gone already.</returns>
+    /// <summary>Deletes this exact object. For kinds whose delete response is the object.</summary>
+    /// <returns>The object as the deletion left it; null if it was already gone.</returns>
     public async Task<T?> TryDeleteAsync(T item, CancellationToken cancel)
     {
         var (path, options) = (Path(item.Metadata.NamespaceProperty, item.Metadata.Name), new V1Preconditions { Uid = item.Metadata.Uid });
@@ -231,7 +232,7 @@ public sealed class ResourceClient<T>
         );
     }
 
-    /// <summary>As above, where the answer is an object (a token request).</summary>
+    /// <summary>As above, if the answer is an object (a token request).</summary>
     public Task<TAnswer> PostAsync<TAnswer>(string ns, string name, string subresource, object body, CancellationToken cancel) =>
         ReadAsync<TAnswer>(HttpMethod.Post, Path(ns, name) + "/" + subresource, Json.Content(body), JsonAccept, cancel);
 

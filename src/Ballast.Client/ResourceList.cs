@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Ballast.Client;
 
-/// <summary>What a list answers, for any kind.</summary>
+/// <summary>A list response, for any kind.</summary>
 public sealed record ResourceList<T>
 {
     [JsonPropertyName("metadata")]

@@ -2,13 +2,13 @@ using k8s.Autorest;
 
 namespace Ballast.Client;
 
-/// <summary>Read, change, write; again when someone else wrote in between.</summary>
+/// <summary>Read-modify-write, retried on conflict.</summary>
 public static class Retry
 {
     private const int Attempts = 5;
 
     /// <summary>
-    /// Runs <paramref name="attempt"/> until it ends without a conflict, at most five times. Each run must read the object anew.
+    /// Runs <paramref name="attempt"/> until it ends without a conflict, at most five times. Each run must read the object again.
     /// </summary>
     public static async Task<T> OnConflictAsync<T>(Func<CancellationToken, Task<T>> attempt, CancellationToken cancel)
     {

@@ -2,7 +2,9 @@ using System.Net;
 
 namespace Ballast.Client;
 
-/// <summary>Tries again what is safe to send again: reads, writes that never left, and whatever the server asks to be sent again.</summary>
+/// <summary>
+/// Retries requests that are safe to resend: reads, writes that were never sent, and requests that the server asks to be retried.
+/// </summary>
 internal sealed class RetryHandler(TimeProvider time, Random random, HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     private const int MaxAttempts = 6;
@@ -33,7 +35,7 @@ internal sealed class RetryHandler(TimeProvider time, Random random, HttpMessage
         }
     }
 
-    /// <summary>A busy server that says when to come back has not carried the request out.</summary>
+    /// <summary>A busy server that says when to retry has not processed the request.</summary>
     private static TimeSpan? AskedDelay(HttpResponseMessage response) =>
         response.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable
         && response.Headers.RetryAfter?.Delta is { } delay

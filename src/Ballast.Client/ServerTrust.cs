@@ -5,10 +5,10 @@ using k8s;
 
 namespace Ballast.Client;
 
-/// <summary>Whether a server is the one that a client is to talk to.</summary>
+/// <summary>Verifies a server's identity.</summary>
 internal static class ServerTrust
 {
-    /// <summary>True where the server's certificate is for the name asked and ends at a CA of the configuration.</summary>
+    /// <summary>True if the server's certificate matches the requested name and chains to a configured CA.</summary>
     public static bool Trusts(KubernetesClientConfiguration config, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (config.SkipTlsVerify || errors == SslPolicyErrors.None)

@@ -8,7 +8,7 @@ namespace Ballast.Client;
 public interface IBearerTokenSource
 {
     /// <param name="refused">The token that the server has just refused, if any: another one is wanted.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     ValueTask<string> GetAsync(string? refused, CancellationToken cancel);
 }
 

@@ -6,7 +6,7 @@ public enum WatchEventType
     Modified,
     Deleted,
 
-    /// <summary>Only the resourceVersion of the object counts: nothing before it is still to come.</summary>
+    /// <summary>Only the object's resourceVersion is meaningful: all earlier events have been delivered.</summary>
     Bookmark,
 }
 

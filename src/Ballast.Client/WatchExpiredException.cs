@@ -1,4 +1,4 @@
 namespace Ballast.Client;
 
-/// <summary>A watch cannot go on from where it was: list again. (The server's 410, as an answer or as an event.)</summary>
+/// <summary>A watch cannot resume and the client must relist (a 410, as a response or as an event).</summary>
 public sealed class WatchExpiredException(string message) : Exception(message);

@@ -7,7 +7,7 @@ using k8s.Models;
 
 namespace Ballast.Client;
 
-/// <summary>Reads a watch's body: one JSON document <c>{"type":…,"object":…}</c> a line.</summary>
+/// <summary>Reads a watch's body: one JSON document <c>{"type":…,"object":…}</c> per line.</summary>
 internal static class WatchStream
 {
     public static async IAsyncEnumerable<WatchEvent<Received<T>>> ReadAsync<T>(

@@ -1,12 +1,10 @@
 namespace Ballast.Client;
 
-/// <summary>The Lease that a process writes under, so that nothing it sends counts once somebody else leads.</summary>
+/// <summary>The Lease that a process writes under, so that nothing it sends counts once someone else leads.</summary>
 /// <remarks>
 /// A client of <see cref="ClientFactory"/> that is given a fence asks <see cref="MayWrite"/> directly before it sends a write, each time it
-/// tries,
-/// and names the Lease and its holder in the write's headers. Ballast's API servers make such a write only while that Lease has that
-/// holder, and
-/// refuse it with the reason <c>LeaseLost</c> otherwise; other API servers ignore the headers. An elected leader's is
+/// tries, and names the Lease and its holder in the write's headers. Ballast's API servers make such a write only while that Lease has that
+/// holder, and refuse it with the reason <c>LeaseLost</c> otherwise; other API servers ignore the headers. An elected leader's is
 /// <see cref="LeaderElection.LeaderElector.Fence"/>. See docs/fenced-writes.md.
 /// </remarks>
 public sealed class WriteFence
@@ -23,7 +21,7 @@ public sealed class WriteFence
     /// <param name="lease"><c>NAMESPACE/NAME</c> of a <c>coordination.k8s.io/v1</c> Lease.</param>
     /// <param name="holder">The writer's identity there; printable ASCII.</param>
     /// <param name="mayWrite">Whether the Lease is still held, as far as the writer knows. Asked from any thread.</param>
-    /// <param name="lost">Told in the server's words that the Lease is lost: once for each write that was refused, from any thread.</param>
+    /// <param name="lost">Called with the server's message when the Lease is lost: once per rejected write, on any thread.</param>
     public WriteFence(string lease, string holder, Func<bool> mayWrite, Action<string> lost)
     {
         if (holder.Length == 0 || holder.AsSpan().ContainsAnyExceptInRange(' ', '~'))

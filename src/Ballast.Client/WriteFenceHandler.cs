@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Ballast.Client;
 
-/// <summary>Sends writes under a <see cref="WriteFence"/>. Sits behind the retries: each attempt is asked about on its own.</summary>
+/// <summary>Sends writes under a <see cref="WriteFence"/>. Sits behind the retries: each attempt is checked separately.</summary>
 internal sealed class WriteFenceHandler(WriteFence fence, HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     private const int LongestStatus = 1 << 20;

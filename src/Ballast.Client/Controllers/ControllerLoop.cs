@@ -6,16 +6,16 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.Client.Controllers;
 
 /// <summary>
-/// What every controller does around its decisions: workers take keys from a queue and bring the world to where the key's object
-/// wants it. A key is never with two workers; a sync that fails comes again, rate limited.
+/// The loop that all controllers share: workers take keys from a queue and reconcile their objects. No two workers process a key at the
+/// same time. A failed sync is requeued with rate limiting.
 /// </summary>
 /// <param name="name">The controller's name, as logs and metrics show it.</param>
 /// <param name="sync">
-/// Must be safe to run at any time and again; reads what it needs anew and ends early on cancellation.
+/// Must be idempotent and safe to run at any time. Reads fresh state on each call and returns early on cancellation.
 /// </param>
-/// <param name="time">The clock of delays.</param>
-/// <param name="logger">Gets failed syncs.</param>
-/// <param name="share">Who takes turns with the workers; nobody where null.</param>
+/// <param name="time">The clock for delays.</param>
+/// <param name="logger">Logs failed syncs.</param>
+/// <param name="share">Groups keys for fair queuing; null disables it.</param>
 public sealed class ControllerLoop<TKey>(
     string name,
     Func<TKey, CancellationToken, Task> sync,
@@ -27,7 +27,7 @@ public sealed class ControllerLoop<TKey>(
 {
     public RateLimitingQueue<TKey> Queue { get; } = new(name, time, share);
 
-    /// <summary>Works until cancelled; when it ends, no sync is running any more.</summary>
+    /// <summary>Runs until cancelled. No sync is still running when it returns.</summary>
     public async Task RunAsync(int workers, CancellationToken cancel)
     {
         logger.LogInformation("Starting controller {Controller} with {Workers} workers", name, workers);
@@ -51,7 +51,7 @@ public sealed class ControllerLoop<TKey>(
                 }
                 catch (Exception e) when (!cancel.IsCancellationRequested)
                 {
-                    // A conflict is the cache being a moment behind; whoever reads the log need not know.
+                    // A conflict only means that the cache lags briefly, which operators do not need to see.
                     if (e is HttpOperationException { Response.StatusCode: System.Net.HttpStatusCode.Conflict })
                         logger.LogDebug("{Controller}: {Key} changed meanwhile, trying again: {Message}", name, key, e.ApiMessage);
                     else if (e is HttpOperationException or HttpRequestException or OperationCanceledException)

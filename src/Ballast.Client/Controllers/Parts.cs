@@ -3,18 +3,18 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.Client.Controllers;
 
-/// <summary>Runs what is of no use without the rest.</summary>
+/// <summary>Runs tasks that must live and die together.</summary>
 public static class Parts
 {
     /// <summary>
-    /// Runs them side by side until all have ended. The first that fails is logged with its name and ends the others; then its failure is
-    /// thrown on.
+    /// Runs the parts concurrently until all complete. The first failure is logged with the part's name, cancels the
+    /// others and is rethrown.
     /// </summary>
     /// <param name="parts">
-    /// Each with the name that an operator knows it by. Its token fires when it must stop; what it throws after that is no failure.
+    /// Each part, with the name that operators know it by. Its token fires when it must stop; exceptions after that are ignored.
     /// </param>
-    /// <param name="logger">Gets failures.</param>
-    /// <param name="cancel">Ends them all.</param>
+    /// <param name="logger">Logs failures.</param>
+    /// <param name="cancel">Stops all parts.</param>
     public static async Task RunAsync(
         IEnumerable<(string Name, Func<CancellationToken, Task> RunAsync)> parts,
         ILogger logger,

@@ -38,13 +38,13 @@ internal sealed class EventSeries(string name, DateTimeOffset first)
 
     public int Count { get; set; }
 
-    /// <summary>True once the object was made; repetitions then only raise its count.</summary>
+    /// <summary>True once the object was created; repetitions then only increment its count.</summary>
     public bool Exists { get; set; }
 }
 
 /// <summary>
-/// client-go's rules against floods: a message that repeats raises a count; more than ten different messages of one kind within
-/// ten minutes become one; an object gets a burst of 25 events, then one in five minutes. Not thread-safe.
+/// client-go's spam protection: a repeated message increments a count, more than ten different messages of one kind within ten minutes are
+/// aggregated, and each object gets a burst of 25 events, then one every five minutes. Not thread-safe.
 /// </summary>
 internal sealed class EventCorrelator(TimeProvider time)
 {
@@ -59,7 +59,7 @@ internal sealed class EventCorrelator(TimeProvider time)
     private readonly RecentlyUsed<(string, string, string), Bucket> _buckets = new(MaxRemembered);
     private long _lastName;
 
-    /// <returns>The series to raise, and the message to show; null where the event is to be dropped.</returns>
+    /// <returns>The series to increment, and the message to show; null if the event is to be dropped.</returns>
     public (EventSeries Series, string Message)? Correlate(EventKind kind, string message)
     {
         var now = time.GetTimestamp();

@@ -6,8 +6,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.Client.Events;
 
-/// <summary>Sends events as core/v1 objects from a loop of its own, in the order they came. Dispose sends what is still queued, for two
-/// seconds at most.</summary>
+/// <summary>
+/// Sends events as core/v1 objects from a loop of its own, in the order they came. Dispose sends what is still queued, for
+/// two seconds at most.
+/// </summary>
 public sealed class EventRecorder : IEventRecorder, IAsyncDisposable
 {
     private const int QueueLength = 1000;
@@ -27,12 +29,13 @@ public sealed class EventRecorder : IEventRecorder, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _loop;
 
-    /// <param name="client">With a fence for what only the leader tells; without one for the leadership itself, whose end is told
-    /// too.</param>
+    /// <param name="client">
+    /// Fenced for events that only the leader reports. Unfenced for leader election events, which include losing leadership.
+    /// </param>
     /// <param name="component">The <c>source.component</c> and <c>reportingComponent</c>.</param>
     /// <param name="host">The <c>source.host</c>; empty for components that are not of one host.</param>
     /// <param name="time">The clock of the timestamps.</param>
-    /// <param name="logger">Gets what could not be sent.</param>
+    /// <param name="logger">Logs events that could not be sent.</param>
     public EventRecorder(ApiClient client, string component, string host, TimeProvider time, ILogger logger)
     {
         _events = client.Resources<Corev1Event>();
@@ -84,7 +87,7 @@ public sealed class EventRecorder : IEventRecorder, IAsyncDisposable
             }
             catch (HttpOperationException e)
             {
-                // The server has decided (a namespace that is going away, for instance): it would decide so again.
+                // The server rejected it (the namespace is terminating, for example), so a retry would fail too.
                 _logger.LogInformation(
                     "Server rejected event {Reason} about {Kind} {Name} (will not retry!): {Message}",
                     occurrence.Reason,

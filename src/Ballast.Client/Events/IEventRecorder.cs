@@ -3,14 +3,14 @@ using k8s.Models;
 
 namespace Ballast.Client.Events;
 
-/// <summary>Tells people what happened to an object. Never blocks and never fails: events are dropped where they cannot be sent.</summary>
+/// <summary>Reports what happened to an object. Never blocks and never fails: events are dropped if they cannot be sent.</summary>
 public interface IEventRecorder
 {
     /// <param name="about">The object that <c>kubectl describe</c> shows the event with.</param>
     /// <param name="type">One of <see cref="EventType"/>.</param>
     /// <param name="reason">A short word in CamelCase.</param>
     /// <param name="message">A sentence.</param>
-    /// <param name="action">What was tried, where the component reports it (the scheduler does).</param>
+    /// <param name="action">What was tried, if the component reports it (the scheduler does).</param>
     void Event(V1ObjectReference about, string type, string reason, string message, string? action = null);
 }
 

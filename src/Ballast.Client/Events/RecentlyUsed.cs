@@ -1,6 +1,6 @@
 namespace Ballast.Client.Events;
 
-/// <summary>A dictionary that forgets what was not used for the longest time. Not thread-safe.</summary>
+/// <summary>A dictionary that evicts the least recently used entry. Not thread-safe.</summary>
 internal sealed class RecentlyUsed<TKey, TValue>(int capacity)
     where TKey : notnull
 {

@@ -5,17 +5,22 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.Client.Informers;
 
-/// <summary>Keeps a <see cref="Store{T}"/> in step with the API and tells handlers of every change.</summary>
+/// <summary>Keeps a <see cref="Store{T}"/> in sync with the API and notifies handlers of every change.</summary>
 /// <remarks>
-/// Promised: one loop changes the store and then calls the handlers, one after the other, in the order they were added; when a
-/// handler runs, the store already shows the change, and after a list all of it. The changes of one object come in the order they happened.
-/// After a lost
-/// connection the store catches up by itself. A delete that was missed is told with the last state that was known.
-/// Not promised: any order between different objects; that every intermediate state is seen (a relist shows only the newest);
-/// that the store is current (it follows the server by a little, by more while no server answers); that an object in a handler
-/// still exists. A handler must be quick and must not wait: it puts a key into a queue.
-/// An object that cannot be decoded, or that an index throws for, is logged once a version and left out; everything else goes on.
-/// <c>managedFields</c> are dropped: nobody here reads them, and the server keeps them when they are absent from an update.
+/// <para>
+/// Guaranteed: one loop changes the store and then calls the handlers, one after the other, in the order they were added; when a handler
+/// runs, the store already shows the change, and after a list all of it. The changes of one object come in the order they happened. After a
+/// lost connection the store catches up by itself. A delete that was missed is reported with the last state that was known.
+/// </para>
+/// <para>
+/// Not guaranteed: any order between different objects; that every intermediate state is seen (a relist shows only the newest); that the
+/// store is current (it lags the server slightly, and more while no server answers); that an object in a handler still exists.
+/// </para>
+/// <para>
+/// A handler must be quick and must not block: it puts a key into a queue. An object that cannot be decoded, or that an index throws for,
+/// is logged once per version and skipped. <c>managedFields</c> are dropped: nobody here reads them, and the server keeps them when they
+/// are absent from an update.
+/// </para>
 /// </remarks>
 public sealed class Informer<T> : IInformer
     where T : class, IKubernetesObject<V1ObjectMeta>
@@ -39,26 +44,26 @@ public sealed class Informer<T> : IInformer
     public Store<T> Store { get; } = new();
 
     /// <summary>
-    /// Raised after a list has replaced what the store held, and the handlers were told. Nobody is told of what came and went before it.
-    /// The list may be older than what the server answered since: ask <see cref="HasReached"/>. Handlers must be quick.
+    /// Raised after a list has replaced the store's contents and the handlers have run. Objects created and deleted before the list are
+    /// never reported. The list may be older than responses received since: check <see cref="HasReached"/>. Handlers must be quick.
     /// </summary>
     public event Action? Listed;
 
     /// <summary>
-    /// True once the store shows what was written with this resourceVersion, or what became of it. A handler or <see cref="Listed"/> is
-    /// called after that. It always comes to that: versions only rise, also where the server's data is restored.
+    /// True once the store reflects this resourceVersion or a later one. A handler or <see cref="Listed"/> is called after that. This
+    /// always happens eventually, because versions only increase, even across a restore.
     /// </summary>
     public bool HasReached(long version) => version <= Volatile.Read(ref _version);
 
     /// <summary>True once the first list is in the store and its handlers have run.</summary>
     public bool HasSynced => _synced.Task.IsCompletedSuccessfully;
 
-    /// <summary>Ends when <see cref="HasSynced"/> becomes true.</summary>
+    /// <summary>Completes when <see cref="HasSynced"/> becomes true.</summary>
     public Task WaitForSyncAsync(CancellationToken cancel) => _synced.Task.WaitAsync(cancel);
 
     /// <summary>Adds handlers; before <see cref="RunAsync"/> only, so that none misses a change.</summary>
-    /// <param name="added">A new object; at the start, every object there is.</param>
-    /// <param name="updated">The object before and after. A relist tells only of objects whose resourceVersion changed.</param>
+    /// <param name="added">Called for a new object, and for every existing object at startup.</param>
+    /// <param name="updated">The object before and after. A relist reports only objects whose resourceVersion changed.</param>
     /// <param name="deleted">The last state known.</param>
     public void AddHandler(Action<T>? added = null, Action<T, T>? updated = null, Action<T>? deleted = null)
     {
@@ -70,7 +75,7 @@ public sealed class Informer<T> : IInformer
     /// <summary>One handler for every change: it gets the newest state, for a delete the last one.</summary>
     public void AddHandler(Action<T> changed) => AddHandler(changed, (_, now) => changed(now), changed);
 
-    /// <summary>Lists, watches and goes on until cancelled, whatever the servers do.</summary>
+    /// <summary>Lists and watches until cancelled, retrying on any server failure.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         _started = true;
@@ -101,7 +106,7 @@ public sealed class Informer<T> : IInformer
         Reach(change.Object.Metadata.ResourceVersion);
     }
 
-    /// <summary>The store is as new as this: whoever is told now may act on it.</summary>
+    /// <summary>Records that the store has reached this version, so handlers called from now on can rely on it.</summary>
     private void Reach(string resourceVersion)
     {
         Volatile.Write(ref _version, Math.Max(_version, ResourceVersions.Parse(resourceVersion)));
@@ -132,7 +137,7 @@ public sealed class Informer<T> : IInformer
             _news.Enqueue((static (h, _, now) => h.Added?.Invoke(now!), null, item));
         else if (old.Metadata.Uid != item.Metadata.Uid)
         {
-            // Deleted and made again while nobody looked: two objects, whatever their name.
+            // Deleted and recreated while we were not watching: two different objects with the same name.
             _news.Enqueue((static (h, was, _) => h.Deleted?.Invoke(was!), old, null));
             _news.Enqueue((static (h, _, now) => h.Added?.Invoke(now!), null, item));
         }
@@ -141,8 +146,8 @@ public sealed class Informer<T> : IInformer
     }
 
     /// <remarks>
-    /// A version that was usable stays: the object is still there, and who is told otherwise ends its processes or makes another in its
-    /// place. To know an old state is nothing new to anybody here, and the server refuses what is written on top of it.
+    /// The last usable version stays in the store. The object still exists, and reporting a delete would make consumers stop its processes
+    /// or replace it. Consumers already tolerate stale state, and the server rejects writes based on it.
     /// </remarks>
     private void LeaveOut(Received<T> item)
     {
@@ -180,7 +185,7 @@ public sealed class Informer<T> : IInformer
     private sealed record Handler(Action<T>? Added, Action<T, T>? Updated, Action<T>? Deleted);
 }
 
-/// <summary>An informer whatever its kind.</summary>
+/// <summary>An informer of any kind.</summary>
 public interface IInformer
 {
     bool HasSynced { get; }

@@ -5,20 +5,20 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.Client.Informers;
 
-/// <summary>List once, then watch; a watch that ends goes on from the last version seen; one that cannot, lists again.</summary>
+/// <summary>Lists once, then watches. A closed watch resumes from the last version seen, or relists if it cannot.</summary>
 internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, TimeProvider time, Random random, ILogger logger)
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
     private static readonly TimeSpan ShortestWatch = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan TooShort = TimeSpan.FromSeconds(1);
 
-    // Starting small: behind a load balancer the next server is there at once when one dies.
+    // Start with a short delay: behind a load balancer, another server is available as soon as one dies.
     private readonly Backoff _backoff = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2), random);
 
-    /// <summary>Goes on until cancelled.</summary>
-    /// <param name="replace">Gets each list: everything there is.</param>
-    /// <param name="apply">Gets each change after that.</param>
-    /// <param name="cancel">Ends it, without an exception.</param>
+    /// <summary>Continues until cancelled.</summary>
+    /// <param name="replace">Receives each complete list.</param>
+    /// <param name="apply">Receives each later change.</param>
+    /// <param name="cancel">Stops it without throwing.</param>
     public async Task RunAsync(Action<ResourceList<Received<T>>> replace, Action<WatchEvent<Received<T>>> apply, CancellationToken cancel)
     {
         try
@@ -84,7 +84,7 @@ internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, Ti
             }
             catch (Exception e) when (!cancel.IsCancellationRequested)
             {
-                // A fault of ours. Whoever reads the store would not notice that it stands still.
+                // Our own bug. Readers of the store would not notice that it had stopped updating.
                 logger.LogError(e, "List or watch of {Resource} failed, listing again", client.Resource);
                 version = null;
                 await Task.Delay(_backoff.Next(), time, cancel);

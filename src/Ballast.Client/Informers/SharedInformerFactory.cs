@@ -4,8 +4,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.Client.Informers;
 
-/// <summary>One informer a kind and scope for a whole component: ask for what is needed, add handlers and indexes, then run them
-/// all.</summary>
+/// <summary>
+/// One informer per kind and scope for a whole component: ask for what is needed, add handlers and indexes, then run them all.
+/// </summary>
 public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, ILoggerFactory logs)
 {
     private readonly Lock _lock = new(); // guards both collections
@@ -13,7 +14,7 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
     private readonly List<Task> _running = [];
     private readonly HashSet<IInformer> _started = [];
 
-    /// <summary>The informer for a kind; made on the first call, started by the next <see cref="Start"/>.</summary>
+    /// <summary>The informer for a kind; created on the first call, started by the next <see cref="Start"/>.</summary>
     public Informer<T> For<T>(ListScope? scope = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
@@ -28,7 +29,7 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
         }
     }
 
-    /// <summary>Starts every informer that was asked for and does not run yet. They end with <paramref name="cancel"/>.</summary>
+    /// <summary>Starts every requested informer that is not running yet. They stop when <paramref name="cancel"/> fires.</summary>
     public void Start(CancellationToken cancel)
     {
         lock (_lock)
@@ -38,14 +39,14 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
         }
     }
 
-    /// <summary>Ends when every informer that was started has its first list.</summary>
+    /// <summary>Completes when every informer that was started has its first list.</summary>
     public Task WaitForSyncAsync(CancellationToken cancel)
     {
         lock (_lock)
             return Task.WhenAll(_started.Select(i => i.WaitForSyncAsync(cancel)));
     }
 
-    /// <summary>Ends when every informer has, after the token given to <see cref="Start"/> was cancelled.</summary>
+    /// <summary>Completes when every informer has stopped, after the token given to <see cref="Start"/> was cancelled.</summary>
     public Task Completion
     {
         get

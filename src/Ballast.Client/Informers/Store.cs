@@ -4,8 +4,8 @@ using k8s.Models;
 namespace Ballast.Client.Informers;
 
 /// <summary>
-/// The objects of one kind, as last seen, with indexes over them. Readers may be on any thread; one writer.
-/// Objects are shared: whoever wants to change one makes a copy (<c>with { … }</c>).
+/// The objects of one kind, as last seen, with indexes over them. Readers may be on any thread; one writer. Objects are shared: copy one
+/// before changing it (<c>with { … }</c>).
 /// </summary>
 public sealed class Store<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
@@ -43,7 +43,7 @@ public sealed class Store<T>
     public IReadOnlyList<T> InNamespace(string ns) => _byNamespace[ns];
 
     /// <summary>
-    /// Groups the objects by the values that <paramref name="values"/> gives for each. An index of the same name is made once:
+    /// Groups the objects by the values that <paramref name="values"/> gives for each. An index of the same name is created once:
     /// controllers that share an informer share it. An object that <paramref name="values"/> throws for is left out of the store.
     /// </summary>
     public IIndex<T> AddIndex(string name, Func<T, IEnumerable<string>> values)
@@ -60,8 +60,8 @@ public sealed class Store<T>
         }
     }
 
-    /// <returns>What stood there before.</returns>
-    /// <remarks>Where an index throws, it does so before anything changes.</remarks>
+    /// <returns>The previous object.</returns>
+    /// <remarks>If an index throws, it does so before anything changes.</remarks>
     internal T? Set(T item)
     {
         var key = ObjectKey.Of(item);
@@ -76,7 +76,7 @@ public sealed class Store<T>
         }
     }
 
-    /// <returns>What stood there; null where nothing did.</returns>
+    /// <returns>The removed object; null if there was none.</returns>
     internal T? Remove(ObjectKey key)
     {
         lock (_lock)

@@ -7,9 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.Client.LeaderElection;
 
 /// <summary>
-/// A process of which several run and one leads. It serves its health from the start, competes for the Lease, and works while it leads;
-/// without an
-/// election it works at once.
+/// A replicated process with one leader. It serves health checks from startup, competes for the Lease, and works while it leads. With
+/// leader election disabled it starts working immediately.
 /// </summary>
 public sealed class ElectedProcess : IAsyncDisposable
 {
@@ -21,7 +20,7 @@ public sealed class ElectedProcess : IAsyncDisposable
     private readonly EventRecorder? _events;
     private readonly LeaderElector? _elector;
 
-    /// <param name="configuration">Whether and for what it competes.</param>
+    /// <param name="configuration">The leader election settings.</param>
     /// <param name="client">For the Lease and the events about it: a candidate's, without a fence.</param>
     /// <param name="context">Logs and clock.</param>
     public ElectedProcess(LeaderElectionConfiguration configuration, ApiClient client, ComponentContext context)
@@ -39,24 +38,24 @@ public sealed class ElectedProcess : IAsyncDisposable
     /// <summary>For the clients that the work writes with; null without an election.</summary>
     public WriteFence? Fence => _elector?.Fence;
 
-    /// <summary>Whether this process leads now. Safe to ask from any thread, at any time.</summary>
+    /// <summary>Whether this process leads now. Safe to read from any thread, at any time.</summary>
     public bool MayAct => _elector?.MayAct ?? true;
 
-    /// <summary>For the process's server: fails where it leads and does not renew, so that it is restarted.</summary>
+    /// <summary>For the process's server: fails if it leads and does not renew, so that it is restarted.</summary>
     public HealthCheck Health =>
         _elector is { } elector ? new("leaderElection", _ => ValueTask.FromResult(elector.Check(Tolerance))) : HealthCheck.Ping;
 
-    /// <summary>Ends this process at once, whatever still runs in it.</summary>
+    /// <summary>Exits the process immediately, regardless of what is still running.</summary>
     internal Action<int> Exit { get; init; } = Environment.Exit;
 
     /// <summary>
-    /// Runs until cancelled, until the leadership is lost, or until the server or the work ends; the other is ended then, and a failure is
-    /// thrown on.
+    /// Runs until cancelled, until the leadership is lost, or until the server or the work stops. The other one is then cancelled, and a
+    /// failure is rethrown.
     /// </summary>
     /// <param name="server">Serves <see cref="Health"/>.</param>
     /// <param name="lead">The work. Its token fires when it must stop.</param>
-    /// <param name="cancel">Fires on a signal.</param>
-    /// <returns>The exit code: 0 after a signal, 1 after the leadership was lost. Whoever lost it starts over as a fresh process.</returns>
+    /// <param name="cancel">Fires on a termination signal.</param>
+    /// <returns>The exit code: 0 after a signal, 1 after the leadership was lost. A deposed leader restarts as a fresh process.</returns>
     public async Task<int> RunAsync(ComponentServer server, Func<CancellationToken, Task> lead, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -82,7 +81,7 @@ public sealed class ElectedProcess : IAsyncDisposable
             }
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {
-                // As asked.
+                // Cancellation was requested.
             }
             return 0;
         }

@@ -57,7 +57,7 @@ public sealed class LeaderElectionFlags
         );
     }
 
-    /// <exception cref="UsageException">The times do not fit together.</exception>
+    /// <exception cref="UsageException">The durations are inconsistent.</exception>
     public LeaderElectionConfiguration Configuration
     {
         get

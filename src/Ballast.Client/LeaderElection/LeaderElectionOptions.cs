@@ -1,9 +1,9 @@
 namespace Ballast.Client.LeaderElection;
 
-/// <summary>The election's times; upstream's defaults.</summary>
+/// <summary>Leader election timings, with upstream's defaults.</summary>
 /// <param name="LeaseDuration">How long a candidate waits, after it last saw the record change, before it takes over.</param>
 /// <param name="RenewDeadline">How long a leader acts after the start of its last successful renewal.</param>
-/// <param name="RetryPeriod">The rhythm of renewals; candidates add up to 1.2 times as much at random.</param>
+/// <param name="RetryPeriod">The interval between renewals. Candidates add jitter of up to 1.2 times this value.</param>
 public sealed record LeaderElectionOptions(TimeSpan LeaseDuration, TimeSpan RenewDeadline, TimeSpan RetryPeriod)
 {
     /// <summary>Candidates spread their attempts by this factor.</summary>

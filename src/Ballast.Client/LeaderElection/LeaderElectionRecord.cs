@@ -1,6 +1,6 @@
 namespace Ballast.Client.LeaderElection;
 
-/// <summary>What a lock object says about who leads. The times are the holder's clock: for people, never for decisions.</summary>
+/// <summary>The leadership state stored in a lock. Timestamps come from the holder's clock and are informational only.</summary>
 public sealed record LeaderElectionRecord(
     string HolderIdentity,
     int LeaseDurationSeconds,

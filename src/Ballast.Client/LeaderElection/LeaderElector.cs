@@ -7,23 +7,23 @@ namespace Ballast.Client.LeaderElection;
 /// <summary>How a term of leadership ended.</summary>
 public enum LeadershipEnd
 {
-    /// <summary>The caller cancelled, or the work ended by itself; the lock is released where the server could be reached.</summary>
+    /// <summary>The caller cancelled, or the work ended by itself; the lock is released if the server could be reached.</summary>
     Stopped,
 
     /// <summary>The lock could not be renewed in time, or someone else has it; the work has ended.</summary>
     Lost,
 
-    /// <summary>The work had not ended when another may start: end the process now.</summary>
+    /// <summary>The work was still running when another leader could start: exit the process now.</summary>
     StillActing,
 }
 
 /// <summary>client-go's leader election, on a monotonic clock. For one <see cref="RunAsync"/>.</summary>
 /// <remarks>
-/// A candidate takes the lock when it has seen the record unchanged for the lease duration by its own monotonic clock, when the
-/// holder is empty or when there is no record. The leader's time runs from just before the renewal that succeeded was sent, so
-/// it is over before any candidate's is, whatever their wall clocks say and however long an answer took. Its work is cancelled at
-/// the renew deadline and has until the lease duration to end. <see cref="MayAct"/> is the same clock, for guards on what is no request;
-/// clients take <see cref="Fence"/>.
+/// A candidate takes the lock when it has seen the record unchanged for the lease duration by its own monotonic clock, when the holder is
+/// empty or when there is no record. The leader's time runs from just before the renewal that succeeded was sent, so it is over before any
+/// candidate's is, whatever their wall clocks say and however long an answer took. Its work is cancelled at the renew deadline and has
+/// until the lease duration to end. <see cref="MayAct"/> is the same clock, for guarding actions other than API requests; clients take
+/// <see cref="Fence"/>.
 /// </remarks>
 public sealed class LeaderElector
 {
@@ -41,7 +41,7 @@ public sealed class LeaderElector
     private readonly ILogger _logger;
     private readonly Gauge.Child _status;
 
-    /// <summary>Completed when a server has refused a write: it knows that somebody else leads.</summary>
+    /// <summary>Completed when a server has refused a write: it knows that someone else leads.</summary>
     private readonly TaskCompletionSource _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private LeaderElectionRecord? _observed;
@@ -50,12 +50,12 @@ public sealed class LeaderElector
     private string _reported = "";
     private volatile bool _leading;
 
-    /// <param name="leaderLock">What is competed for.</param>
+    /// <param name="leaderLock">The lock to compete for.</param>
     /// <param name="options">Must have no <see cref="LeaderElectionOptions.Problem"/>.</param>
     /// <param name="name">The <c>name</c> label of the metric: the lease's name.</param>
     /// <param name="time">Its timestamps must not stand still while the process is paused.</param>
-    /// <param name="random">Spreads candidates.</param>
-    /// <param name="logger">Gets every change of leadership.</param>
+    /// <param name="random">The source of jitter.</param>
+    /// <param name="logger">Logs every change of leadership.</param>
     public LeaderElector(
         ILeaderLock leaderLock,
         LeaderElectionOptions options,
@@ -79,24 +79,27 @@ public sealed class LeaderElector
     /// <summary>For the clients that the work writes with. A write that a server refuses under it ends the leadership at once.</summary>
     public WriteFence Fence { get; }
 
-    /// <summary>True while this process leads and its renew deadline has not passed. Safe to ask from any thread, at any time.</summary>
+    /// <summary>True while this process leads and its renew deadline has not passed. Safe to read from any thread, at any time.</summary>
     public bool MayAct => MayActFor > TimeSpan.Zero;
 
-    /// <summary>For how long this process leads if it is never renewed again; zero or less where it does not. Safe to ask from any thread,
-    /// at any time.</summary>
+    /// <summary>How long this process remains leader without another renewal; zero or less if it is not the leader. Thread-safe.</summary>
     public TimeSpan MayActFor => _leading && !_refused.Task.IsCompleted ? Remaining(_options.RenewDeadline) : TimeSpan.Zero;
 
-    /// <summary>Why this process should be restarted, or null: it leads and has not renewed for <paramref name="tolerance"/> beyond the
-    /// lease.</summary>
+    /// <summary>
+    /// Why this process should be restarted, or null: it leads and has not renewed for <paramref name="tolerance"/> beyond the lease.
+    /// </summary>
     public string? Check(TimeSpan tolerance) =>
         _leading && Remaining(_options.LeaseDuration + tolerance) < TimeSpan.Zero
             ? $"failed election to renew leadership on lease {_lock.Description}"
             : null;
 
-    /// <summary>Waits to become the leader, then runs <paramref name="lead"/> until it ends, leadership is lost or the caller
-    /// cancels.</summary>
-    /// <param name="lead">The work. Its token fires when it must stop; it ends by returning or by the cancellation. What it throws is
-    /// thrown on, after the release.</param>
+    /// <summary>
+    /// Waits to become the leader, then runs <paramref name="lead"/> until it ends, leadership is lost or the caller cancels.
+    /// </summary>
+    /// <param name="lead">
+    /// The work. Its token fires when it must stop; it ends by returning or by the cancellation. What it throws is
+    /// rethrown, after the release.
+    /// </param>
     /// <param name="cancel">Ends the candidacy or the leadership; the lock is released.</param>
     public async Task<LeadershipEnd> RunAsync(Func<CancellationToken, Task> lead, CancellationToken cancel)
     {
@@ -143,15 +146,14 @@ public sealed class LeaderElector
     }
 
     /// <summary>
-    /// The rhythm of a candidate: jittered, but at once when the record changes, so that expiry counts from the last renewal and not from
-    /// when it was next
-    /// looked at, and at the moment of that expiry.
+    /// Waits for a candidate's next attempt. The delay is jittered, but ends early when the lease expires or the record changes, so that
+    /// expiry counts from the last renewal rather than from the next poll.
     /// </summary>
     private async Task NextAttemptAsync(CancellationToken cancel)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var changed = _lock.WaitForChangeAsync(either.Token);
-        // While no record was seen the API is only just starting, and nobody holds anything: soon again.
+        // No record seen yet means that the API is still starting and there is no leader: retry soon.
         var rhythm =
             (_observed is null ? _options.RetryPeriod / 4 : _options.RetryPeriod)
             * (1 + _random.NextDouble() * LeaderElectionOptions.JitterFactor);
@@ -163,8 +165,9 @@ public sealed class LeaderElector
         cancel.ThrowIfCancellationRequested();
     }
 
-    /// <returns>False where the lock was not renewed by the deadline or is another's; true where the work ended or the caller
-    /// cancelled.</returns>
+    /// <returns>
+    /// False if the lock was not renewed by the deadline or is another's; true if the work ended or the caller cancelled.
+    /// </returns>
     private async Task<bool> HoldAsync(Task work, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -213,8 +216,9 @@ public sealed class LeaderElector
             _logger.LogError("Lost lease {Lease}: a write was refused: {Message}", _lock.Description, message);
     }
 
-    /// <summary>client-go's step: renew where we lead; take where it is free; otherwise only look. One attempt that hangs leaves time for
-    /// others.</summary>
+    /// <summary>
+    /// As in client-go: renew if we lead, acquire if the lock is free, otherwise only observe. A hung attempt leaves time for further ones.
+    /// </summary>
     private async Task<bool> TryAcquireOrRenewAsync(CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
@@ -263,7 +267,7 @@ public sealed class LeaderElector
         }
     }
 
-    /// <summary>Writes without reading first, as the leader usually may; where that is refused the slow way decides.</summary>
+    /// <summary>Updates without reading first, which usually works for the leader. Falls back to the slow path if rejected.</summary>
     private async Task<bool> TryRenewFastAsync(LeaderElectionRecord mine, CancellationToken cancel)
     {
         try
@@ -308,8 +312,9 @@ public sealed class LeaderElector
         NewLeader?.Invoke(record.HolderIdentity);
     }
 
-    /// <summary>A candidate waits the longer of its own duration and the record's: a leader may have been started with a longer
-    /// one.</summary>
+    /// <summary>
+    /// A candidate waits the longer of its own duration and the record's: a leader may have been started with a longer one.
+    /// </summary>
     private TimeSpan UntilExpiry(LeaderElectionRecord record)
     {
         var stated = TimeSpan.FromSeconds(record.LeaseDurationSeconds);
@@ -330,7 +335,7 @@ public sealed class LeaderElector
         return ended.IsCompleted;
     }
 
-    /// <summary>Empties the record, so that a candidate need not wait. Refused by the server where it is no longer ours.</summary>
+    /// <summary>Empties the record, so that a candidate need not wait. Refused by the server if it is no longer ours.</summary>
     private async Task ReleaseAsync()
     {
         if (_observed is not { } mine || mine.HolderIdentity != _lock.Identity)
@@ -346,7 +351,7 @@ public sealed class LeaderElector
             }
             catch (HttpOperationException e) when (e.IsConflict)
             {
-                // A renewal of ours whose answer was lost, or another leader: only the first is ours to release.
+                // Either our own renewal with a lost response, or another leader. Only the former may be released.
                 if ((await _lock.GetAsync(limit.Token))?.HolderIdentity != _lock.Identity)
                     return;
                 await _lock.UpdateAsync(free, limit.Token);
@@ -363,7 +368,7 @@ public sealed class LeaderElector
 
     private static TimeSpan Least(TimeSpan a, TimeSpan b) => TimeSpan.FromTicks(Math.Max(0, Math.Min(a.Ticks, b.Ticks)));
 
-    /// <summary>Ends when the task does, whatever its end.</summary>
+    /// <summary>Waits for the task and ignores its outcome.</summary>
     private static Task Quietly(Task task) =>
         task.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 }

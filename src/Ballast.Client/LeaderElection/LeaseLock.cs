@@ -9,7 +9,7 @@ namespace Ballast.Client.LeaderElection;
 /// <param name="ns">The Lease's namespace.</param>
 /// <param name="name">The Lease's name.</param>
 /// <param name="identity">See <see cref="NewIdentity"/>.</param>
-/// <param name="events">Where changes of leadership are told; null for nowhere.</param>
+/// <param name="events">Records leadership changes; null to record none.</param>
 public sealed class LeaseLock(ApiClient client, string ns, string name, string identity, IEventRecorder? events = null) : ILeaderLock
 {
     private static readonly TimeSpan WatchTimeout = TimeSpan.FromMinutes(5);
@@ -75,7 +75,7 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
                         or System.Text.Json.JsonException
             )
         {
-            // No hint then: the elector's own rhythm goes on.
+            // No hint is available; the elector keeps polling.
         }
         await Task.Delay(Timeout.Infinite, cancel);
     }
@@ -113,7 +113,9 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
             LeaseTransitions = record.LeaderTransitions,
         };
 
-    /// <summary>MicroTime's readers want all six digits; the serializer leaves out a fraction of zero, so none is zero.</summary>
+    /// <summary>
+    /// MicroTime parsers require all six digits, but the serializer omits a zero fraction, so the fraction is never left at zero.
+    /// </summary>
     private static DateTime MicroTime(DateTimeOffset time)
     {
         var utc = time.UtcDateTime;

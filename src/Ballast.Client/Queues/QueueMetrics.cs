@@ -67,7 +67,7 @@ internal sealed class QueueMetrics : IDisposable
         });
 
     /// <param name="name">The queue's name.</param>
-    /// <param name="running">What its workers are at, asked when metrics are read.</param>
+    /// <param name="running">The work in progress, sampled when metrics are scraped.</param>
     public QueueMetrics(string name, Func<(TimeSpan Sum, TimeSpan Longest)> running)
     {
         _name = name;

@@ -3,15 +3,15 @@ using Ballast.ComponentBase.Sharing;
 namespace Ballast.Client.Queues;
 
 /// <summary>
-/// A controller's work queue. An item is in it at most once; an item that is added while a worker has it comes again after that
-/// worker's <see cref="Done"/>, so no two workers ever hold the same item. Thread-safe.
+/// A controller's work queue. An item is in it at most once; an item that is added while a worker has it is requeued after that worker's
+/// <see cref="Done"/>, so no two workers ever hold the same item. Thread-safe.
 /// </summary>
 public sealed class RateLimitingQueue<T> : IDisposable
     where T : notnull
 {
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Upstream goes to 1000 s; here an API that was away for minutes must not leave work waiting for many more.</summary>
+    /// <summary>Upstream backs off to 1000 s. Here, an API outage of a few minutes must not delay work for many more.</summary>
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(60);
 
     /// <summary>Timers refuse more than 49 days, and objects may ask for decades: a timer that fires early is set again.</summary>
@@ -34,7 +34,7 @@ public sealed class RateLimitingQueue<T> : IDisposable
 
     /// <param name="name">The <c>name</c> label of the workqueue metrics.</param>
     /// <param name="time">The clock that delays run on.</param>
-    /// <param name="share">Who takes turns; without it, items come in the order in which they were added.</param>
+    /// <param name="share">Groups items for fair queuing. Without it the queue is FIFO.</param>
     public RateLimitingQueue(string name, TimeProvider time, FairShare<T>? share = null)
     {
         _time = time;
@@ -140,7 +140,7 @@ public sealed class RateLimitingQueue<T> : IDisposable
         }
     }
 
-    /// <summary>The worker is finished with the item it took; where it was added meanwhile, it is ready again.</summary>
+    /// <summary>Marks the item as processed. It is requeued if it was added in the meantime.</summary>
     public void Done(T item)
     {
         lock (_lock)
@@ -155,7 +155,7 @@ public sealed class RateLimitingQueue<T> : IDisposable
         }
     }
 
-    /// <summary>Takes no more items; workers get what is ready and then nothing.</summary>
+    /// <summary>Stops accepting items. Workers drain what is ready and then exit.</summary>
     public void ShutDown()
     {
         lock (_lock)
@@ -207,7 +207,7 @@ public sealed class RateLimitingQueue<T> : IDisposable
             while (_later.TryPeek(out var item, out var due) && due <= now)
             {
                 _later.Dequeue();
-                // An entry that an earlier delay overtook is no longer the item's.
+                // Skip entries superseded by an earlier deadline.
                 if (_due.TryGetValue(item, out var current) && current == due)
                 {
                     _due.Remove(item);
