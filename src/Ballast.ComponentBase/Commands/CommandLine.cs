@@ -3,8 +3,9 @@ using System.CommandLine.Parsing;
 
 namespace Ballast.ComponentBase.Commands;
 
-/// <summary>Runs a command tree: what cannot be parsed ends with one sentence that names it and the nearest valid word, and exit code
-/// 2.</summary>
+/// <summary>
+/// Runs a command tree: what cannot be parsed ends with one sentence that names it and the nearest valid word, and exit code 2.
+/// </summary>
 public static class CommandLine
 {
     public static async Task<int> InvokeAsync(RootCommand root, string[] args)
@@ -21,7 +22,7 @@ public static class CommandLine
         return 2;
     }
 
-    /// <summary>Other programs take these words, and so fingers type them.</summary>
+    /// <summary>Other programs accept these words, so users type them out of habit.</summary>
     private static string[] AsFlags(string[] args) =>
         args switch
         {
@@ -77,7 +78,7 @@ public static class CommandLine
     public static string PathOf(CommandResult command) =>
         command.Parent is CommandResult parent ? $"{PathOf(parent)} {command.Command.Name}" : "ballast";
 
-    /// <summary>The known word with the fewest edits, where those are few enough to be a slip.</summary>
+    /// <summary>The known word with the fewest edits, if it is close enough to be a typo.</summary>
     public static string? Nearest(string word, IEnumerable<string> known) =>
         known
             .Select(k => (Word: k, Edits: Distance(word, k)))

@@ -11,19 +11,21 @@ namespace Ballast.ComponentBase.Commands;
 /// <param name="Time">The clock.</param>
 public sealed record ComponentContext(ILoggerFactory Logs, TimeProvider Time);
 
-/// <summary>A mistake of the user's: printed as it is, without a stack trace.</summary>
+/// <summary>A user error: printed as it is, without a stack trace.</summary>
 public sealed class UsageException(string message, int exitCode = 1) : Exception(message)
 {
     public int ExitCode { get; } = exitCode;
 }
 
-/// <summary>Makes the command of a component: flags, signals, logging and exit code are the same for all.</summary>
+/// <summary>Creates the command of a component: flags, signals, logging and exit code are the same for all.</summary>
 public static class ComponentCommand
 {
     /// <param name="name"><c>kube-apiserver</c>.</param>
     /// <param name="description">One sentence.</param>
-    /// <param name="define">Declares the flags and returns what runs. Its token fires on SIGTERM and SIGINT; it returns the exit code.
-    /// A second signal ends the process at once.</param>
+    /// <param name="define">
+    /// Declares the flags and returns what runs. Its token fires on SIGTERM and SIGINT; it returns the exit code. A second signal ends
+    /// the process at once.
+    /// </param>
     public static Command Create(
         string name,
         string description,

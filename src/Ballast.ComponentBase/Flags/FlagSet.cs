@@ -6,8 +6,7 @@ namespace Ballast.ComponentBase.Flags;
 
 /// <summary>
 /// A component's flags, under upstream's names and with its syntax: <c>--name=value</c> or <c>--name value</c>, booleans without a value
-/// are true, lists are
-/// separated by commas and may be given more than once. What is not declared is refused.
+/// are true, lists are separated by commas and may be given more than once. What is not declared is refused.
 /// </summary>
 public sealed class FlagSet
 {
@@ -32,7 +31,7 @@ public sealed class FlagSet
         );
 
     /// <param name="name">Without the dashes.</param>
-    /// <param name="value">Where the flag is not given; <c>--name</c> alone means true.</param>
+    /// <param name="value">The default value; <c>--name</c> alone means true.</param>
     /// <param name="help">One sentence.</param>
     public Flag<bool> Bool(string name, bool value, string help) =>
         Declare(
@@ -75,7 +74,7 @@ public sealed class FlagSet
             return map;
         });
 
-    /// <summary>A flag of upstream's that changes nothing here: taken so that upstream's manifests and units work as they are.</summary>
+    /// <summary>An upstream flag that has no effect here, accepted so that upstream's manifests and units work unchanged.</summary>
     /// <param name="name">Without the dashes.</param>
     /// <param name="why">Why it changes nothing; shown in help.</param>
     public void Accepted(string name, string why) =>
@@ -129,7 +128,7 @@ public sealed class FlagSet
             _ => "string",
         };
 
-    /// <summary>As pflag writes it; a value that is as good as none is not told.</summary>
+    /// <summary>Formatted as by pflag; zero values are omitted.</summary>
     private static string DefaultText<T>(T value) =>
         value switch
         {
@@ -163,6 +162,6 @@ public sealed class Flag<T>(string name, T value)
 
     public T Value { get; internal set; } = value;
 
-    /// <summary>True where the command line gave it.</summary>
+    /// <summary>True if the command line gave it.</summary>
     public bool IsSet { get; internal set; }
 }

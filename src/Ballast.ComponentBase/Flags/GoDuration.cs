@@ -3,8 +3,9 @@ using System.Text;
 
 namespace Ballast.ComponentBase.Flags;
 
-/// <summary>Durations as Go writes them: <c>15s</c>, <c>1h30m</c>, <c>250ms</c>. Kubernetes' flags and configuration files use no other
-/// form.</summary>
+/// <summary>
+/// Durations as Go writes them: <c>15s</c>, <c>1h30m</c>, <c>250ms</c>. Kubernetes' flags and configuration files use no other form.
+/// </summary>
 public static class GoDuration
 {
     private static readonly (string Unit, double Ticks)[] Units =

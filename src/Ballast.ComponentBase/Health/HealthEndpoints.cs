@@ -4,9 +4,8 @@ using Microsoft.AspNetCore.Http;
 namespace Ballast.ComponentBase.Health;
 
 /// <summary>One named part of a component's health.</summary>
-/// <param name="Name">As upstream's, where it has one: <c>etcd</c>, <c>leaderElection</c>.</param>
-/// <param name="Check">Null where all is well, else the reason. Called on every probe, so it must be quick; a throw counts as
-/// failed.</param>
+/// <param name="Name">As upstream's, if it has one: <c>etcd</c>, <c>leaderElection</c>.</param>
+/// <param name="Check">Null if all is well, else the reason. Called on every probe, so it must be quick; a throw counts as failed.</param>
 public sealed record HealthCheck(string Name, Func<CancellationToken, ValueTask<string?>> Check)
 {
     /// <summary>Answers as soon as the process does.</summary>
@@ -14,9 +13,9 @@ public sealed record HealthCheck(string Name, Func<CancellationToken, ValueTask<
 }
 
 /// <summary>
-/// One of <c>/healthz</c>, <c>/livez</c>, <c>/readyz</c> with upstream's answers: <c>ok</c>, or the list of checks with <c>?verbose</c> and
-/// on failure; <c>?exclude=NAME</c>
-/// leaves one out; <c>/readyz/NAME</c> asks one alone. Reasons are logged, not shown, as upstream withholds them.
+/// One of <c>/healthz</c>, <c>/livez</c>, <c>/readyz</c> with upstream's answers: <c>ok</c>, or the list of checks with
+/// <c>?verbose</c> and on failure; <c>?exclude=NAME</c> leaves one out; <c>/readyz/NAME</c> asks one alone. Reasons are logged, not
+/// shown, as upstream withholds them.
 /// </summary>
 public sealed class HealthEndpoints(string path, IReadOnlyList<HealthCheck> checks, Action<string, string> failed)
 {

@@ -47,14 +47,14 @@ public static class KlogLoggerFactory
             if (exception is not null)
                 Append(line.Append(": "), level >= LogLevel.Error ? exception.ToString() : exception.Message);
             line.Append('\n');
-            // One write a line: lines of several threads never mix.
+            // One write per line, so that lines from different threads never interleave.
             lock (_gate)
                 Console.Error.Write(line.ToString());
         }
 
         /// <summary>
-        /// Much of what is logged was written by clients. A line of theirs is indented, so that it cannot pass for one of the log's,
-        /// and what would command the reader's terminal is spelled out.
+        /// Much logged text comes from clients. Its lines are indented so that they cannot pass for log entries, and terminal control
+        /// characters are escaped.
         /// </summary>
         private static void Append(StringBuilder line, string text)
         {

@@ -8,8 +8,8 @@ namespace Ballast.ComponentBase.Serving;
 
 /// <summary>
 /// The CAs of a PEM bundle, which client certificates are verified against. Follows the file: a rotated CA needs no restart. A file that
-/// cannot be read, or holds no
-/// certificate, is logged and the last good one stays in use. Safe for concurrent use; reads the file at most once in five seconds.
+/// cannot be read, or holds no certificate, is logged and the last good one stays in use. Safe for concurrent use; reads the file at most
+/// once in five seconds.
 /// </summary>
 public sealed class CertificateAuthorities
 {
@@ -51,11 +51,12 @@ public sealed class CertificateAuthorities
     /// <summary>The CAs as the file holds them now.</summary>
     public X509Certificate2Collection Certificates => Current().Certificates;
 
-    /// <summary>True where the connection brought a certificate that <see cref="Verify"/> has nothing against.</summary>
+    /// <summary>True if the connection presented a certificate that <see cref="Verify"/> accepts.</summary>
     public bool Trusts(HttpContext context) => context.Connection.ClientCertificate is { } certificate && Verify(certificate) is null;
 
-    /// <summary>Null where <paramref name="certificate"/> may be used by a client and one of the CAs vouches for it; else the
-    /// reason.</summary>
+    /// <summary>
+    /// Null if <paramref name="certificate"/> may be used by a client and one of the CAs vouches for it; else the reason.
+    /// </summary>
     public string? Verify(X509Certificate2 certificate)
     {
         using var chain = new X509Chain { ChainPolicy = OfflineTrust.Policy(Certificates) };
@@ -74,7 +75,7 @@ public sealed class CertificateAuthorities
             return _bundle;
         try
         {
-            // The text itself: the times of a link say nothing of the file it points to.
+            // Compare contents: a symlink's timestamps say nothing about its target.
             var text = File.ReadAllText(_path);
             if (text != _bundle.Text)
             {

@@ -4,18 +4,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace Ballast.ComponentBase.Serving;
 
 /// <summary>
-/// Who a certificate's subject says its holder is: CN is the user, each O a group. Whoever signs, approves or trusts one must see the same.
+/// Who a certificate's subject says its holder is: CN is the user, each O a group. Signers, approvers and authenticators must all
+/// read it the same way.
 /// </summary>
 /// <param name="CommonNames">Every CN; a certificate should have one.</param>
 /// <param name="Organizations">Every O.</param>
-/// <param name="Uid">The user's UID; empty where there is none.</param>
+/// <param name="Uid">The user's UID; empty if there is none.</param>
 public sealed record CertificateIdentity(IReadOnlyList<string> CommonNames, IReadOnlyList<string> Organizations, string Uid)
 {
     private const string CommonNameOid = "2.5.4.3";
     private const string OrganizationOid = "2.5.4.10";
     private const string UidOid = "1.3.6.1.4.1.57683.2";
 
-    /// <summary>The last CN, as in Go; empty where there is none.</summary>
+    /// <summary>The last CN, as in Go; empty if there is none.</summary>
     public string CommonName => CommonNames is [.., var last] ? last : "";
 
     /// <inheritdoc cref="Of(X500DistinguishedName)"/>

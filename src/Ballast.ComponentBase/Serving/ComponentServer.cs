@@ -8,8 +8,7 @@ namespace Ballast.ComponentBase.Serving;
 
 /// <summary>
 /// The small HTTPS server of a controller manager or scheduler: <c>/healthz</c>, <c>/livez</c>, <c>/readyz</c> for everyone,
-/// <c>/metrics</c> where
-/// <paramref name="authorize"/> lets the caller in, and nothing else.
+/// <c>/metrics</c> if <paramref name="authorize"/> lets the caller in, and nothing else.
 /// </summary>
 /// <param name="serving">Where and with which certificate.</param>
 /// <param name="checks">What health asks; the same for all three paths.</param>

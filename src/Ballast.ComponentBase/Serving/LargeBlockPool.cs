@@ -7,16 +7,16 @@ namespace Ballast.ComponentBase.Serving;
 
 /// <summary>
 /// Buffers for connections, four times the size of Kestrel's own. Kestrel encrypts and sends buffer by buffer: a large answer then takes a
-/// quarter of the TLS
-/// records, and of the steps around each.
+/// quarter of the TLS records, and of the steps around each.
 /// </summary>
 internal sealed class LargeBlockPool : MemoryPool<byte>
 {
     /// <summary>The most a TLS record holds.</summary>
     private const int BlockSize = 16 * 1024;
 
-    /// <summary>What is kept for the next use; more is left to the garbage collector, so that a burst does not cost memory for
-    /// ever.</summary>
+    /// <summary>
+    /// What is kept for the next use; more is left to the garbage collector, so that a burst does not cost memory forever.
+    /// </summary>
     private const int MostKept = 256;
 
     private readonly ConcurrentQueue<Block> _free = new();
@@ -42,7 +42,7 @@ internal sealed class LargeBlockPool : MemoryPool<byte>
         public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new LargeBlockPool();
     }
 
-    // Disposing gives it back: the next who rents has it again.
+    // Disposing returns the block to the pool.
     private sealed class Block(LargeBlockPool pool) : IMemoryOwner<byte>
     {
         public Memory<byte> Memory { get; } =

@@ -1,6 +1,6 @@
 namespace Ballast.ComponentBase.Serving;
 
-/// <summary>A file that holds a key, and is its owner's alone.</summary>
+/// <summary>A key file that only its owner may access.</summary>
 public static class PrivateFile
 {
     private const UnixFileMode Others =
@@ -11,7 +11,7 @@ public static class PrivateFile
         | UnixFileMode.OtherWrite
         | UnixFileMode.OtherExecute;
 
-    /// <summary>What is wrong with its mode, and what to do; null where nothing is, or there is no such file.</summary>
+    /// <summary>What is wrong with its mode, and what to do; null if nothing is, or there is no such file.</summary>
     public static string? Problem(string path) =>
         File.Exists(path) && File.GetUnixFileMode(path) is var mode && (mode & Others) != 0
             ? $"{path} holds a key and is open to others (mode {Convert.ToString((int)mode, 8).PadLeft(4, '0')}): chmod 600 {path}, and "

@@ -67,7 +67,7 @@ public sealed class ReloadingCertificate
         }
     }
 
-    // The text itself: the times of a link say nothing of the file it points to.
+    // Compare contents: a symlink's timestamps say nothing about its target.
     private (string Certificate, string Key) Read() => (File.ReadAllText(_certificateFile), File.ReadAllText(_keyFile));
 
     private static X509Certificate2 Load((string Certificate, string Key) text) =>

@@ -29,7 +29,7 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
     /// <summary>For a server of large answers: buffers as large as a TLS record.</summary>
     public bool LargeBuffers { get; init; }
 
-    /// <summary>The certificate of the two flags, or one made in memory where both are empty.</summary>
+    /// <summary>The certificate of the two flags, or one made in memory if both are empty.</summary>
     /// <exception cref="UsageException">Only one was given, or they cannot be read.</exception>
     public static Func<X509Certificate2> CertificateFrom(
         string certificateFile,
@@ -69,8 +69,9 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
         }
     }
 
-    /// <summary>A web application that listens so and hands every request to <paramref name="handler"/>; start and stop are the
-    /// caller's.</summary>
+    /// <summary>
+    /// A web application that listens so and hands every request to <paramref name="handler"/>; start and stop are the caller's.
+    /// </summary>
     /// <param name="logs">Kestrel's own messages go there.</param>
     /// <param name="handler">The whole request pipeline.</param>
     /// <param name="configure">Further limits; null for none.</param>

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Ballast.ComponentBase.Sharing;
 
 /// <summary>
-/// Items that wait for a worker: first in, first out, or by turns where the workers are shared. Not thread-safe: its owner has a lock.
+/// Items waiting for a worker: FIFO, or round-robin across parties if workers are shared. Not thread-safe; the owner must lock.
 /// </summary>
 public sealed class FairQueue<T>(FairShare<T>? share)
 {
@@ -12,7 +12,7 @@ public sealed class FairQueue<T>(FairShare<T>? share)
 
     public int Count { get; private set; }
 
-    /// <summary>How many wait of those whose <paramref name="item"/> is.</summary>
+    /// <summary>How many items of <paramref name="item"/>'s party are waiting.</summary>
     public int CountWith(T item) => _parties.GetValueOrDefault(NameOf(item))?.Items.Count ?? 0;
 
     public void Add(T item)
