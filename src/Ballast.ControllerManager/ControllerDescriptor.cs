@@ -4,12 +4,12 @@ namespace Ballast.ControllerManager;
 /// <param name="Name">Upstream's name.</param>
 /// <param name="Alias">The name that older manifests use.</param>
 /// <param name="Identity">Its ServiceAccount in kube-system, which the bootstrap roles are bound to; also the source of its events.</param>
-/// <param name="Create">Makes it; null where the flags leave it nothing to do.</param>
+/// <param name="Create">Creates it; null if the flags leave it nothing to do.</param>
 public sealed record ControllerDescriptor(string Name, string Alias, string Identity, Func<ControllerContext, IController?> Create)
 {
     /// <summary>The identity of controllers that act with the manager's own credentials.</summary>
     public const string Manager = "kube-controller-manager";
 
-    /// <summary>Runs only where it is named; <c>*</c> does not mean it.</summary>
+    /// <summary>Runs only if it is named; <c>*</c> does not mean it.</summary>
     public bool IsOffByDefault { get; init; }
 }

@@ -31,7 +31,7 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
         return await process.RunAsync(Server(process.Health), token => LeadAsync(process.Fence, controllers, options, token), cancel);
     }
 
-    /// <summary>Runs every controller until cancelled; when it ends, none acts any more.</summary>
+    /// <summary>Runs every controller until cancelled; when it returns, none acts any more.</summary>
     private async Task LeadAsync(
         WriteFence? fence,
         IReadOnlyList<ControllerDescriptor> descriptors,

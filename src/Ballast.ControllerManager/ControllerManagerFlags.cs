@@ -272,7 +272,7 @@ internal sealed class ControllerManagerFlags
             ? address
             : throw new UsageException($"--bind-address: \"{_bindAddress.Value}\" is not an IP address", 2);
 
-    /// <summary>What the controllers are told.</summary>
+    /// <summary>The controllers' options.</summary>
     /// <exception cref="UsageException">A file cannot be read.</exception>
     public ControllerManagerOptions Options =>
         new()

@@ -156,8 +156,9 @@ public static class KnownControllers
         "service",
     };
 
-    /// <summary>The controllers that upstream's 1.36 does not run either unless its feature gates are changed, or that are off where nobody
-    /// names them.</summary>
+    /// <summary>
+    /// The controllers that upstream's 1.36 does not run either unless its feature gates are changed, or that are off if nobody names them.
+    /// </summary>
     public static readonly IReadOnlySet<string> OffUpstream = new HashSet<string>
     {
         "kube-apiserver-serving-clustertrustbundle-publisher-controller",
@@ -168,8 +169,9 @@ public static class KnownControllers
         "storage-version-gc",
     };
 
-    /// <summary>The controllers that the flag's list selects: <c>*</c> (all that are on by default), names, and names with a
-    /// minus.</summary>
+    /// <summary>
+    /// The controllers that the flag's list selects: <c>*</c> (all that are on by default), names, and names with a minus.
+    /// </summary>
     /// <exception cref="UsageException">A name that no controller has.</exception>
     public static IReadOnlyList<ControllerDescriptor> Select(IReadOnlyList<string> flag)
     {

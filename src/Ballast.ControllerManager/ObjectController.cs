@@ -8,8 +8,8 @@ using k8s.Models;
 namespace Ballast.ControllerManager;
 
 /// <summary>
-/// A controller of one kind of object. A change of an object brings a sync of it; a subclass says what a sync decides, and which
-/// other changes wake which objects.
+/// A controller of one kind of object. A change of an object triggers a sync; a subclass says what a sync decides, and which other
+/// changes wake which objects.
 /// </summary>
 public abstract class ObjectController<T> : IController
     where T : class, IKubernetesObject<V1ObjectMeta>
@@ -17,7 +17,7 @@ public abstract class ObjectController<T> : IController
     private readonly int _workers;
     private readonly ControllerLoop<ObjectKey> _loop;
 
-    /// <param name="context">What it works with.</param>
+    /// <param name="context">The controller's dependencies.</param>
     /// <param name="name">As upstream names its queue in metrics.</param>
     /// <param name="workers">How many objects it syncs at once.</param>
     private protected ObjectController(ControllerContext context, string name, int workers)
@@ -43,10 +43,10 @@ public abstract class ObjectController<T> : IController
     /// <inheritdoc/>
     public virtual Task RunAsync(CancellationToken cancel) => _loop.RunAsync(_workers, cancel);
 
-    /// <summary>Brings the world to where the object wants it. Safe to run at any time, and again.</summary>
+    /// <summary>Reconciles the object. Must be idempotent and safe to run at any time.</summary>
     private protected abstract Task SyncAsync(T item, CancellationToken cancel);
 
-    /// <summary>False for a change that leaves nothing to do: it brings no sync.</summary>
+    /// <summary>False for a change that leaves nothing to do: it triggers no sync.</summary>
     /// <param name="old">Null for a new object.</param>
     /// <param name="now">The object.</param>
     private protected virtual bool Concerns(T? old, T now) => true;
@@ -54,8 +54,8 @@ public abstract class ObjectController<T> : IController
     /// <summary>The object is gone, and with it whatever was remembered of it.</summary>
     private protected virtual void Forget(ObjectKey key) { }
 
-    /// <summary>Has changes of another kind's objects wake those that they matter to.</summary>
-    /// <param name="concerned">Whom an object matters to; of one that changed, both states are asked.</param>
+    /// <summary>Watches another kind and enqueues the objects that its changes affect.</summary>
+    /// <param name="concerned">Maps an object to those it affects. On an update it is called for both the old and the new state.</param>
     /// <param name="matters">Which changes matter at all; null for every one.</param>
     /// <param name="batch">How long a change may wait for others, so that one sync does for all.</param>
     /// <returns>The other kind's objects.</returns>

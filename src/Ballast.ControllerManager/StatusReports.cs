@@ -8,7 +8,7 @@ namespace Ballast.ControllerManager;
 /// <summary>How controllers say what they found.</summary>
 internal static class StatusReports
 {
-    /// <summary>Writes the object's status. Where it was deleted meanwhile nobody is left to tell.</summary>
+    /// <summary>Writes the object's status. Does nothing if the object has been deleted.</summary>
     public static async Task ReportAsync<T>(this ResourceClient<T> client, T item, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {

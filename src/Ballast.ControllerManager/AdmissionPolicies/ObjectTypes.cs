@@ -14,7 +14,7 @@ internal sealed record ObjectType(GroupVersionKind Kind, CelType Type);
 /// <summary>Finds the kinds that policies name, custom ones included.</summary>
 internal sealed class ObjectTypes(ApiClient client)
 {
-    /// <summary>A policy's expressions are checked for so many kinds and no more.</summary>
+    /// <summary>The maximum number of kinds that a policy's expressions are checked against.</summary>
     private const int Most = 10;
 
     /// <summary>Each group, version and resource of a rule goes with each other: a short rule can name very many.</summary>
@@ -47,7 +47,7 @@ internal sealed class ObjectTypes(ApiClient client)
         return types;
     }
 
-    /// <summary>Null where the API does not serve the kind.</summary>
+    /// <summary>Null if the API does not serve the kind.</summary>
     public Task<CelType?> FindAsync(V1ParamKind kind, CancellationToken cancel) =>
         FindAsync(GroupVersion.Parse(kind.ApiVersion).WithKind(kind.Kind), cancel);
 

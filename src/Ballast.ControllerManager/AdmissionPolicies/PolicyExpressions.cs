@@ -6,7 +6,7 @@ namespace Ballast.ControllerManager.AdmissionPolicies;
 /// <summary>Compiles a policy's expressions for each kind that the policy is for. No I/O.</summary>
 /// <param name="policy">The policy.</param>
 /// <param name="objects">What <c>object</c> may be.</param>
-/// <param name="parameters">What <c>params</c> is; null where it is nothing.</param>
+/// <param name="parameters">What <c>params</c> is; null if it is nothing.</param>
 internal sealed class PolicyExpressions(V1ValidatingAdmissionPolicy policy, IReadOnlyList<ObjectType> objects, CelType? parameters)
 {
     private readonly List<(ObjectType Object, CelEnvironment Environment)> _environments =
@@ -63,7 +63,7 @@ internal sealed class PolicyExpressions(V1ValidatingAdmissionPolicy policy, IRea
             environment.With("variables", CelType.Object("kubernetes.variables", new Dictionary<string, CelType>(fields)));
     }
 
-    /// <returns>What is wrong; null where nothing is.</returns>
+    /// <returns>What is wrong; null if nothing is.</returns>
     private static string? TryCompile(CelEnvironment environment, string expression, out CelType? result)
     {
         result = null;

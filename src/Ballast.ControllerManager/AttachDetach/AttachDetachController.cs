@@ -15,7 +15,7 @@ public sealed class AttachDetachController : IController
     private const string ManagedNode = "volumes.kubernetes.io/controller-managed-attach-detach";
     private const string OutOfService = "node.kubernetes.io/out-of-service";
 
-    /// <summary>A node that is lost cannot say that it has let go of a volume. After so long it is taken to have.</summary>
+    /// <summary>A lost node cannot report that it has unmounted a volume. After this long the volume is force-detached.</summary>
     private static readonly TimeSpan ForceAfter = TimeSpan.FromMinutes(6);
 
     /// <summary>When to look again at a volume that went to another node and that the cache does not show there yet.</summary>
@@ -178,14 +178,15 @@ public sealed class AttachDetachController : IController
             _loop.Queue.AddAfter(node, CacheLag);
     }
 
-    /// <summary>What kubelets call the volume. Where its PersistentVolume is gone only the node's status can tell; null where that does
-    /// not.</summary>
+    /// <summary>
+    /// What kubelets call the volume. If its PersistentVolume is gone only the node's status can tell; null if that does not.
+    /// </summary>
     private string? UniqueName(V1VolumeAttachment attachment, V1Node? node) =>
         _volumes.Get("", attachment.Spec.Source.PersistentVolumeName) is { Spec.Csi: not null } volume
             ? new AttachableVolume(volume).UniqueName
             : node?.Status?.VolumesAttached?.FirstOrDefault(v => v.DevicePath == attachment.Metadata.Name)?.Name;
 
-    /// <param name="node">As the API has it now, not the cache; null where it is gone.</param>
+    /// <param name="node">As the API has it now, not the cache; null if it is gone.</param>
     /// <param name="unwanted">With the volume's unique name. One that nobody can name counts as in use.</param>
     private bool MayDetach(V1Node? node, (V1VolumeAttachment Attachment, string? Volume) unwanted)
     {

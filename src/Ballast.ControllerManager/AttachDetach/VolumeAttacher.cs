@@ -5,14 +5,16 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.AttachDetach;
 
-/// <summary>Creates VolumeAttachments: for a volume that one node has at a time one after the other, and none while the one before is
-/// there, whether the cache shows that already or not. Thread-safe.</summary>
+/// <summary>
+/// Creates VolumeAttachments. For a single-node volume they are serialized, and none is created while the previous one exists, even if the
+/// cache does not show it yet. Thread-safe.
+/// </summary>
 internal sealed class VolumeAttacher(ResourceClient<V1VolumeAttachment> client)
 {
     private readonly ConcurrentDictionary<string, string> _underWay = []; // the nodes that volumes are just being attached to
     private readonly ConcurrentDictionary<string, string> _last = []; // the name of each volume's last attachment
 
-    /// <returns>False where another node has the volume, or is just getting it.</returns>
+    /// <returns>False if another node has the volume, or is just getting it.</returns>
     public async Task<bool> TryAttachAsync(AttachableVolume volume, string node, CancellationToken cancel)
     {
         var (name, attachment) = (volume.Volume.Metadata.Name, volume.On(node));

@@ -10,8 +10,8 @@ namespace Ballast.ControllerManager.BootstrapSigning;
 
 /// <summary>
 /// Signs the kubeconfig in the ConfigMap <c>kube-public/cluster-info</c> with every bootstrap token that may sign, so that a host which
-/// knows nothing but its
-/// token can tell that the cluster's address and CA come from somebody who knows it too. The signature is a JWS with its payload left out.
+/// knows nothing but its token can tell that the cluster's address and CA come from someone who knows it too. The signature is a JWS with
+/// its payload left out.
 /// </summary>
 public sealed class BootstrapSigner : IController
 {

@@ -18,7 +18,7 @@ internal sealed record BootstrapToken(string Id, string Secret, DateTime? Expira
     public static TimeSpan LookAgainIn(TimeSpan untilExpiration) =>
         untilExpiration < TimeSpan.FromDays(1) ? untilExpiration + TimeSpan.FromMilliseconds(1) : TimeSpan.FromDays(1);
 
-    /// <summary>Null where the secret is no token: another type, another name than its id's, a value missing.</summary>
+    /// <summary>Null if the secret is not a valid token: wrong type, a name that does not match its id, or a missing value.</summary>
     public static BootstrapToken? Of(V1Secret secret)
     {
         var (id, value) = (Text("token-id"), Text("token-secret"));
@@ -34,7 +34,7 @@ internal sealed record BootstrapToken(string Id, string Secret, DateTime? Expira
         string Text(string key) => secret.Data is { } data && data.TryGetValue(key, out var bytes) ? Encoding.UTF8.GetString(bytes) : "";
     }
 
-    /// <summary>Null where it never expires; one that cannot be read has expired.</summary>
+    /// <summary>Null if it never expires; one that cannot be read has expired.</summary>
     private static DateTime? ExpirationOf(V1Secret secret)
     {
         if (secret.Data is not { } data || !data.TryGetValue("expiration", out var bytes) || bytes.Length == 0)

@@ -10,9 +10,9 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ControllerManager.CertificateApproval;
 
 /// <summary>
-/// Approves kubelets' requests for client certificates, where whoever asks may create <c>certificatesigningrequests/selfnodeclient</c> (the
-/// node that the
-/// certificate is for) or <c>/nodeclient</c> (anyone else, like the holder of a bootstrap token). All other requests wait for a person.
+/// Approves kubelets' requests for client certificates, if the requester may create <c>certificatesigningrequests/selfnodeclient</c>
+/// (the node that the certificate is for) or <c>/nodeclient</c> (anyone else, like the holder of a bootstrap token). All other requests
+/// wait for manual approval.
 /// </summary>
 public sealed class CertificateApprover : IController
 {

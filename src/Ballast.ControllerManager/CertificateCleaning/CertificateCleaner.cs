@@ -10,8 +10,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ControllerManager.CertificateCleaning;
 
-/// <summary>Deletes requests that nobody needs any more: issued, denied or failed an hour ago, undecided for a day, or with a certificate
-/// that has expired.</summary>
+/// <summary>
+/// Deletes requests that nobody needs any more: issued, denied or failed an hour ago, undecided for a day, or with a
+/// certificate that has expired.
+/// </summary>
 public sealed class CertificateCleaner : IController
 {
     private static readonly TimeSpan Every = TimeSpan.FromMinutes(10);

@@ -9,8 +9,7 @@ namespace Ballast.ControllerManager.CertificateSigning;
 
 /// <summary>
 /// Issues the certificates of approved requests for Kubernetes' own signers. A request that its signer does not accept gets the condition
-/// Failed, and stays so.
-/// The CA is read again for each certificate: a rotated one is used at once.
+/// Failed, and stays so. The CA is read again for each certificate: a rotated one is used at once.
 /// </summary>
 public sealed class CertificateSigner : IController
 {
@@ -22,7 +21,7 @@ public sealed class CertificateSigner : IController
     private readonly ControllerLoop<string> _loop;
     private readonly IReadOnlyDictionary<string, Signer> _signers;
 
-    /// <param name="context">What it works with.</param>
+    /// <param name="context">The controller's dependencies.</param>
     public CertificateSigner(ControllerContext context)
     {
         _context = context;

@@ -85,7 +85,7 @@ internal sealed class SigningAuthority(string certificateFile, string keyFile)
         return certificate.ExportCertificatePem() + "\n";
     }
 
-    /// <summary>Written anew: whatever else the request's subject holds was checked by nobody, and somebody might trust it.</summary>
+    /// <summary>Rebuilt from scratch: the rest of the requested subject is unchecked, and someone might trust it.</summary>
     private static X500DistinguishedName SubjectOf(CertificateIdentity asked)
     {
         var subject = new X500DistinguishedNameBuilder();

@@ -28,7 +28,7 @@ internal sealed class SigningFlags
         );
     }
 
-    /// <exception cref="UsageException">Half a pair, or one for all beside one for some.</exception>
+    /// <exception cref="UsageException">A pair is incomplete, or the common CA is combined with per-signer CAs.</exception>
     public SigningOptions Options
     {
         get

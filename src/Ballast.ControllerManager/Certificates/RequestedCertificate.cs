@@ -7,7 +7,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.Certificates;
 
-/// <summary>What the PKCS#10 request inside a CertificateSigningRequest asks for; its signature holds.</summary>
+/// <summary>What the PKCS#10 request inside a CertificateSigningRequest asks for; its signature is valid.</summary>
 internal sealed class RequestedCertificate
 {
     private const string AlternativeNamesOid = "2.5.29.17";
@@ -35,8 +35,8 @@ internal sealed class RequestedCertificate
     /// <summary>Alternative names of any other kind: e-mail addresses, URIs.</summary>
     public int OtherNames { get; }
 
-    /// <exception cref="CryptographicException">The request is malformed, or its signature does not hold.</exception>
-    /// <exception cref="ArgumentException">It is no PEM.</exception>
+    /// <exception cref="CryptographicException">The request is malformed, or its signature is invalid.</exception>
+    /// <exception cref="ArgumentException">It is not PEM.</exception>
     public static RequestedCertificate Of(V1CertificateSigningRequest csr) =>
         new(
             CertificateRequest.LoadSigningRequestPem(

@@ -6,7 +6,7 @@ internal static class SignerNames
     /// <summary>Clients of the API server, people and programs.</summary>
     public const string KubeApiServerClient = "kubernetes.io/kube-apiserver-client";
 
-    /// <summary>Kubelets as clients of the API server; the only one whose requests are approved by themselves.</summary>
+    /// <summary>Kubelets as clients of the API server; the only one whose requests are approved automatically.</summary>
     public const string KubeApiServerClientKubelet = "kubernetes.io/kube-apiserver-client-kubelet";
 
     /// <summary>Kubelets as servers.</summary>

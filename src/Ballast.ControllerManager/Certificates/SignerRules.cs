@@ -2,8 +2,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.Certificates;
 
-/// <summary>What each of Kubernetes' signers accepts. Each rule gives null where the request is acceptable, else the reason why
-/// not.</summary>
+/// <summary>What each of Kubernetes' signers accepts. Each rule gives null if the request is acceptable, else the reason why not.</summary>
 internal static class SignerRules
 {
     private const string NodesGroup = "system:nodes";

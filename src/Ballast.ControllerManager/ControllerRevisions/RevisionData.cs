@@ -20,7 +20,7 @@ internal static class RevisionData
     private static readonly ConditionalWeakTable<V1PodTemplateSpec, string> TemplateTexts = [];
     private static readonly ConditionalWeakTable<V1ControllerRevision, string> RevisionTexts = [];
 
-    /// <summary>The value of <see cref="HashLabel"/>; null where the object has none.</summary>
+    /// <summary>The value of <see cref="HashLabel"/>; null if the object has none.</summary>
     public static string? HashOf(IKubernetesObject<V1ObjectMeta> item) =>
         item.Metadata.Labels is { } labels && labels.TryGetValue(HashLabel, out var hash) ? hash : null;
 
@@ -43,7 +43,7 @@ internal static class RevisionData
     /// <inheritdoc cref="Text(V1PodTemplateSpec)"/>
     public static string Text(V1ControllerRevision revision) => RevisionTexts.GetValue(revision, static r => TemplateText.Of(Template(r)));
 
-    /// <summary>Empty where somebody has put something else there.</summary>
+    /// <summary>Empty if someone has put something else there.</summary>
     private static JsonObject Template(V1ControllerRevision revision)
     {
         var template = (Document(revision.Data)["spec"] as JsonObject)?["template"]?.DeepClone() as JsonObject ?? [];

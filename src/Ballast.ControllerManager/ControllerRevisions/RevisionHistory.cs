@@ -23,7 +23,7 @@ internal sealed class RevisionHistory<T>
 
     /// <param name="context">The controller's.</param>
     /// <param name="hashLabel">The label that tells a workload's revisions apart.</param>
-    /// <param name="queue">Gets the owner of a revision that somebody deleted.</param>
+    /// <param name="queue">Gets the owner of a revision that someone deleted.</param>
     public RevisionHistory(ControllerContext context, string hashLabel, RateLimitingQueue<ObjectKey> queue)
     {
         _hashLabel = hashLabel;
@@ -57,10 +57,10 @@ internal sealed class RevisionHistory<T>
     /// <summary>The revision of the owner's template: the newest, or an older one that becomes the newest again, or a new one.</summary>
     /// <param name="owner">The workload.</param>
     /// <param name="template">Its template.</param>
-    /// <param name="revisions">As <see cref="ClaimAsync"/> gave them.</param>
+    /// <param name="revisions">Like <see cref="ClaimAsync"/> gave them.</param>
     /// <param name="collisionCount">The owner's, from its status.</param>
-    /// <param name="cancel">Gives up.</param>
-    /// <returns>Null where another template has the name: the owner is to raise its collision count, for the next name.</returns>
+    /// <param name="cancel">Cancels the operation.</param>
+    /// <returns>Null if another template has the name: the owner is to raise its collision count, for the next name.</returns>
     public async Task<V1ControllerRevision?> RecordAsync(
         T owner,
         V1PodTemplateSpec template,

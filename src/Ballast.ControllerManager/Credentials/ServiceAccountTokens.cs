@@ -5,8 +5,8 @@ using k8s.Models;
 namespace Ballast.ControllerManager.Credentials;
 
 /// <summary>
-/// Tokens of one controller's ServiceAccount in kube-system, asked for with the manager's own credentials; the account is made where
-/// it is missing. A token is renewed at four fifths of its life, and when a server refuses it. Thread-safe.
+/// Tokens of one controller's ServiceAccount in kube-system, asked for with the manager's own credentials; the account is made if it is
+/// missing. A token is renewed at four fifths of its life, and when a server refuses it. Thread-safe.
 /// </summary>
 public sealed class ServiceAccountTokens(ApiClient manager, string account, TimeProvider time) : IBearerTokenSource, IDisposable
 {
@@ -77,7 +77,7 @@ public sealed class ServiceAccountTokens(ApiClient manager, string account, Time
         }
         catch (HttpOperationException e) when (e.IsAlreadyExists)
         {
-            // Another manager was faster.
+            // Another manager got there first.
         }
     }
 

@@ -82,7 +82,7 @@ public sealed class CronJobController : ObjectController<V1CronJob>
             else
                 Tell(cronJob, EventType.Normal, "MissingJob", $"Active job went missing: {missing.Name}");
         }
-        // In the order they had, so that nothing is written where nothing changed.
+        // In the order they had, so that nothing is written if nothing changed.
         var order = (status.Active ?? []).Select(a => a.Uid).ToList();
         return status with
         {
@@ -91,7 +91,7 @@ public sealed class CronJobController : ObjectController<V1CronJob>
         };
     }
 
-    /// <summary>Null for one that can never be due; its owner is told why.</summary>
+    /// <summary>Null for one that can never be due; the reason is reported.</summary>
     private CronSchedule? ScheduleOf(V1CronJob cronJob)
     {
         var zone = Context.Time.LocalTimeZone;

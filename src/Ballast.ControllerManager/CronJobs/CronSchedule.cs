@@ -8,7 +8,7 @@ internal sealed class CronSchedule
 {
     private const string Every = "@every ";
 
-    /// <summary>How far back is looked for the last time, in steps: no schedule has many in the first step that has one.</summary>
+    /// <summary>Increasing windows in which to search for the last due time, so that the first window with a match has few.</summary>
     private static readonly TimeSpan[] LookBack =
     [
         TimeSpan.FromHours(1),
@@ -24,7 +24,7 @@ internal sealed class CronSchedule
 
     private CronSchedule(CronExpression[] fields, TimeSpan every, TimeZoneInfo zone) => (_fields, _every, _zone) = (fields, every, zone);
 
-    /// <exception cref="FormatException">It is no schedule.</exception>
+    /// <exception cref="FormatException">It is not a schedule.</exception>
     public static CronSchedule Parse(string text, TimeZoneInfo zone)
     {
         if (!text.StartsWith(Every, StringComparison.Ordinal))
@@ -34,7 +34,7 @@ internal sealed class CronSchedule
         return new([], TimeSpan.FromSeconds(Math.Max(1, Math.Floor(every.TotalSeconds))), zone);
     }
 
-    /// <summary>The last time after <paramref name="since"/> that is not after <paramref name="now"/>; null where there was none.</summary>
+    /// <summary>The last time after <paramref name="since"/> that is not after <paramref name="now"/>; null if there was none.</summary>
     public DateTime? Last(DateTime since, DateTime now)
     {
         if (since >= now)
@@ -52,18 +52,18 @@ internal sealed class CronSchedule
         return null;
     }
 
-    /// <summary>True where more than so many times lie between the two.</summary>
+    /// <summary>True if more than so many times lie between the two.</summary>
     public bool HasMoreThan(int times, DateTime since, DateTime now) =>
         since < now && (_fields.Length == 0 ? (now - since) / _every >= times + 1 : Between(since, now).Distinct().Skip(times).Any());
 
-    /// <summary>The first time after <paramref name="now"/>, of what began at <paramref name="since"/>; null where none comes.</summary>
+    /// <summary>The first time after <paramref name="now"/>, of what began at <paramref name="since"/>; null if none comes.</summary>
     public DateTime? Next(DateTime since, DateTime now) =>
         _fields.Length == 0 ? (Last(since, now) ?? since) + _every : _fields.Select(f => f.GetNextOccurrence(now, _zone)).Min();
 
     private IEnumerable<DateTime> Between(DateTime since, DateTime until) =>
         _fields.SelectMany(f => f.GetOccurrences(since, until, _zone, fromInclusive: false, toInclusive: true));
 
-    /// <summary>Where both the day of the month and that of the week are given, cron means either; the parser means both.</summary>
+    /// <summary>If both the day of the month and that of the week are given, cron means either; the parser means both.</summary>
     private static string[] Alternatives(string text)
     {
         var fields = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);

@@ -6,19 +6,19 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.CronJobs;
 
-/// <summary>Creates and deletes CronJobs' Jobs, and tells of it on the CronJob.</summary>
+/// <summary>Creates and deletes CronJobs' Jobs, and records events on the CronJob.</summary>
 internal sealed class JobControl(ControllerContext context)
 {
     private readonly ResourceClient<V1Job> _jobs = context.Client.Resources<V1Job>();
 
-    /// <summary>The Job as the server has it; null where it is gone.</summary>
+    /// <summary>The Job as the server has it; null if it is gone.</summary>
     public async Task<V1Job?> FindAsync(V1CronJob cronJob, V1ObjectReference reference, CancellationToken cancel) =>
         await _jobs.FindAsync(cronJob.Metadata.NamespaceProperty, reference.Name, cancel) is { } job && job.Metadata.Uid == reference.Uid
             ? job
             : null;
 
     /// <returns>
-    /// The Job for that time, also where it was there already; null where its name is somebody else's, or the namespace is going away.
+    /// The Job for that time, even if it was there already; null if its name is someone else's, or the namespace is going away.
     /// </returns>
     public async Task<V1Job?> CreateAsync(V1CronJob cronJob, DateTime due, CancellationToken cancel)
     {

@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.CronJobs;
 
-/// <summary>The Job of a CronJob for one time. Its name tells the time, so that no time has two.</summary>
+/// <summary>A CronJob's Job for one scheduled time. The name encodes the time, which prevents duplicates.</summary>
 internal static class ScheduledJob
 {
     private const string TimeKey = "batch.kubernetes.io/cronjob-scheduled-timestamp";
@@ -35,7 +35,7 @@ internal static class ScheduledJob
         };
     }
 
-    /// <summary>False for Jobs that somebody else made in the CronJob's name, as <c>kubectl create job --from</c> does.</summary>
+    /// <summary>False for Jobs that someone else made in the CronJob's name, as <c>kubectl create job --from</c> does.</summary>
     public static bool IsOne(V1Job job) => job.Metadata.Annotations?.ContainsKey(TimeKey) == true;
 
     public static V1ObjectReference ReferenceTo(V1Job job) =>

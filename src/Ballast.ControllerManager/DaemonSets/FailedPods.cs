@@ -8,14 +8,14 @@ internal sealed class FailedPods(TimeProvider time)
     private static readonly TimeSpan First = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
 
-    /// <summary>Without a failure for so long the next one is a first one.</summary>
+    /// <summary>The backoff resets after this long without a failure.</summary>
     private static readonly TimeSpan Memory = 2 * Longest;
 
     private readonly Lock _lock = new(); // guards the dictionary
     private readonly Dictionary<Place, (long At, TimeSpan Delay)> _deletions = [];
     private long _cleaned = time.GetTimestamp();
 
-    /// <summary>Zero where the pod may be deleted now.</summary>
+    /// <summary>Zero if the pod may be deleted now.</summary>
     public TimeSpan Remaining(Place place)
     {
         lock (_lock)

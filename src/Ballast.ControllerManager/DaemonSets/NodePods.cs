@@ -59,7 +59,9 @@ internal sealed class NodePods
     }
 
     /// <summary>A pod on every node that should have one, and on no other.</summary>
-    /// <param name="mayDelete">False for a failed pod that must wait: where a node refuses each, they come and go without end.</param>
+    /// <param name="mayDelete">
+    /// False for a failed pod that must wait: a node that rejects every pod would otherwise cause a hot loop.
+    /// </param>
     public Step Place(Func<V1Pod, bool> mayDelete)
     {
         var (create, delete) = (new List<string>(), new List<V1Pod>(_lost));
@@ -124,7 +126,7 @@ internal sealed class NodePods
                 continue;
             (IsAvailable(only) ? candidates : broken).Add(only);
         }
-        // Nobody misses the broken ones: those go whatever the limit.
+        // Broken pods serve no traffic, so they are deleted regardless of the limit.
         return new([], [.. broken, .. candidates.Take(Math.Max(0, _maxUnavailable - unavailable))]);
     }
 

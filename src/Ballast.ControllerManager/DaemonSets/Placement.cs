@@ -20,7 +20,7 @@ internal static class Placement
     private const string NodeNameField = "metadata.name";
     private static readonly IDictionary<string, string> NoLabels = new Dictionary<string, string>();
 
-    /// <summary>Pods of DaemonSets stay whatever befalls their node.</summary>
+    /// <summary>DaemonSet pods stay whatever happens to their node.</summary>
     private static readonly V1Toleration[] Always =
     [
         Exists(Taints.NotReady, Taints.NoExecute),
@@ -88,7 +88,7 @@ internal static class Placement
         };
     }
 
-    /// <summary>The node that the pod is on, or is for; null where it is no DaemonSet's work.</summary>
+    /// <summary>The node that the pod is on, or is for; null if it is no DaemonSet's work.</summary>
     public static string? NodeOf(V1Pod pod) =>
         !string.IsNullOrEmpty(pod.Spec.NodeName)
             ? pod.Spec.NodeName

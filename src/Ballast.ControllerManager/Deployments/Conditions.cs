@@ -34,8 +34,9 @@ internal static class Conditions
             LastTransitionTime = now,
         };
 
-    /// <summary>With the condition in place: nothing changes for the same status and reason, and the transition time only with the
-    /// status.</summary>
+    /// <summary>
+    /// With the condition in place: nothing changes for the same status and reason, and the transition time only with the status.
+    /// </summary>
     public static IList<V1DeploymentCondition> With(IList<V1DeploymentCondition>? conditions, V1DeploymentCondition condition)
     {
         var known = conditions?.FirstOrDefault(c => c.Type == condition.Type);

@@ -129,7 +129,7 @@ public sealed class DeploymentController : ObjectController<V1Deployment>
 
     private bool OldPodsRun(Family family) => family.Old.SelectMany(s => _podsByController[s.Metadata.Uid]).Any(p => !p.IsTerminal);
 
-    /// <summary>The deadline stands still while paused: the condition says so, and starts anew on resumption.</summary>
+    /// <summary>The progress deadline is suspended while paused. The condition records that, and the deadline restarts on resume.</summary>
     private async Task<Family> NotePauseAsync(Family family, CancellationToken cancel)
     {
         var deployment = family.Deployment;

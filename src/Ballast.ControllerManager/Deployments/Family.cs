@@ -4,7 +4,7 @@ namespace Ballast.ControllerManager.Deployments;
 
 /// <summary>A Deployment and its ReplicaSets as of one sync.</summary>
 /// <param name="Deployment">As last read or written.</param>
-/// <param name="Newest">The ReplicaSet of the current template; null where there is none yet.</param>
+/// <param name="Newest">The ReplicaSet of the current template; null if there is none yet.</param>
 /// <param name="Old">The others, the oldest first.</param>
 internal sealed record Family(V1Deployment Deployment, V1ReplicaSet? Newest, IReadOnlyList<V1ReplicaSet> Old)
 {

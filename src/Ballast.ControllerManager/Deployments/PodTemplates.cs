@@ -13,7 +13,7 @@ internal static class PodTemplates
 
     private static readonly ConditionalWeakTable<V1PodTemplateSpec, string> Canonical = [];
 
-    /// <summary>True where both would make the same pods; the label that tells ReplicaSets apart does not count.</summary>
+    /// <summary>True if both would make the same pods; the label that tells ReplicaSets apart does not count.</summary>
     public static bool AreSame(V1PodTemplateSpec left, V1PodTemplateSpec right) => CanonicalText(left) == CanonicalText(right);
 
     /// <summary>The value of <c>pod-template-hash</c>.</summary>

@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.Deployments;
 
-/// <summary>A Deployment's status as its ReplicaSets make it, and how its rollout is getting on. No I/O.</summary>
+/// <summary>Computes a Deployment's status and rollout progress from its ReplicaSets. No I/O.</summary>
 internal static class Progress
 {
     /// <summary>The counts and the <c>Available</c> condition.</summary>
@@ -40,7 +40,7 @@ internal static class Progress
         };
     }
 
-    /// <summary>As <see cref="Status"/>, with what the rollout's progress says.</summary>
+    /// <summary>Like <see cref="Status"/>, with what the rollout's progress says.</summary>
     public static V1DeploymentStatus RolloutStatus(
         V1Deployment deployment,
         V1ReplicaSet? newest,
@@ -63,8 +63,9 @@ internal static class Progress
         && status.AvailableReplicas == deployment.Desired
         && status.ObservedGeneration >= deployment.Metadata.Generation;
 
-    /// <summary>How long until a rollout that makes no progress is past its deadline; null where it has none, is complete or is past
-    /// it.</summary>
+    /// <summary>
+    /// How long until a rollout that makes no progress is past its deadline; null if it has none, is complete or is past it.
+    /// </summary>
     public static TimeSpan? UntilDeadline(V1Deployment deployment, V1DeploymentStatus status, DateTime now)
     {
         if (
@@ -135,7 +136,7 @@ internal static class Progress
             || progress.LastUpdateTime!.Value.AddSeconds(deployment.Spec.ProgressDeadlineSeconds!.Value) < now
         );
 
-    /// <summary>The newest ReplicaSet's failure to make pods; another's, where there is no newest.</summary>
+    /// <summary>The newest ReplicaSet's failure to make pods; another's, if there is no newest.</summary>
     private static V1DeploymentCondition? Failure(V1ReplicaSet? newest, IReadOnlyCollection<V1ReplicaSet> all, DateTime now)
     {
         var failure = (newest is null ? all : [newest])

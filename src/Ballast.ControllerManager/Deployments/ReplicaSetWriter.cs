@@ -6,7 +6,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.Deployments;
 
-/// <summary>Makes, scales and deletes a Deployment's ReplicaSets.</summary>
+/// <summary>Creates, scales and deletes a Deployment's ReplicaSets.</summary>
 internal sealed class ReplicaSetWriter(
     ResourceClient<V1ReplicaSet> sets,
     ResourceClient<V1Deployment> deployments,
@@ -16,8 +16,9 @@ internal sealed class ReplicaSetWriter(
 {
     private DateTime Now => time.GetUtcNow().UtcDateTime;
 
-    /// <summary>The family with revisions in order; with a ReplicaSet for the current template where <paramref name="create"/> says
-    /// so.</summary>
+    /// <summary>
+    /// The family with revisions in order; with a ReplicaSet for the current template where <paramref name="create"/> says so.
+    /// </summary>
     public async Task<Family> WithNewestAsync(Family family, bool create, CancellationToken cancel)
     {
         var revision = family.Old.Select(s => Annotations.RevisionOf(s.Metadata)).DefaultIfEmpty(0).Max() + 1;

@@ -5,7 +5,7 @@ namespace Ballast.ControllerManager.Deployments;
 /// <summary>One step of a rollout. Each moves as far as the limits allow; the next status change brings the next step.</summary>
 internal sealed class Rollout(ReplicaSetWriter writer)
 {
-    /// <summary>More of the new within <c>maxSurge</c>, or fewer of the old within <c>maxUnavailable</c>.</summary>
+    /// <summary>Scales the new ReplicaSet up within <c>maxSurge</c>, or the old ones down within <c>maxUnavailable</c>.</summary>
     public async Task<Family> RollAsync(Family family, CancellationToken cancel)
     {
         family = await writer.WithNewestAsync(family, create: true, cancel);
@@ -22,10 +22,10 @@ internal sealed class Rollout(ReplicaSetWriter writer)
         return family;
     }
 
-    /// <summary>All of the old away, then the new.</summary>
+    /// <summary>Scales the old ReplicaSets to zero, then scales up the new one.</summary>
     /// <param name="family">The Deployment's.</param>
     /// <param name="oldPodsRun">True while pods of old ReplicaSets still run.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public async Task<Family> RecreateAsync(Family family, bool oldPodsRun, CancellationToken cancel)
     {
         family = await writer.WithNewestAsync(family, create: false, cancel);
@@ -41,7 +41,9 @@ internal sealed class Rollout(ReplicaSetWriter writer)
         return family;
     }
 
-    /// <summary>The Deployment's size was changed: no step of the rollout, every ReplicaSet in proportion.</summary>
+    /// <summary>
+    /// Handles a change of the Deployment's size by scaling every ReplicaSet proportionally, without advancing the rollout.
+    /// </summary>
     public async Task<Family> ScaleAsync(Family family, CancellationToken cancel)
     {
         family = await writer.WithNewestAsync(family, create: false, cancel);
@@ -53,8 +55,9 @@ internal sealed class Rollout(ReplicaSetWriter writer)
         return deployment.IsRolling ? await ScaleEachAsync(family, Sizes.InProportion(deployment, family.Active), cancel) : family;
     }
 
-    /// <summary>The sizes of old ReplicaSets that may shrink now: broken pods first (nobody misses them), then healthy ones from the
-    /// oldest.</summary>
+    /// <summary>
+    /// The sizes of old ReplicaSets that may shrink now: broken pods first (nobody misses them), then healthy ones from the oldest.
+    /// </summary>
     internal static Dictionary<V1ReplicaSet, int> OldSizes(Family family)
     {
         var (deployment, newest) = (family.Deployment, family.Newest!);

@@ -12,7 +12,7 @@ internal static class Sizes
 
         public bool IsRolling => deployment.Spec.Strategy?.Type is not "Recreate";
 
-        /// <summary>Never more than can be counted together with the pods that are desired.</summary>
+        /// <summary>Capped so that adding the desired replicas cannot overflow.</summary>
         public int MaxSurge => deployment.IsRolling ? Math.Min(Fenceposts(deployment).Surge, int.MaxValue - deployment.Desired) : 0;
 
         public int MaxUnavailable =>

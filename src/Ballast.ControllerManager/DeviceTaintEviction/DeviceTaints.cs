@@ -20,7 +20,7 @@ internal sealed class DeviceTaints(Store<V1ResourceSlice> slices)
             .Where(d => d.Taints.Count > 0)
             .ToDictionary(d => d.Name, d => d.Taints);
 
-    /// <summary>When the claim's users have to go; null where they may stay.</summary>
+    /// <summary>When the claim's users have to go; null if they may stay.</summary>
     public DateTime? EvictionTime(Resourcev1ResourceClaim claim) =>
         (claim.Status?.Allocation?.Devices?.Results ?? []).SelectMany(d => TaintsOf(d).Select(t => EndOf(t, d.Tolerations))).Min();
 
@@ -38,7 +38,7 @@ internal sealed class DeviceTaints(Store<V1ResourceSlice> slices)
             .Where(t => t.Effect == NoExecute);
     }
 
-    /// <returns>Null where the taint is tolerated for ever.</returns>
+    /// <returns>Null if the taint is tolerated forever.</returns>
     private static DateTime? EndOf(V1DeviceTaint taint, IList<V1DeviceToleration>? tolerations)
     {
         var since = taint.TimeAdded ?? DateTime.MinValue;

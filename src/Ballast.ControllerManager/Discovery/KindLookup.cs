@@ -11,7 +11,7 @@ public sealed class KindLookup(ApiClient client)
 {
     private readonly ConcurrentDictionary<GroupVersionKind, GroupVersionResource> _known = [];
 
-    /// <summary>Null where the API does not serve that version or kind.</summary>
+    /// <summary>Null if the API does not serve that version or kind.</summary>
     public async Task<GroupVersionResource?> FindAsync(string apiVersion, string kind, CancellationToken cancel)
     {
         var version = GroupVersion.Parse(apiVersion);

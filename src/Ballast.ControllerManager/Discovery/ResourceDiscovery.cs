@@ -25,7 +25,7 @@ public sealed record Discovered(IReadOnlyList<DiscoveredResource> Resources, IRe
 /// <summary>Asks the API which resources it serves, custom ones included.</summary>
 public sealed class ResourceDiscovery(ApiClient client)
 {
-    /// <exception cref="HttpOperationException">The list of groups itself could not be had.</exception>
+    /// <exception cref="HttpOperationException">The list of groups itself could not be fetched.</exception>
     public async Task<Discovered> DiscoverAsync(CancellationToken cancel)
     {
         var groups = await client.GetAsync<V1APIGroupList>("apis", cancel);

@@ -20,7 +20,7 @@ internal sealed class ScaleOfController(ControllerContext context)
     private readonly Informer<V1StatefulSet> _stateful = context.Informers.For<V1StatefulSet>();
     private readonly Informer<V1ReplicationController> _replication = context.Informers.For<V1ReplicationController>();
 
-    /// <summary>Null where the pod has no controller, or one whose size cannot be told.</summary>
+    /// <summary>Null if the pod has no controller, or one whose size cannot be determined.</summary>
     public async Task<ControllerScale?> FindAsync(V1Pod pod, CancellationToken cancel)
     {
         if (pod.Metadata.ControllerReference is not { } controller)

@@ -11,7 +11,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.EndpointSliceMirroring;
 
-/// <summary>Shows in EndpointSlices, which proxies read, the Endpoints that people write for Services without a selector.</summary>
+/// <summary>Mirrors the user-managed Endpoints of Services without a selector into EndpointSlices, which proxies read.</summary>
 public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoints>
 {
     private const string ServiceNameLabel = "kubernetes.io/service-name";

@@ -8,7 +8,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.EndpointSlices;
 
-/// <summary>Keeps for every Service with a selector EndpointSlices of its pods.</summary>
+/// <summary>Maintains EndpointSlices for every Service with a selector.</summary>
 public sealed class EndpointSliceController : IController
 {
     private const string ServiceNameLabel = "kubernetes.io/service-name";
@@ -87,7 +87,7 @@ public sealed class EndpointSliceController : IController
             _loop.Queue.AddAfter(key, CacheWait);
             return;
         }
-        // Read after that question: a slice that arrives in between would be missing here, and be made again.
+        // Read after that question: a slice that arrives in between would be missing here, and be recreated.
         var existing = _slicesByService[key.ToString()];
         var desired = DesiredEndpoints.Of(service, ServiceSelection.SelectedBy(_pods.Store, service), _nodes.Store);
         var plan = SlicePlan.For(desired, existing, _context.Options.MaxEndpointsPerSlice, type => Empty(service, type));

@@ -11,7 +11,7 @@ internal sealed record SlicePlan(List<V1EndpointSlice> Create, List<V1EndpointSl
 {
     /// <param name="desired">All groups of the service.</param>
     /// <param name="existing">Its slices.</param>
-    /// <param name="max">Endpoints a slice.</param>
+    /// <param name="max">Maximum endpoints per slice.</param>
     /// <param name="make">An empty slice of the service, for an address type; also says what labels an existing one must have.</param>
     public static SlicePlan For(
         IReadOnlyList<SliceGroup> desired,
@@ -35,7 +35,7 @@ internal sealed record SlicePlan(List<V1EndpointSlice> Create, List<V1EndpointSl
     {
         var missing = new Dictionary<string, V1Endpoint>(group.Endpoints);
         var kept = existing.Select(s => (Slice: s, Endpoints: Keep(s, missing))).ToList();
-        // New endpoints go where a write is due anyway, then where there is most in already.
+        // New endpoints go to slices that are being written anyway, then to the fullest ones.
         var order = kept.OrderByDescending(k => NeedsWrite(k.Slice, k.Endpoints, make)).ThenByDescending(k => k.Endpoints.Count);
         var rest = new Queue<V1Endpoint>(missing.Values);
         foreach (var (slice, endpoints) in order)
@@ -77,7 +77,7 @@ internal sealed record SlicePlan(List<V1EndpointSlice> Create, List<V1EndpointSl
             Labels = make(slice.AddressType).Metadata.Labels,
         };
 
-    /// <summary>A service without pods keeps one slice: whoever watches sees that it is known.</summary>
+    /// <summary>A service without pods keeps one slice: watchers can then see that it has been processed.</summary>
     private void KeepOneEmpty(Func<string, V1EndpointSlice> make)
     {
         var slice = Delete.FirstOrDefault();

@@ -12,7 +12,7 @@ namespace Ballast.ControllerManager.EndpointSlices;
 /// </summary>
 internal sealed class UnseenWrites(Store<V1EndpointSlice> store, TimeProvider time)
 {
-    /// <summary>A slice that was deleted at once, or a watch that broke, must not hold up its service for ever.</summary>
+    /// <summary>A slice that was deleted at once, or a watch that broke, must not hold up its service forever.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<ObjectKey, (long Version, long At)> _writes = [];
@@ -24,7 +24,7 @@ internal sealed class UnseenWrites(Store<V1EndpointSlice> store, TimeProvider ti
             Saw(known); // the watch was faster than the answer
     }
 
-    /// <returns>True where it is what was written, or newer.</returns>
+    /// <returns>True if it is what was written, or newer.</returns>
     public bool Saw(V1EndpointSlice slice)
     {
         var key = ObjectKey.Of(slice);
@@ -33,8 +33,9 @@ internal sealed class UnseenWrites(Store<V1EndpointSlice> store, TimeProvider ti
             && _writes.TryRemove(KeyValuePair.Create(key, write));
     }
 
-    /// <summary>True while any slice of the service is outstanding. Slices are named after their service, with a part that the server
-    /// adds.</summary>
+    /// <summary>
+    /// True while any slice of the service is outstanding. Slices are named after their service, with a part that the server adds.
+    /// </summary>
     public bool AnyOf(ObjectKey service) =>
         _writes.Any(w =>
             w.Key.Namespace == service.Namespace

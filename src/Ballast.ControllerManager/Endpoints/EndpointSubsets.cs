@@ -38,7 +38,7 @@ internal static class EndpointSubsets
 
     private static bool IsReady(V1Pod pod, V1Service service) => service.PublishesNotReady || pod.IsReady;
 
-    /// <summary>Null where the service has ports and the pod none of them: it then has no part in the service.</summary>
+    /// <summary>Null if the service has ports and the pod none of them: it then has no part in the service.</summary>
     private static List<Corev1EndpointPort>? Ports(V1Pod pod, V1Service service)
     {
         if (service.Spec.Ports is not { Count: > 0 } wanted)

@@ -8,13 +8,13 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.Endpoints;
 
-/// <summary>Keeps for every Service with a selector an Endpoints object of the same name.</summary>
+/// <summary>Maintains an Endpoints object of the same name for every Service with a selector.</summary>
 public sealed class EndpointsController : IController
 {
     private const string ManagedByLabel = "endpoints.kubernetes.io/managed-by";
     private const string ManagedBy = "endpoint-controller";
 
-    /// <summary>Pods come and go in groups: one write for all of a moment's.</summary>
+    /// <summary>Pods change in bursts, so their changes are batched into one write.</summary>
     private static readonly TimeSpan Batch = TimeSpan.FromMilliseconds(50);
 
     private readonly ControllerContext _context;

@@ -8,8 +8,8 @@ using k8s.Models;
 namespace Ballast.ControllerManager.Expectations;
 
 /// <summary>
-/// How new the pods have to be for a controller to see what it has itself created and deleted. While the informer has not reached that,
-/// acting on it would create or delete twice. It always gets there, by an event or a list: nothing is waited for in vain. Thread-safe.
+/// The resourceVersion that the pod informer must reach before a controller sees its own creates and deletes. Acting earlier would repeat
+/// them. The informer always gets there, through an event or a relist. Thread-safe.
 /// </summary>
 internal sealed class ControllerExpectations(ApiClient client, Informer<V1Pod> pods)
 {
@@ -19,7 +19,7 @@ internal sealed class ControllerExpectations(ApiClient client, Informer<V1Pod> p
 
     /// <summary>Ask before the pods are read.</summary>
     /// <param name="owner">The controller's object.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public async ValueTask<bool> AreSatisfiedAsync(IKubernetesObject<V1ObjectMeta> owner, CancellationToken cancel)
     {
         var key = ObjectKey.Of(owner);
@@ -43,7 +43,7 @@ internal sealed class ControllerExpectations(ApiClient client, Informer<V1Pod> p
         _newest.AddOrUpdate(key, version, (_, known) => Math.Max(known, version));
     }
 
-    /// <summary>The answer to a creation was lost: the next to ask learns from the server whether there is a pod more.</summary>
+    /// <summary>A create response was lost, so the next check asks the server whether the pod exists.</summary>
     public void Doubt(ObjectKey key) => _doubted[key] = true;
 
     /// <summary>The controller's object is gone.</summary>

@@ -6,8 +6,9 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.Expectations;
 
-/// <summary>Objects as the cache shows them, or as the controller itself has written them since: it is a moment ahead of the cache.
-/// Thread-safe.</summary>
+/// <summary>
+/// Objects as the cache shows them, or as the controller itself has written them since: it is a moment ahead of the cache. Thread-safe.
+/// </summary>
 internal sealed class NewestVersions<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
@@ -20,7 +21,7 @@ internal sealed class NewestVersions<T>
         items.AddHandler(deleted: gone => _written.TryRemove(ObjectKey.Of(gone), out _));
     }
 
-    /// <summary>Null where there is none.</summary>
+    /// <summary>Null if there is none.</summary>
     public T? this[ObjectKey key]
     {
         get

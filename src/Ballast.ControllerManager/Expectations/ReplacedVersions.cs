@@ -35,7 +35,7 @@ internal sealed class ReplacedVersions<T>
             _replaced[ObjectKey.Of(old)] = (old.Metadata.ResourceVersion, ResourceVersions.Parse(now.Metadata.ResourceVersion));
     }
 
-    /// <summary>True while the cache has not caught up: the version that it has yet to show brings the next sync.</summary>
+    /// <summary>True while the cache has not caught up: the version that it has yet to show triggers the next sync.</summary>
     public bool Contains(T item) =>
         _replaced.TryGetValue(ObjectKey.Of(item), out var version)
         && version.Old == item.Metadata.ResourceVersion
@@ -43,7 +43,7 @@ internal sealed class ReplacedVersions<T>
 
     public void Forget(ObjectKey key) => _replaced.TryRemove(key, out _);
 
-    /// <summary>True where the server's data was restored to before the replacement.</summary>
+    /// <summary>True if the server's data was restored to before the replacement.</summary>
     private bool IsBack(T item, long replacement) =>
         _items.HasReached(replacement) && _items.Store.Get(ObjectKey.Of(item))?.Metadata.ResourceVersion == item.Metadata.ResourceVersion;
 }

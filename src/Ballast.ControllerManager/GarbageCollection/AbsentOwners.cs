@@ -2,8 +2,7 @@ namespace Ballast.ControllerManager.GarbageCollection;
 
 /// <summary>
 /// Owners that the server has said are gone; a uid never comes back. Each as a dependent named it: that a namespace does not have an object
-/// says
-/// nothing about another namespace. Remembers the newest; thread-safe.
+/// says nothing about another namespace. Remembers the newest; thread-safe.
 /// </summary>
 internal sealed class AbsentOwners(int capacity)
 {

@@ -30,7 +30,7 @@ public sealed class GarbageCollector : IController
     {
         _context = context;
         _logger = context.Logs.CreateLogger<GarbageCollector>();
-        // Whoever may write in one namespace can make work without end; the others' goes on.
+        // A tenant can generate unlimited work in one namespace. That must not starve the others.
         var share = new FairShare<Node>(node => node.Identity.Namespace, Math.Max(1, context.Options.ConcurrentGarbageCollectorSyncs / 2));
         _deletions = context.Loop("garbage_collector_attempt_to_delete", AttemptToDeleteAsync, share);
         _orphans = context.Loop("garbage_collector_attempt_to_orphan", AttemptToOrphanAsync, share);
@@ -128,7 +128,7 @@ public sealed class GarbageCollector : IController
         }
     }
 
-    /// <summary>Whether the object still has a reason to be.</summary>
+    /// <summary>Decides whether the object should still exist.</summary>
     private async Task JudgeAsync(
         Node node,
         ResourceClient<PartialObjectMetadata> items,
@@ -150,7 +150,7 @@ public sealed class GarbageCollector : IController
         }
         if (waiting.Count > 0 && _graph.DependentsOf(node) is { Count: > 0 } dependents)
         {
-            // A circle of objects that all wait for each other: this one stops blocking.
+            // A cycle of objects that all wait for each other: this one stops blocking.
             if (dependents.Any(d => d.IsDeletingDependents))
                 await SetOwnersAsync(items, latest, [.. owners.Select(o => o with { BlockOwnerDeletion = false })], cancel);
             await DeleteAsync(items, latest, PropagationPolicy.Foreground, cancel);
@@ -159,7 +159,7 @@ public sealed class GarbageCollector : IController
         await DeleteAsync(items, latest, PropagationFinalizers.PolicyOf(latest), cancel);
     }
 
-    /// <returns>Null where an owner's kind is not served: it may be again, and nothing is deleted on a guess.</returns>
+    /// <returns>Null if an owner's kind is not served: it may be again, and nothing is deleted on a guess.</returns>
     private async Task<(List<V1OwnerReference> Solid, List<V1OwnerReference> Waiting, List<V1OwnerReference> Dangling)?> ClassifyAsync(
         string ns,
         IList<V1OwnerReference> owners,
@@ -208,8 +208,9 @@ public sealed class GarbageCollector : IController
             await RemoveFinalizerAsync(items, self.Metadata, PropagationFinalizers.Orphan, cancel);
     }
 
-    /// <summary>Refused where the object changed since it was judged, as it may have been freed from its owners: the queue brings it
-    /// back.</summary>
+    /// <summary>
+    /// Refused if the object changed since it was judged, as it may have been freed from its owners: the queue brings it back.
+    /// </summary>
     private async Task DeleteAsync(
         ResourceClient<PartialObjectMetadata> items,
         V1ObjectMeta metadata,
@@ -239,11 +240,11 @@ public sealed class GarbageCollector : IController
         }
         catch (HttpOperationException e) when (e.IsNotFound)
         {
-            // Somebody else was faster.
+            // Someone else got there first.
         }
     }
 
-    /// <summary>Refused where the object changed since it was read: the queue brings it back.</summary>
+    /// <summary>Refused if the object changed since it was read: the queue brings it back.</summary>
     private static Task SetOwnersAsync(
         ResourceClient<PartialObjectMetadata> items,
         V1ObjectMeta latest,

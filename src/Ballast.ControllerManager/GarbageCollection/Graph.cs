@@ -3,11 +3,11 @@ using k8s.Models;
 namespace Ballast.ControllerManager.GarbageCollection;
 
 /// <summary>
-/// Who owns whom, as the watches tell it. Every change says what must be looked at; whether anything is deleted is decided later,
-/// on what the server says then. Thread-safe.
+/// Who owns whom, according to the watches. Every change says what must be looked at; whether anything is deleted is decided later, on what
+/// the server says then. Thread-safe.
 /// </summary>
 /// <param name="delete">An object that may have to go.</param>
-/// <param name="orphan">An object whose dependents are to be let go of.</param>
+/// <param name="orphan">An object whose dependents are to be orphaned.</param>
 internal sealed class Graph(Action<Node> delete, Action<Node> orphan)
 {
     private readonly Lock _lock = new(); // guards the nodes and their fields
@@ -26,7 +26,7 @@ internal sealed class Graph(Action<Node> delete, Action<Node> orphan)
         }
     }
 
-    /// <summary>The object is gone: its dependents may have to follow, and owners that waited for it may go on.</summary>
+    /// <summary>The object is gone: its dependents may have to follow, and owners that waited for it may continue.</summary>
     public void Forget(string uid)
     {
         lock (_lock)
@@ -46,8 +46,7 @@ internal sealed class Graph(Action<Node> delete, Action<Node> orphan)
 
     /// <summary>
     /// The server does not have the object where it was looked for. One known only from references was looked for where one dependent names
-    /// it;
-    /// those that name another place wait for an answer from there.
+    /// it; those that name another place wait for an answer from there.
     /// </summary>
     public void Missing(Node node)
     {
@@ -154,7 +153,7 @@ internal sealed class Graph(Action<Node> delete, Action<Node> orphan)
         return was;
     }
 
-    /// <summary>What names an owner with the uid of something else has none.</summary>
+    /// <summary>An owner reference with the uid of a different object is dangling.</summary>
     private void JudgeWhereMisnamed(Node dependent, V1OwnerReference reference, Node owner)
     {
         var named = Named(reference, dependent);

@@ -12,9 +12,11 @@ internal sealed class LiveObjects(ApiClient client, ResourceMonitors monitors)
 
     private readonly AbsentOwners _absent = new(500);
 
-    /// <summary>Where an object is. An owner is known only from its dependent's reference and is given that one's namespace, even where its
-    /// kind has none. Resource and scope are one answer of discovery: with another's scope a living owner would look absent.</summary>
-    /// <returns>Null where its kind is not served, as far as discovery has got.</returns>
+    /// <summary>
+    /// If an object is. An owner is known only from its dependent's reference and is given that one's namespace, even if its kind has none.
+    /// Resource and scope are one answer of discovery: with another's scope a living owner would look absent.
+    /// </summary>
+    /// <returns>Null if its kind is not served, as far as discovery has got.</returns>
     public Place? PlaceOf(Identity identity) =>
         monitors.ResourceOf(identity.GroupKind) is { } found
             ? new(client.MetadataOf(found.Resource), found, found.IsNamespaced ? identity.Namespace : null, identity.Name)
@@ -24,7 +26,7 @@ internal sealed class LiveObjects(ApiClient client, ResourceMonitors monitors)
     public void NoteAbsent(Identity identity) => _absent.Add(identity);
 
     /// <summary>Those of <paramref name="owners"/> that exist.</summary>
-    /// <returns>Null where an owner's kind is not served: it may be again, and nothing is deleted on a guess.</returns>
+    /// <returns>Null if an owner's kind is not served: it may be again, and nothing is deleted on a guess.</returns>
     public async Task<IReadOnlyDictionary<Identity, V1ObjectMeta>?> FindAsync(IEnumerable<Identity> owners, CancellationToken cancel)
     {
         // All places before the first request: an object that waits for a kind has its other owners not looked for again and again.
@@ -62,7 +64,7 @@ internal sealed class LiveObjects(ApiClient client, ResourceMonitors monitors)
     }
 
     /// <param name="owners">All of one kind and, as one object names them, in one namespace.</param>
-    /// <param name="found">Gets those that exist. The others are not remembered: they would take the place of everybody else's.</param>
+    /// <param name="found">Gets those that exist. The others are not remembered: they would replace everyone else's.</param>
     /// <param name="cancel">Ends the search.</param>
     private static async Task FindTogetherAsync(
         IReadOnlyList<KeyValuePair<Identity, Place>> owners,

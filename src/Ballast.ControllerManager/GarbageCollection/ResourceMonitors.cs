@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ControllerManager.GarbageCollection;
 
-/// <summary>Watches the metadata of everything that can be deleted, custom resources included, and tells the graph.</summary>
+/// <summary>Watches the metadata of everything that can be deleted, custom resources included, and updates the graph.</summary>
 internal sealed class ResourceMonitors(ApiClient client, Graph graph, TimeProvider time, ILogger logger)
 {
     /// <summary>Objects that own nothing, are owned by nothing and come in masses.</summary>
@@ -16,11 +16,12 @@ internal sealed class ResourceMonitors(ApiClient client, Graph graph, TimeProvid
     private readonly ConcurrentDictionary<GroupVersionResource, Monitor> _monitors = [];
     private volatile Dictionary<GroupKind, DiscoveredResource> _kinds = [];
 
-    /// <summary>The resource that serves a kind; null where none does, as far as discovery has got.</summary>
+    /// <summary>The resource that serves a kind; null if none does, as far as discovery has got.</summary>
     public DiscoveredResource? ResourceOf(GroupKind kind) => _kinds.GetValueOrDefault(kind);
 
-    /// <summary>Starts and stops watches so that they are those of <paramref name="discovered"/>. Kinds of groups that did not answer
-    /// stay.</summary>
+    /// <summary>
+    /// Starts and stops watches so that they are those of <paramref name="discovered"/>. Kinds of groups that did not answer stay.
+    /// </summary>
     public async Task FollowAsync(Discovered discovered, CancellationToken cancel)
     {
         var silent = _kinds.Values.Where(r => discovered.Failures.ContainsKey(r.Resource.GroupVersion.ToString()));
@@ -46,8 +47,9 @@ internal sealed class ResourceMonitors(ApiClient client, Graph graph, TimeProvid
         }
     }
 
-    /// <summary>Ends when every watch has its first list, or after <paramref name="patience"/>: one that fails must not hold up the
-    /// others.</summary>
+    /// <summary>
+    /// Completes when every watch has its first list, or after <paramref name="patience"/>: one that fails must not hold up the others.
+    /// </summary>
     public async Task WaitForSyncAsync(TimeSpan patience, CancellationToken cancel)
     {
         using var limit = new CancellationTokenSource(patience, time);

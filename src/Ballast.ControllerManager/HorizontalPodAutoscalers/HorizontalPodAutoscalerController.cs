@@ -28,7 +28,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         _pods = context.Informers.For<V1Pod>().Store;
     }
 
-    /// <remarks>Metrics are read by the clock, not whenever somebody reports a status.</remarks>
+    /// <remarks>Metrics are polled on a timer, not on every status update.</remarks>
     private protected override bool Concerns(V2HorizontalPodAutoscaler? old, V2HorizontalPodAutoscaler now) =>
         old is null || !Json.Same(old.Spec, now.Spec);
 
@@ -100,7 +100,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         return report.Status(current, next, metrics);
     }
 
-    /// <returns>How many replicas there are to be; null where that cannot be told.</returns>
+    /// <returns>How many replicas there are to be; null if that cannot be determined.</returns>
     private async Task<(int? Desired, string Reason, IList<V2MetricStatus>? Metrics)> DecideAsync(
         V2HorizontalPodAutoscaler scaler,
         V1Scale scale,
@@ -112,7 +112,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         var (current, min, max) = (scale.Spec?.Replicas ?? 0, scaler.Spec.MinReplicas ?? 1, scaler.Spec.MaxReplicas);
         if (current == 0 && min != 0)
         {
-            // Whoever set it to zero wants it off.
+            // Scaling to zero disables autoscaling.
             report.Set("ScalingActive", false, "ScalingDisabled", "scaling is disabled since the replica count of the target is zero");
             return (0, "", null);
         }
@@ -131,7 +131,9 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         return (limited.Replicas, asked > current ? $"{name} above target" : "All metrics below target", metrics);
     }
 
-    /// <summary>The most that any metric asks for. Where some say nothing, the others may add replicas and not take any away.</summary>
+    /// <summary>
+    /// The highest replica count that any metric asks for. If some metrics are unavailable, the others may scale up but not down.
+    /// </summary>
     private async Task<(int? Wanted, string Name, IList<V2MetricStatus>? Metrics)> ReadAsync(
         V2HorizontalPodAutoscaler scaler,
         V1Scale scale,
@@ -176,7 +178,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         return (highest.Replicas, highest.Name, statuses);
     }
 
-    /// <summary>The target's pods; null where they cannot be told from others'.</summary>
+    /// <summary>The target's pods; null if they cannot be told from others'.</summary>
     private List<V1Pod>? SelectedBy(V2HorizontalPodAutoscaler scaler, V1Scale scale, StatusReport report)
     {
         var (key, text) = (ObjectKey.Of(scaler), scale.Status?.Selector);
@@ -208,7 +210,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         return null;
     }
 
-    /// <summary>Holds only if the scale is still the one that was decided on: who scales meanwhile is not overruled.</summary>
+    /// <summary>Conditional on the scale being unchanged, so that a concurrent resize is not overwritten.</summary>
     private Task<V1Scale> ResizeAsync(GroupVersionResource resource, V1Scale scale, int replicas, CancellationToken cancel)
     {
         var (name, ns) = (scale.Metadata.Name, scale.Metadata.NamespaceProperty);

@@ -17,8 +17,8 @@ internal sealed class MetricReader(MetricsApi api, AutoscalingOptions options)
     /// <param name="scale">The target's.</param>
     /// <param name="pods">Those that the target selects.</param>
     /// <param name="now">The time.</param>
-    /// <param name="cancel">Gives up.</param>
-    /// <exception cref="MetricException">It says nothing now.</exception>
+    /// <param name="cancel">Cancels the operation.</param>
+    /// <exception cref="MetricException">The metric is unavailable.</exception>
     public Task<Reading> ReadAsync(
         V2HorizontalPodAutoscaler scaler,
         V2MetricSpec metric,

@@ -9,12 +9,12 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
 
-/// <summary>The three APIs that metrics come from. Each is served by an adapter of somebody else's, or by nobody.</summary>
+/// <summary>The three APIs that metrics come from. Each is served by a third-party adapter, if at all.</summary>
 internal sealed class MetricsApi(ApiClient client, KindLookup kinds)
 {
     private static readonly TimeSpan UsualWindow = TimeSpan.FromMinutes(1);
 
-    /// <summary>What pods use of a resource, by their names; of one container where it is named.</summary>
+    /// <summary>What pods use of a resource, by their names; of one container if it is named.</summary>
     public async Task<Dictionary<string, PodMetric>> OfResourceAsync(
         string resource,
         string? container,

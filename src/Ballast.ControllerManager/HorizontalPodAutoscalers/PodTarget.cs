@@ -16,7 +16,7 @@ internal abstract class PodTarget
 /// <summary>What pods measured.</summary>
 /// <param name="Ratio">To the target; more than one asks for more pods.</param>
 /// <param name="Average">A pod's value.</param>
-/// <param name="Utilization">In percent of what the pods request, where the target says it so.</param>
+/// <param name="Utilization">In percent of what the pods request, if the target says it so.</param>
 internal readonly record struct Measured(double Ratio, long Average, int? Utilization = null);
 
 /// <summary>An average value.</summary>

@@ -63,8 +63,7 @@ internal sealed class ReplicaCalculator(AutoscalingOptions options, DateTime now
         return new(replicas, (long)Math.Ceiling((double)value / running));
     }
 
-    /// <summary>Where some pods say nothing, they are taken to be what speaks against a change; one that then points the other way is not
-    /// made.</summary>
+    /// <summary>Pods without metrics are assumed to argue against the change. If that reverses its direction, nothing changes.</summary>
     private int Cautiously(
         double ratio,
         Dictionary<string, long> values,

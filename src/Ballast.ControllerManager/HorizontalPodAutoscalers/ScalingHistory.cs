@@ -6,8 +6,7 @@ namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
 internal readonly record struct Limited(int Replicas, string Reason, string Message);
 
 /// <summary>
-/// What was recommended for one workload of late and what was done: load goes up and down, and the workload is not to follow each
-/// change. Times are monotonic. One sync at a time has it.
+/// One workload's recent recommendations and scaling events, used to damp flapping. Times are monotonic. Used by one sync at a time.
 /// </summary>
 internal sealed class ScalingHistory(TimeProvider time, int current)
 {
@@ -17,11 +16,11 @@ internal sealed class ScalingHistory(TimeProvider time, int current)
     private readonly List<(int Replicas, long At)> _recommended = [(current, time.GetTimestamp())];
     private readonly List<(int Change, long At)> _changes = [];
 
-    /// <summary>Notes a recommendation, and gives what it comes to with those before it.</summary>
+    /// <summary>Records a recommendation and returns the stabilized value.</summary>
     /// <param name="current">What the workload asks for now.</param>
     /// <param name="wanted">The recommendation.</param>
     /// <param name="behavior">The autoscaler's own rules, if any.</param>
-    /// <param name="common">How long the highest recommendation counts where it has none.</param>
+    /// <param name="common">How long the highest recommendation counts if it has none.</param>
     public Limited Stabilize(int current, int wanted, V2HorizontalPodAutoscalerBehavior? behavior, TimeSpan common)
     {
         var up = TimeSpan.FromSeconds(behavior?.ScaleUp?.StabilizationWindowSeconds ?? 0);
@@ -44,7 +43,7 @@ internal sealed class ScalingHistory(TimeProvider time, int current)
             );
     }
 
-    /// <summary>Keeps a change within the autoscaler's bounds, and as fast as it may be.</summary>
+    /// <summary>Keeps a change within the autoscaler's bounds, and its rate limits.</summary>
     public Limited Limit(int current, int wanted, int min, int max, V2HorizontalPodAutoscalerBehavior? behavior)
     {
         var fastest = behavior is null

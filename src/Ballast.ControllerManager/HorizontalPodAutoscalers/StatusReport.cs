@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
 
-/// <summary>An autoscaler's next status while it is found out.</summary>
+/// <summary>Accumulates an autoscaler's next status during a sync.</summary>
 internal sealed class StatusReport(V2HorizontalPodAutoscaler scaler, DateTime now)
 {
     private readonly List<V2HorizontalPodAutoscalerCondition> _conditions = [.. scaler.Status?.Conditions ?? []];
@@ -29,7 +29,7 @@ internal sealed class StatusReport(V2HorizontalPodAutoscaler scaler, DateTime no
     public V2HorizontalPodAutoscalerStatus Status() => (scaler.Status ?? new()) with { Conditions = _conditions };
 
     /// <param name="current">The replicas that the target asks for.</param>
-    /// <param name="desired">Those it is to ask for; null where that could not be told.</param>
+    /// <param name="desired">The desired replicas; null if they could not be determined.</param>
     /// <param name="metrics">What they showed.</param>
     public V2HorizontalPodAutoscalerStatus Status(int current, int? desired, IList<V2MetricStatus>? metrics) =>
         Status() with

@@ -13,7 +13,7 @@ internal sealed record Accounts(V1JobStatus Status, List<V1Pod> Counted)
     private const int MaxUncounted = 500;
 
     /// <param name="tally">The Job and its pods.</param>
-    /// <param name="outcome">How it ends; null where it goes on.</param>
+    /// <param name="outcome">How it ends; null if it continues.</param>
     /// <param name="created">How many pods were created that the tally does not have.</param>
     /// <param name="now">The time.</param>
     public static Accounts Of(Tally tally, Outcome? outcome, int created, DateTime now)
@@ -78,7 +78,7 @@ internal sealed record Accounts(V1JobStatus Status, List<V1Pod> Counted)
             ? !pod.Pod.IsActive
             : pod.HasSucceeded || (pod.HasFailed && !(pod.Index is { } index && tally.Replaceable.GetValueOrDefault(index) == pod));
 
-    /// <summary>Upstream leaves these out where they are 0.</summary>
+    /// <summary>Upstream leaves these out if they are 0.</summary>
     private static int? OrAbsent(int count) => count == 0 ? null : count;
 
     private static IList<V1JobCondition>? Conditions(V1Job job, Outcome? outcome, bool isDone, DateTime now)

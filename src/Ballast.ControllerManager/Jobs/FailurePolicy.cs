@@ -9,7 +9,7 @@ internal static class FailurePolicy
     public const string FailIndex = "FailIndex";
     public const string Ignore = "Ignore";
 
-    /// <returns>The rule's action, and why it matches; null where no rule does.</returns>
+    /// <returns>The rule's action, and why it matches; null if no rule does.</returns>
     public static (string Action, string Why)? Judge(V1PodFailurePolicy? policy, V1Pod pod)
     {
         for (var i = 0; i < policy?.Rules?.Count; i++)

@@ -85,7 +85,7 @@ public sealed class JobController : ObjectController<V1Job>
     {
         if (Json.Same(job.Status, status))
             return;
-        // The resourceVersion has this fail where the cache is behind: nothing is counted on what is no longer so.
+        // The resourceVersion has this fail if the cache is behind: nothing is counted on what is no longer so.
         _replaced.Replaced(job, await Client.UpdateStatusAsync(job with { Status = status }, cancel));
         foreach (var condition in (status.Conditions ?? []).Except(job.Status?.Conditions ?? []))
             Announce(job, status, condition);

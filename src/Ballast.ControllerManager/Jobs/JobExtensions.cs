@@ -11,7 +11,7 @@ public static class JobExtensions
         public V1JobCondition? FinishedCondition =>
             job.Status?.Conditions?.FirstOrDefault(c => c is { Type: "Complete" or "Failed", Status: "True" });
 
-        /// <summary>The condition of that type; null where it is absent or not true.</summary>
+        /// <summary>The condition of that type; null if it is absent or not true.</summary>
         public V1JobCondition? TrueCondition(string type) =>
             job.Status?.Conditions?.FirstOrDefault(c => c.Type == type && c.Status == "True");
 
@@ -19,10 +19,10 @@ public static class JobExtensions
 
         public bool IsSuspended => job.Spec.Suspend == true;
 
-        /// <summary>A pod on its way out is replaced when it has ended, not before; until then it has not failed either.</summary>
+        /// <summary>A terminating pod is replaced, and counts as failed, only once it has terminated.</summary>
         public bool ReplacesEndedPodsOnly => job.Spec.PodReplacementPolicy == "Failed" || job.Spec.PodFailurePolicy is not null;
 
-        /// <summary>When the Job began its work, or begins it now, as after a suspension; null where it has never been at work.</summary>
+        /// <summary>When the Job began its work, or begins it now, as after a suspension; null if it has never been at work.</summary>
         public DateTime? StartTimeAt(DateTime now) =>
             !job.IsSuspended && (job.Status?.StartTime is null || job.TrueCondition("Suspended") is not null) ? now : job.Status?.StartTime;
     }

@@ -29,13 +29,13 @@ internal sealed class JobPod
 
     public string Uid => Pod.Metadata.Uid;
 
-    /// <summary>Not counted for good yet: it has the Job's finalizer.</summary>
+    /// <summary>Not counted permanently yet: it has the Job's finalizer.</summary>
     public bool IsTracked { get; }
 
-    /// <summary>The completion index; null where the Job has no such index, or none at all.</summary>
+    /// <summary>The completion index; null if the Job has no such index, or none at all.</summary>
     public int? Index { get; }
 
-    /// <summary>False for a pod of an Indexed Job without an index of its own: what it does is nobody's.</summary>
+    /// <summary>False for a pod of an Indexed Job without an index of its own: its result does not count.</summary>
     public bool HasPlace { get; }
 
     public bool HasSucceeded { get; }

@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.Jobs;
 
-/// <summary>Makes a Job's pods.</summary>
+/// <summary>Creates a Job's pods.</summary>
 internal static class NewPods
 {
     private const string IndexVariable = "JOB_COMPLETION_INDEX";
@@ -21,7 +21,7 @@ internal static class NewPods
 
     /// <param name="job">An Indexed Job.</param>
     /// <param name="index">The completion index.</param>
-    /// <param name="failed">The failed pod that it replaces, where each index has its own limit of failures.</param>
+    /// <param name="failed">The failed pod that it replaces, if each index has its own limit of failures.</param>
     public static V1Pod Indexed(V1Job job, int index, JobPod? failed = null)
     {
         var (pod, text) = (Plain(job), index.ToString(CultureInfo.InvariantCulture));

@@ -4,10 +4,10 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.Jobs;
 
-/// <summary>What a Job that goes on does next. No I/O.</summary>
+/// <summary>The next action for an unfinished Job. No I/O.</summary>
 /// <param name="Create">Pods to create.</param>
 /// <param name="Surplus">Active pods that it does not want: they count neither as failed nor as succeeded.</param>
-/// <param name="Wait">When to look again, since pods that failed are not replaced at once; zero where there is nothing to wait for.</param>
+/// <param name="Wait">When to look again, since pods that failed are not replaced at once; zero if there is nothing to wait for.</param>
 internal sealed record Step(IReadOnlyList<V1Pod> Create, IReadOnlyList<V1Pod> Surplus, TimeSpan Wait)
 {
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(10);
@@ -59,7 +59,7 @@ internal sealed record Step(IReadOnlyList<V1Pod> Create, IReadOnlyList<V1Pod> Su
         return [.. misplaced.Concat(order.Where(keepers.Contains).Take(keepers.Count - wanted)).Take(PodControl.Burst)];
     }
 
-    /// <summary>Where each index has its own limit of failures, it has its own backoff too.</summary>
+    /// <summary>If each index has its own limit of failures, it has its own backoff too.</summary>
     private static Step Independently(Tally tally, int missing, DateTime now)
     {
         var waits = tally.Replaceable.ToDictionary(

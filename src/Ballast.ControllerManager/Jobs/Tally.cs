@@ -49,11 +49,11 @@ internal sealed class Tally
 
     public IndexSet SucceededIndexes { get; } = IndexSet.Empty;
 
-    /// <summary>Null where the Job has no limit of failures for each index.</summary>
+    /// <summary>Null if the Job has no limit of failures for each index.</summary>
     public IndexSet? FailedIndexes { get; }
 
     /// <summary>
-    /// The last failed pod of each index that waits for another one, where each index has its own limit. It stays until then: the next pod
+    /// The last failed pod of each index that waits for another one, if each index has its own limit. It stays until then: the next pod
     /// takes its number of failures over.
     /// </summary>
     public IReadOnlyDictionary<int, JobPod> Replaceable { get; } = new Dictionary<int, JobPod>();

@@ -14,7 +14,10 @@ internal static class TrackingFinalizer
         public bool IsTracked => pod.Metadata.Finalizers?.Contains(Name) == true;
     }
 
-    /// <summary>Lets the pod go, as it was read where <paramref name="unchanged"/>; one that is gone is fine.</summary>
+    /// <summary>
+    /// Removes the finalizer; with <paramref name="unchanged"/>, only if the pod has not changed since it was read. A missing
+    /// pod is not an error.
+    /// </summary>
     public static async Task ReleaseAsync(this ResourceClient<V1Pod> pods, V1Pod pod, CancellationToken cancel, bool unchanged = false)
     {
         var metadata = new Dictionary<string, object>

@@ -9,8 +9,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ControllerManager.LegacyTokenCleaning;
 
-/// <summary>Takes tokens out of use that older versions of Kubernetes made for every ServiceAccount, and that nobody has used for long:
-/// first they are refused, later they are deleted. Tokens that somebody asked for stay.</summary>
+/// <summary>
+/// Cleans up long-unused tokens that older Kubernetes versions generated for every ServiceAccount: they are invalidated first and deleted
+/// later. Manually created tokens are kept.
+/// </summary>
 public sealed class LegacyTokenCleaner : IController
 {
     private const string LastUsed = "kubernetes.io/legacy-token-last-used";
@@ -78,7 +80,7 @@ public sealed class LegacyTokenCleaner : IController
     }
 
     /// <param name="secret">Older than the limit.</param>
-    /// <param name="limit">Whoever was used on that day or later is still in use.</param>
+    /// <param name="limit">A token used on or after this day is still in use.</param>
     private bool IsLeftOver(V1Secret secret, string limit)
     {
         var lastUsed = Label(secret, LastUsed);

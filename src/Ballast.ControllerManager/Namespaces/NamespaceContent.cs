@@ -10,8 +10,9 @@ internal sealed class NamespaceContent(ApiClient client, ResourceDiscovery disco
 {
     private static readonly GroupResource Pods = new("", "pods");
 
-    /// <summary>Asks for the deletion of all content once, and counts what is left. Pods go first: they may need the rest to end
-    /// well.</summary>
+    /// <summary>
+    /// Asks for the deletion of all content once, and counts what is left. Pods go first: they may need the rest to shut down cleanly.
+    /// </summary>
     public async Task<Remains> DeleteAsync(string ns, CancellationToken cancel)
     {
         var remains = new Remains();

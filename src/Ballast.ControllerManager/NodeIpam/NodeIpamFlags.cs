@@ -39,7 +39,7 @@ internal sealed class NodeIpamFlags(FlagSet flags)
         "Mask size for IPv6 node cidr in dual-stack cluster. Default is 64."
     );
 
-    /// <summary>Null where nodes get none.</summary>
+    /// <summary>Null if nodes get none.</summary>
     /// <exception cref="UsageException">Ranges that cannot be divided so.</exception>
     public PodRanges? Options
     {

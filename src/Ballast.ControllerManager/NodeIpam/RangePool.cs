@@ -25,7 +25,7 @@ internal sealed class RangePool
 
     private long Count => 1L << (_partPrefix - _range.PrefixLength);
 
-    /// <summary>A part that nobody has; null where there is none. What was given back comes last: somebody may still know it.</summary>
+    /// <summary>A free subnet; null if there is none. Released subnets are reused last, since stale references may remain.</summary>
     public IPNetwork? Take()
     {
         if (_taken.Count >= Count)
@@ -37,7 +37,7 @@ internal sealed class RangePool
         return new(Address(first), _partPrefix);
     }
 
-    /// <summary>Marks every part that <paramref name="other"/> has an address of; nothing where it is of another range.</summary>
+    /// <summary>Marks every part that <paramref name="other"/> has an address of; nothing if it is of another range.</summary>
     public void Occupy(IPNetwork other)
     {
         foreach (var part in PartsOf(other))

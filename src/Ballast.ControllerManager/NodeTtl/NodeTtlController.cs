@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.NodeTtl;
 
-/// <summary>Tells kubelets how long they may keep Secrets and ConfigMaps without asking: the longer, the more of them there are.</summary>
+/// <summary>Tells kubelets how long they may cache Secrets and ConfigMaps before rereading them. The more nodes, the longer.</summary>
 public sealed class NodeTtlController(ControllerContext context) : ObjectController<V1Node>(context, "ttlcontroller", workers: 5)
 {
     private const string Annotation = "node.alpha.kubernetes.io/ttl";

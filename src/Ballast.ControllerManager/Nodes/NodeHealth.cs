@@ -3,8 +3,8 @@ using k8s.Models;
 namespace Ballast.ControllerManager.Nodes;
 
 /// <summary>
-/// How long each node has been silent, by this process's monotonic clock: the clocks of nodes decide nothing. Only time counts in which
-/// somebody listened: after a pause of this process, or of its whole host, nodes have their say before they are judged.
+/// How long each node has been silent, by this process's monotonic clock: node clocks are never used. Only time during which this process
+/// was listening counts, so after a pause of the process or its host, nodes can report before they are judged.
 /// </summary>
 /// <param name="time">The clock.</param>
 /// <param name="longestPause">What counts at most of the time between two looks.</param>

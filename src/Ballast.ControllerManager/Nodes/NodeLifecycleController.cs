@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ControllerManager.Nodes;
 
 /// <summary>
-/// Watches over nodes: one that is not heard of becomes Unknown, its pods not ready, and its taints keep new pods away and, after
-/// what they tolerate, send the old ones elsewhere.
+/// Monitors nodes. A silent node becomes Unknown and its pods not ready. Its taints keep new pods away and evict existing ones when
+/// their tolerations expire.
 /// </summary>
 public sealed class NodeLifecycleController : IController
 {
@@ -46,7 +46,7 @@ public sealed class NodeLifecycleController : IController
         _nodes.AddHandler(n => _changed.Queue.Add(n.Metadata.Name), (_, n) => _changed.Queue.Add(n.Metadata.Name));
     }
 
-    /// <summary>A node that says something is answered at once; one that is silent is found by the clock.</summary>
+    /// <summary>Node updates are handled immediately; silent nodes are detected on a timer.</summary>
     public Task RunAsync(CancellationToken cancel) =>
         Parts.RunAsync(
             [("node taints", token => _changed.RunAsync(workers: 2, token)), ("node monitor", MonitorAllAsync)],
@@ -93,7 +93,7 @@ public sealed class NodeLifecycleController : IController
         }
         catch (Exception e) when (!cancel.IsCancellationRequested)
         {
-            // What one node says of itself must not end the watch over the others.
+            // One node's bad status must not stop the monitoring of the others.
             _logger.LogError(
                 e,
                 "Could not judge node {Node}, trying again in {Period}",
@@ -120,14 +120,15 @@ public sealed class NodeLifecycleController : IController
     private async Task<V1Node> ActAsync(V1Node node, CancellationToken cancel)
     {
         node = await TaintAsync(node, cancel);
-        // Where nobody is heard, services do better with pods that may run than with none.
+        // If all nodes are silent, Services are better off with pods that may be running than with none.
         if (node.Condition("Ready")?.Status is "False" || (!node.IsReady && !_zones.IsMasterDisruption))
             await MarkPodsNotReadyAsync(node, cancel);
         return node;
     }
 
-    /// <summary>What the node itself says is enough for the taints that keep new pods away: a node that was uncordoned takes pods at
-    /// once.</summary>
+    /// <summary>
+    /// What the node itself says is enough for the taints that keep new pods away: a node that was uncordoned takes pods at once.
+    /// </summary>
     private async Task TaintChangedAsync(string name, CancellationToken cancel)
     {
         if (_nodes.Store.Get("", name) is { } node)

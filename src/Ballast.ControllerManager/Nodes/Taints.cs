@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.Nodes;
 
-/// <summary>The taints that say what is wrong with a node, and which pods put up with them. No I/O.</summary>
+/// <summary>The taints that say what is wrong with a node, and which pods tolerate them. No I/O.</summary>
 internal static class Taints
 {
     public const string NoSchedule = "NoSchedule";
@@ -29,14 +29,15 @@ internal static class Taints
 
         public bool IsReady => node.Condition("Ready")?.Status == "True";
 
-        /// <summary>The control plane has it for itself.</summary>
+        /// <summary>The node is reserved for the control plane.</summary>
         public bool IsReserved => node.Spec?.Taints?.Any(t => t.Key == "node-role.kubernetes.io/control-plane") == true;
 
         public IEnumerable<V1Taint> NoExecuteTaints => (node.Spec?.Taints ?? []).Where(t => t.Effect == NoExecute);
     }
 
-    /// <summary>The node's taints with those of effect NoSchedule that its conditions ask for, and without those they no longer
-    /// do.</summary>
+    /// <summary>
+    /// The node's taints with those of effect NoSchedule that its conditions ask for, and without those they no longer do.
+    /// </summary>
     public static List<V1Taint> WithNoSchedule(V1Node node, DateTime now)
     {
         var wanted = ByCondition.Where(c => node.Condition(c.Condition)?.Status == c.Status).Select(c => c.Key).ToHashSet();
@@ -49,7 +50,7 @@ internal static class Taints
     public static List<V1Taint> WithNoExecute(V1Node node, string? key, DateTime now) =>
         With(node, NoExecute, key is null ? [] : [key], [NotReady, Unreachable], now);
 
-    /// <summary>How long a pod may stay on a node with these taints: null for ever, zero not at all.</summary>
+    /// <summary>How long a pod may stay on a node with these taints: null forever, zero not at all.</summary>
     public static TimeSpan? Tolerated(IEnumerable<V1Taint> taints, IList<V1Toleration>? tolerations, out bool forever)
     {
         TimeSpan? shortest = null;

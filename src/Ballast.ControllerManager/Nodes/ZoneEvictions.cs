@@ -16,8 +16,8 @@ internal enum ZoneState
 }
 
 /// <summary>
-/// How fast nodes may be emptied, a zone: in a disrupted zone slowly or not at all, because then the network is a likelier cause than
-/// the nodes; and nowhere while no zone has a ready node, because then it is likelier this controller that is cut off.
+/// Per-zone eviction rate limits. Eviction slows or stops in a disrupted zone, where a network fault is likelier than node failures. It
+/// stops everywhere if no zone has a ready node, because then this controller is probably the one cut off.
 /// </summary>
 internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvider time)
 {
@@ -27,14 +27,20 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
     /// <summary>No zone has a ready node that is heard: no eviction is to begin.</summary>
     public bool IsMasterDisruption => _zones.Count > 0 && _zones.Values.All(z => z.State == ZoneState.FullDisruption);
 
-    /// <summary>No node is ready, by what their conditions say: the evictions that were begun are taken back, too. A mere silence does not
-    /// do that: short ones, again and again, would keep a dead node from ever being emptied.</summary>
+    /// <summary>
+    /// No node's conditions say Ready, so evictions already started are cancelled too. Silence alone does not do that: repeated short
+    /// silences would keep a dead node from ever being drained.
+    /// </summary>
     public bool IsNoneReady { get; private set; }
 
-    /// <param name="nodes">All there are. Those that the control plane has for itself do not count: to hear them says nothing of the way
-    /// to the others, and they take nobody's pods.</param>
-    /// <param name="isHeard">False for a node that has been silent for longer than usual, though not for long enough to be judged: nodes
-    /// that are cut off together are lost together.</param>
+    /// <param name="nodes">
+    /// All nodes. Control plane nodes do not count: their heartbeats say nothing about connectivity to the others, and they
+    /// take no evicted pods.
+    /// </param>
+    /// <param name="isHeard">
+    /// False for a node that has been silent for longer than usual, though not for long enough to be judged: nodes that are cut off
+    /// together are lost together.
+    /// </param>
     public void Observe(IReadOnlyList<V1Node> nodes, Func<V1Node, bool> isHeard)
     {
         var workers = nodes.Where(n => !n.IsReserved).ToList();
@@ -52,7 +58,7 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
             );
     }
 
-    /// <summary>Takes one node's turn; false where the zone's next is not due.</summary>
+    /// <summary>Takes one node's turn; false if the zone's next is not due.</summary>
     public bool TryTake(V1Node node)
     {
         var zone = ZoneOf(node);

@@ -68,7 +68,7 @@ public sealed record ControllerManagerOptions
     /// <summary>PEM of the CA that pods verify the API server with; null leaves <c>kube-root-ca.crt</c> alone.</summary>
     public string? RootCertificates { get; init; }
 
-    /// <summary>The ranges that nodes get theirs from; null where they get none.</summary>
+    /// <summary>The ranges that nodes get theirs from; null if they get none.</summary>
     public PodRanges? PodRanges { get; init; }
 
     public AutoscalingOptions Autoscaling { get; init; } = new();

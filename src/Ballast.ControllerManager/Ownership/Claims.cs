@@ -7,11 +7,12 @@ using k8s.Models;
 namespace Ballast.ControllerManager.Ownership;
 
 /// <summary>
-/// Keeps a controller's dependents those that its selector selects: adopts matching orphans, releases dependents that no longer match.
+/// Keeps a controller's dependents in line with its selector: adopts matching orphans, releases dependents that no longer match.
 /// </summary>
 /// <param name="dependents">The dependents' verbs.</param>
-/// <param name="freshOwner">Reads the owner anew, before the first adoption: one that is being deleted, or is another by now, must not
-/// adopt.</param>
+/// <param name="freshOwner">
+/// Reads the owner again, before the first adoption: one that is being deleted, or has been replaced, must not adopt.
+/// </param>
 /// <param name="finalizer">One that adopted dependents get, so that they cannot go before their owner has seen to them.</param>
 public sealed class Claims<T>(
     ResourceClient<T> dependents,
@@ -68,7 +69,7 @@ public sealed class Claims<T>(
     private Task<T?> ReleaseAsync(IKubernetesObject<V1ObjectMeta> owner, T candidate, CancellationToken cancel) =>
         SetOwnersAsync(candidate, [.. (candidate.Metadata.OwnerReferences ?? []).Where(o => o.Uid != owner.Metadata.Uid)], cancel);
 
-    /// <summary>Null where the object is gone or is another by now; then there is nothing to claim.</summary>
+    /// <summary>Null if the object is gone or has been replaced; then there is nothing to claim.</summary>
     private async Task<T?> SetOwnersAsync(T candidate, V1OwnerReference[] owners, CancellationToken cancel, string? finalizer = null)
     {
         var metadata = candidate.Metadata;

@@ -26,7 +26,7 @@ public static class OwnerReferences
         public bool IsControlledBy(IKubernetesObject<V1ObjectMeta> owner) => metadata.ControllerReference?.Uid == owner.Metadata.Uid;
     }
 
-    /// <summary>The object in the store that controls <paramref name="dependent"/>; null where that is another one, or none.</summary>
+    /// <summary>The object in the store that controls <paramref name="dependent"/>; null if that is another one, or none.</summary>
     public static T? OwnerOf<T>(this Store<T> owners, IKubernetesObject<V1ObjectMeta> dependent)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         dependent.Metadata.ControllerReference is { } reference

@@ -8,8 +8,10 @@ using Prometheus;
 
 namespace Ballast.ControllerManager.PodGarbageCollection;
 
-/// <summary>Deletes pods that nobody else will: too many ended ones, pods of nodes that are gone or out of service, and terminating pods
-/// that never ran.</summary>
+/// <summary>
+/// Deletes pods that nobody else will: too many ended ones, pods of nodes that are gone or out of service, and terminating
+/// pods that never ran.
+/// </summary>
 public sealed class PodGarbageCollector : IController
 {
     private const string OutOfServiceTaint = "node.kubernetes.io/out-of-service";
@@ -115,7 +117,7 @@ public sealed class PodGarbageCollector : IController
         }
         catch (Exception e) when (!cancel.IsCancellationRequested)
         {
-            // It may be there and not to be decoded, which is why the cache is without it.
+            // The node may exist but be undecodable, and so be missing from the cache.
             _logger.LogWarning(
                 "PodGC could not find out whether node {Node} exists, trying again in {Period}: {Message}",
                 node,
@@ -134,8 +136,8 @@ public sealed class PodGarbageCollector : IController
 
     /// <param name="pod">The pod.</param>
     /// <param name="reason">The metric's label.</param>
-    /// <param name="disruption">Where given, the pod is first marked as failed and disrupted, so that its owner counts it so.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="disruption">If given, the pod is first marked as failed and disrupted, so that its owner counts it so.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     private async Task DeleteAsync(V1Pod pod, string reason, string? disruption, CancellationToken cancel)
     {
         var metadata = pod.Metadata;

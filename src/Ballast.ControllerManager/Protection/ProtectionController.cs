@@ -33,13 +33,12 @@ public abstract class ProtectionController<T> : IController
     /// <inheritdoc/>
     public Task RunAsync(CancellationToken cancel) => _loop.RunAsync(workers: 4, cancel);
 
-    /// <summary>Tells of objects in a namespace whether somebody uses them now. What it learns it may keep: the next pass gets
-    /// another.</summary>
+    /// <summary>Reports whether objects in a namespace are in use. It may cache what it learns, since each pass gets a new one.</summary>
     private protected abstract Func<T, Task<bool>> UsageIn(string ns, CancellationToken cancel);
 
     private protected abstract T With(T item, V1ObjectMeta metadata);
 
-    /// <summary>Whoever used the object may have stopped.</summary>
+    /// <summary>The object may no longer be in use.</summary>
     private protected void Released(T item) => Changed(item);
 
     private void Changed(T item)
@@ -63,7 +62,7 @@ public abstract class ProtectionController<T> : IController
             }
             catch (HttpOperationException e) when (e.IsNotFound || e.IsConflict)
             {
-                // It changed meanwhile: that brings the next sync.
+                // It changed meanwhile: that triggers the next sync.
             }
             catch (Exception e) when (!cancel.IsCancellationRequested)
             {
@@ -74,7 +73,7 @@ public abstract class ProtectionController<T> : IController
             throw failure;
     }
 
-    /// <summary>The finalizer is to come, or to go.</summary>
+    /// <summary>The finalizer still has to be added or removed.</summary>
     private bool IsUnfinished(T item) => Finalizers(item).Contains(_finalizer) == item.Metadata.DeletionTimestamp is not null;
 
     private static IEnumerable<string> Finalizers(T item) => item.Metadata.Finalizers ?? [];

@@ -8,8 +8,9 @@ namespace Ballast.ControllerManager.ReplicaSets;
 public static class DeletionRanking
 {
     /// <param name="pods">The controller's active pods.</param>
-    /// <param name="siblings">Its and its siblings' active pods (the other ReplicaSets of a Deployment): nodes with many of them give up
-    /// one first.</param>
+    /// <param name="siblings">
+    /// Its and its siblings' active pods (the other ReplicaSets of a Deployment): nodes with many of them give up one first.
+    /// </param>
     /// <param name="now">The time.</param>
     public static IEnumerable<V1Pod> FirstToGo(IEnumerable<V1Pod> pods, IEnumerable<V1Pod> siblings, DateTime now)
     {
@@ -36,7 +37,7 @@ public static class DeletionRanking
             .ThenBy(p => p.Metadata.Uid, StringComparer.Ordinal);
     }
 
-    /// <summary>The annotation <c>controller.kubernetes.io/pod-deletion-cost</c>; 0 where it is absent or no number.</summary>
+    /// <summary>The annotation <c>controller.kubernetes.io/pod-deletion-cost</c>; 0 if it is absent or no number.</summary>
     private static int DeletionCost(V1Pod pod) =>
         pod.Metadata.Annotations is { } annotations
         && annotations.TryGetValue("controller.kubernetes.io/pod-deletion-cost", out var text)

@@ -10,7 +10,7 @@ using k8s.Models;
 namespace Ballast.ControllerManager.ReplicaSets;
 
 /// <summary>
-/// Keeps as many pods running as each object of one kind asks for. ReplicaSets and ReplicationControllers differ in how they say it alone.
+/// Keeps as many pods running as each object of one kind asks for. ReplicaSets and ReplicationControllers differ only in their API types.
 /// </summary>
 public abstract class ReplicaController<T> : ObjectController<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
@@ -32,7 +32,7 @@ public abstract class ReplicaController<T> : ObjectController<T>
     /// <summary>What the object asks for and last reported, under its own kind and name.</summary>
     private protected abstract V1ReplicaSet AsReplicaSet(T item);
 
-    /// <summary>The object with its new status; null where it has that already.</summary>
+    /// <summary>The object with its new status; null if it has that already.</summary>
     private protected abstract T? WithStatus(T item, V1ReplicaSetStatus status);
 
     private protected override void Forget(ObjectKey key) => _expectations.Forget(key);

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.ReplicaSets;
 
-/// <summary>A ReplicaSet's status as its pods make it.</summary>
+/// <summary>Computes a ReplicaSet's status from its pods.</summary>
 internal static class ReplicaSetStatus
 {
     public const string ReplicaFailure = "ReplicaFailure";

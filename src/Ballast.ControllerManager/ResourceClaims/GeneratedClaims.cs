@@ -25,7 +25,7 @@ internal sealed class GeneratedClaims(
         [c.Metadata.ControllerReference?.Uid ?? ""]
     );
 
-    /// <returns>The name of the claim where the pod's status does not have it yet; null where nothing is left to do.</returns>
+    /// <returns>The name of the claim if the pod's status does not have it yet; null if nothing is left to do.</returns>
     /// <exception cref="InvalidOperationException">There is no such template.</exception>
     public async Task<string?> EnsureAsync(V1Pod pod, V1PodResourceClaim entry, CancellationToken cancel)
     {
@@ -106,7 +106,7 @@ internal sealed class GeneratedClaims(
         }
     }
 
-    /// <summary>Both names, each shortened in proportion where they are too long together: the server would cut the second off.</summary>
+    /// <summary>Both names, each shortened in proportion if they are too long together: the server would cut the second off.</summary>
     internal static string PrefixOf(string pod, string entry)
     {
         var whole = $"{pod}-{entry}-";

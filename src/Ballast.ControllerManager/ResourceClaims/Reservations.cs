@@ -19,7 +19,7 @@ internal sealed class Reservations(ResourceClient<Resourcev1ResourceClaim> clien
             Name = pod.Metadata.Name,
             Uid = pod.Metadata.Uid,
         };
-        // The whole object: where it has changed meanwhile, this is refused.
+        // The whole object: if it has changed meanwhile, this is refused.
         return client.UpdateStatusAsync(
             claim with
             {
@@ -70,7 +70,7 @@ internal sealed class Reservations(ResourceClient<Resourcev1ResourceClaim> clien
             );
     }
 
-    /// <summary>False where the consumer is a pod that needs the claim no longer. Of other consumers nothing is known.</summary>
+    /// <summary>False if the consumer is a pod that needs the claim no longer. Of other consumers nothing is known.</summary>
     private async Task<bool> MayUseAsync(V1ResourceClaimConsumerReference consumer, string ns, CancellationToken cancel)
     {
         if (!string.IsNullOrEmpty(consumer.ApiGroup) || consumer.Resource != "pods")
@@ -80,8 +80,9 @@ internal sealed class Reservations(ResourceClient<Resourcev1ResourceClaim> clien
         return pod is not null && pod.Metadata.Uid == consumer.Uid && !pod.IsDoneWithDevices;
     }
 
-    /// <summary>It was made for a pod that is done, or that another one has replaced. The garbage collector waits until the pod is
-    /// gone.</summary>
+    /// <summary>
+    /// It was made for a pod that is done, or that another one has replaced. The garbage collector waits until the pod is gone.
+    /// </summary>
     private bool IsLeftOver(Resourcev1ResourceClaim claim) =>
         claim.Metadata.DeletionTimestamp is null
         && claim.Metadata.OwnerReferences?.FirstOrDefault(o => o is { Controller: true, ApiVersion: "v1", Kind: "Pod" }) is { } owner

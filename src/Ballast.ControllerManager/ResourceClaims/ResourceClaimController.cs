@@ -8,8 +8,9 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.ResourceClaims;
 
-/// <summary>Makes the ResourceClaims that pods ask for by template, and gives back what pods have reserved once they need it no
-/// longer.</summary>
+/// <summary>
+/// Creates the ResourceClaims that pods ask for by template, and gives back what pods have reserved once they need it no longer.
+/// </summary>
 public sealed class ResourceClaimController : IController
 {
     private readonly ControllerContext _context;
@@ -101,7 +102,7 @@ public sealed class ResourceClaimController : IController
         }
     }
 
-    /// <summary>Sees to it that every claim that the pod asks for by template exists, and that the pod says which they are.</summary>
+    /// <summary>Ensures that every claim that the pod asks for by template exists, and that the pod says which they are.</summary>
     private async Task GenerateAsync(V1Pod pod, CancellationToken cancel)
     {
         var made = new List<V1PodResourceClaimStatus>();
@@ -129,7 +130,7 @@ public sealed class ResourceClaimController : IController
             );
     }
 
-    /// <summary>The scheduler reserves what a pod has. For a pod that somebody else bound, nobody did.</summary>
+    /// <summary>The scheduler reserves what a pod has. For a pod that someone else bound, nobody did.</summary>
     private async Task ReserveAsync(V1Pod pod, CancellationToken cancel)
     {
         foreach (var (name, isGenerated) in pod.DeviceClaims)

@@ -20,7 +20,7 @@ internal sealed class ObjectCounts(ControllerContext context, Action<string> cha
     private readonly Dictionary<GroupResource, Task<Informer<PartialObjectMetadata>?>> _informers = [];
     private readonly List<Task> _running = [];
 
-    /// <summary>Null where the API does not serve the resource.</summary>
+    /// <summary>Null if the API does not serve the resource.</summary>
     public async Task<int?> CountAsync(GroupResource resource, string ns, CancellationToken cancel)
     {
         if (await InformerAsync(resource, cancel) is not { } informer)

@@ -12,11 +12,12 @@ namespace Ballast.ControllerManager.ResourceQuotas;
 /// <summary>Counts for each ResourceQuota what its namespace uses of what it limits.</summary>
 public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
 {
-    /// <summary>Objects come and go in groups: one count for all of a moment's.</summary>
+    /// <summary>Objects change in bursts, so their changes are batched into one recount.</summary>
     private static readonly TimeSpan Batch = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>API servers charge a quota before they make what they charge for. After this long it is there, or the write has
-    /// failed.</summary>
+    /// <summary>
+    /// API servers charge a quota before they make what they charge for. After this long it is there, or the write has failed.
+    /// </summary>
     private static readonly TimeSpan WriteTime = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<ObjectKey, Sighting> _seen = [];
@@ -71,7 +72,7 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
         var status = new V1ResourceQuotaStatus { Hard = hard, Used = await CountAsync(quota, hard.Keys, cancel) };
         if (settled > TimeSpan.Zero && GivesBack(quota.Status?.Used, status.Used))
         {
-            // What it was charged for may be on its way: given back now, others would get it too.
+            // The charged object may still be in flight. Releasing the charge now would overcommit the quota.
             Queue.AddAfter(ObjectKey.Of(quota), settled);
             return;
         }

@@ -23,7 +23,7 @@ public sealed class RootCertificatePublisher : IController
     private readonly Informer<V1ConfigMap> _known;
     private readonly ControllerLoop<string> _loop;
 
-    /// <param name="context">What it works with.</param>
+    /// <param name="context">The controller's dependencies.</param>
     /// <param name="certificates">The CA bundle, PEM.</param>
     public RootCertificatePublisher(ControllerContext context, string certificates)
     {
@@ -66,7 +66,7 @@ public sealed class RootCertificatePublisher : IController
         }
         catch (HttpOperationException e) when (e.IsAlreadyExists || e.IsNamespaceTerminating || e.IsNotFound)
         {
-            // Somebody was faster (the informer will show it), or the namespace is going away.
+            // Someone got there first (the informer will show it), or the namespace is going away.
         }
     }
 

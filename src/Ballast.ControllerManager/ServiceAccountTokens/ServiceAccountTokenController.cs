@@ -8,8 +8,10 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.ServiceAccountTokens;
 
-/// <summary>Puts a token into every Secret that asks for one (type <c>kubernetes.io/service-account-token</c>), and deletes such Secrets
-/// with their ServiceAccount.</summary>
+/// <summary>
+/// Puts a token into every Secret that asks for one (type <c>kubernetes.io/service-account-token</c>), and deletes such Secrets with
+/// their ServiceAccount.
+/// </summary>
 public sealed class ServiceAccountTokenController : IController
 {
     private const string Token = "token";

@@ -46,7 +46,7 @@ public sealed class ServiceAccountController : IController
         }
         catch (HttpOperationException e) when (e.IsAlreadyExists || e.IsNamespaceTerminating || e.IsNotFound)
         {
-            // Somebody was faster, or the namespace is going away: either way there is nothing left to do.
+            // Someone got there first, or the namespace is going away: either way there is nothing left to do.
         }
     }
 }

@@ -16,7 +16,7 @@ internal static class TokenSecrets
         /// <summary>The account that it names; empty for none.</summary>
         public string Account => Annotation(secret, AccountName);
 
-        /// <summary>True where the token is this very account's, and not that of an earlier one of its name.</summary>
+        /// <summary>True if the token is this very account's, and not that of an earlier one of its name.</summary>
         public bool IsOf(V1ServiceAccount account) =>
             secret.Account == account.Metadata.Name
             && Annotation(secret, AccountUid) is var uid

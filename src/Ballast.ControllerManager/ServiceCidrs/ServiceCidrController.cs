@@ -7,8 +7,9 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.ServiceCidrs;
 
-/// <summary>Says of every ServiceCIDR that Services may get addresses from it, and holds one that is being deleted as long as addresses
-/// would be left without a range.</summary>
+/// <summary>
+/// Marks each ServiceCIDR as ready for allocation, and blocks its deletion while that would leave addresses without a range.
+/// </summary>
 public sealed class ServiceCidrController : ObjectController<V1ServiceCIDR>
 {
     private const string Finalizer = "networking.k8s.io/service-cidr-finalizer";
@@ -104,7 +105,7 @@ public sealed class ServiceCidrController : ObjectController<V1ServiceCIDR>
         );
     }
 
-    /// <summary>True where Services have addresses of the range that no other one has.</summary>
+    /// <summary>True if Services have addresses of the range that no other one has.</summary>
     private bool LeavesAddresses(V1ServiceCIDR range)
     {
         var (own, others) = (NetworksOf(range), Items.List().Where(c => !IsEnding(c)).SelectMany(NetworksOf).ToList());

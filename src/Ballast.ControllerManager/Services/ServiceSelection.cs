@@ -38,7 +38,7 @@ internal static class ServiceSelection
         return pods.InNamespace(service.Metadata.NamespaceProperty).Where(p => selector.Matches(p.Metadata.Labels));
     }
 
-    /// <summary>The number that a service port has in a pod; null where the pod names no such port.</summary>
+    /// <summary>The number that a service port has in a pod; null if the pod names no such port.</summary>
     public static int? TargetPort(V1Pod pod, V1ServicePort port)
     {
         var target = port.TargetPort?.Value;
@@ -66,7 +66,7 @@ internal static class ServiceSelection
             Uid = pod.Metadata.Uid,
         };
 
-    /// <summary>True where a change of the pod can change what stands behind a service.</summary>
+    /// <summary>True if a change of the pod can change what stands behind a service.</summary>
     public static bool Matters(V1Pod old, V1Pod now) =>
         old.Status?.PodIP != now.Status?.PodIP
         || old.Status?.Phase != now.Status?.Phase

@@ -5,8 +5,8 @@ using k8s.Models;
 namespace Ballast.ControllerManager.StatefulSets;
 
 /// <summary>
-/// <c>persistentVolumeClaimRetentionPolicy</c>, as owner references: a claim goes with its owner. Where claims go with the set, that is
-/// the set; where they go when it shrinks, it is the pod that is scaled away. No I/O.
+/// <c>persistentVolumeClaimRetentionPolicy</c>, as owner references: a claim goes with its owner. If claims go with the set, that is the
+/// set; if they go when it shrinks, it is the pod that is scaled away. No I/O.
 /// </summary>
 internal static class ClaimOwners
 {
@@ -14,7 +14,7 @@ internal static class ClaimOwners
     public static V1OwnerReference? OfNew(V1StatefulSet set) =>
         set.Spec.PersistentVolumeClaimRetentionPolicy?.WhenDeleted == "Delete" ? set.NewControllerReference() : null;
 
-    /// <returns>The owners that the claim of a pod is to have; null where it has them, or is not the set's to touch.</returns>
+    /// <returns>The owners that the claim of a pod is to have; null if it has them, or is not the set's to touch.</returns>
     public static List<V1OwnerReference>? Change(V1StatefulSet set, V1Pod pod, V1PersistentVolumeClaim claim)
     {
         var owners = claim.Metadata.OwnerReferences ?? [];
@@ -26,14 +26,14 @@ internal static class ClaimOwners
         return Json.Same(owners, next) ? null : next;
     }
 
-    /// <summary>True where the claim is about to go with a former set or pod of these names: a new pod must wait for that.</summary>
+    /// <summary>True if the claim is about to go with a former set or pod of these names: a new pod must wait for that.</summary>
     public static bool IsLeftOver(V1StatefulSet set, string podName, V1PersistentVolumeClaim claim) =>
         (claim.Metadata.OwnerReferences ?? []).Any(o =>
             IsFormer(o, "StatefulSet", set.Metadata)
             || (o.Kind == "Pod" && o.Name == podName && set.Spec.PersistentVolumeClaimRetentionPolicy?.WhenScaled == "Delete")
         );
 
-    /// <summary>True where the set has a policy for the claim, and another controller owns it.</summary>
+    /// <summary>True if the set has a policy for the claim, and another controller owns it.</summary>
     public static bool IsOverruled(V1StatefulSet set, string podName, V1PersistentVolumeClaim claim) =>
         set.Spec.PersistentVolumeClaimRetentionPolicy is { } policy
         && (policy.WhenDeleted == "Delete" || policy.WhenScaled == "Delete")

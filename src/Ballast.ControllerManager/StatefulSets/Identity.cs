@@ -17,12 +17,12 @@ internal static class Identity
 
         public int FirstOrdinal => set.Spec.Ordinals?.Start ?? 0;
 
-        /// <summary>The first that is too many.</summary>
+        /// <summary>The first ordinal beyond the desired range.</summary>
         public long EndOrdinal => Math.Min((long)set.FirstOrdinal + set.Size, int.MaxValue);
 
         public bool Wants(int ordinal) => ordinal >= set.FirstOrdinal && ordinal < set.EndOrdinal;
 
-        /// <summary>The pod's ordinal; null where its name is none of this set's.</summary>
+        /// <summary>The pod's ordinal; null if its name does not belong to this set.</summary>
         public int? OrdinalOf(V1Pod pod)
         {
             var (name, prefix) = (pod.Metadata.Name, set.Metadata.Name + "-");

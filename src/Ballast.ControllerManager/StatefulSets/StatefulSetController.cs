@@ -84,11 +84,11 @@ public sealed class StatefulSetController : ObjectController<V1StatefulSet>
         }
     }
 
-    /// <summary>Below the partition pods stay at the former revision, also when they are made anew.</summary>
+    /// <summary>Below the partition pods stay at the former revision, even when they are recreated.</summary>
     private static bool IsHeldBack(V1StatefulSet set, int ordinal) =>
         set.Spec.UpdateStrategy?.RollingUpdate is { } rolling && ordinal < (long)set.FirstOrdinal + (rolling.Partition ?? 0);
 
-    /// <summary>Mends what others changed of a pod's identity and its claims.</summary>
+    /// <summary>Repairs outside changes to a pod's identity and claims.</summary>
     private async Task KeepAsync(V1StatefulSet set, V1Pod pod, int ordinal, CancellationToken cancel)
     {
         if (pod.Status?.Phase == "Pending" && set.Wants(ordinal))

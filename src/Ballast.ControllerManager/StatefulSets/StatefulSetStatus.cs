@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.StatefulSets;
 
-/// <summary>A StatefulSet's status as its pods make it.</summary>
+/// <summary>Computes a StatefulSet's status from its pods.</summary>
 internal static class StatefulSetStatus
 {
     /// <param name="set">The set, with its last status.</param>

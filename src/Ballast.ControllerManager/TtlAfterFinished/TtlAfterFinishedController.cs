@@ -42,12 +42,12 @@ public sealed class TtlAfterFinishedController : IController
             _loop.Queue.AddAfter(key, due - _context.Now);
             return;
         }
-        // The cache may be behind: somebody may have given it more time.
+        // The cache may be behind: someone may have given it more time.
         if (await _client.FindAsync(key.Namespace, key.Name, cancel) is { } fresh && Due(fresh) <= _context.Now)
             await _client.TryDeleteAsync(key.Namespace, key.Name, fresh.Metadata.Uid, cancel, PropagationPolicy.Foreground);
     }
 
-    /// <summary>When the job is to go; null where it has no limit, is not finished or is going already.</summary>
+    /// <summary>When the job is to go; null if it has no limit, is not finished or is going already.</summary>
     private static DateTime? Due(V1Job job) =>
         job.Metadata.DeletionTimestamp is null
         && job.Spec.TtlSecondsAfterFinished is { } ttl

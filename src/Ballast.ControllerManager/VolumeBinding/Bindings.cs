@@ -47,7 +47,7 @@ internal sealed class Bindings(ControllerContext context)
     }
 
     /// <summary>A claim without a volume: nothing that a volume would say of it stays.</summary>
-    /// <returns>True where that is news.</returns>
+    /// <returns>True if anything changed.</returns>
     public Task<bool> SetUnboundAsync(V1PersistentVolumeClaim claim, string phase, CancellationToken cancel) =>
         ReportAsync(
             claim,
@@ -105,8 +105,9 @@ internal sealed class Bindings(ControllerContext context)
         };
     }
 
-    /// <remarks>Capacity and attributes are the volume's at the moment of binding; later whoever resizes or modifies it reports
-    /// them.</remarks>
+    /// <remarks>
+    /// Capacity and attributes are the volume's at the moment of binding; later whoever resizes or modifies it reports them.
+    /// </remarks>
     private static V1PersistentVolumeClaimStatus BoundStatus(V1PersistentVolumeClaim claim, V1PersistentVolume volume)
     {
         var status = (claim.Status ?? new()) with { AccessModes = volume.Spec.AccessModes };

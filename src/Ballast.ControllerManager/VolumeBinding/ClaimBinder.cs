@@ -63,7 +63,7 @@ internal sealed class ClaimBinder : ObjectController<V1PersistentVolumeClaim>
         if (VolumeMatch.Best(claim, Candidates(claim, isDelayed), isDelayed) is { } volume)
             await _bindings.BindAsync(volume, claim, cancel);
         else if (claim.ClassName is null && DefaultClass() is { } chosen)
-            // The update brings the next sync.
+            // The update triggers the next sync.
             await _bindings.UpdateAsync(claim with { Spec = claim.Spec with { StorageClassName = chosen } }, cancel);
         else if (isDelayed && claim.Metadata.Annotation(StorageAnnotations.SelectedNode) is null)
             await WaitAsync(claim, EventType.Normal, WhatIsMissing(claim), cancel);
@@ -95,7 +95,7 @@ internal sealed class ClaimBinder : ObjectController<V1PersistentVolumeClaim>
             : ("WaitForPodScheduled", $"waiting for {(pods.Count == 1 ? "pod" : "pods")} {string.Join(',', pods)} to be scheduled");
     }
 
-    /// <summary>Hands the claim over to whoever makes volumes of its class.</summary>
+    /// <summary>Hands the claim over to the provisioner of its class.</summary>
     private async Task ProvisionAsync(V1PersistentVolumeClaim claim, string className, CancellationToken cancel)
     {
         if (_classes.Get("", className) is not { } storageClass)

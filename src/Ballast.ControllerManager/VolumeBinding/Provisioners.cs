@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.VolumeBinding;
 
-/// <summary>Who makes volumes and deletes them: never this process, always a driver of its own.</summary>
+/// <summary>Provisioners create and delete volumes. They are always external drivers, never this process.</summary>
 internal static class Provisioners
 {
     private const string BuiltIn = "kubernetes.io/";
@@ -19,14 +19,16 @@ internal static class Provisioners
         [BuiltIn + "vsphere-volume"] = "csi.vsphere.vmware.com",
     };
 
-    /// <summary>The driver that a StorageClass's provisioner means today; null where there is none.</summary>
+    /// <summary>The driver that a StorageClass's provisioner means today; null if there is none.</summary>
     public static string? External(string provisioner) =>
         Successors.TryGetValue(provisioner, out var successor) ? successor
         : provisioner.StartsWith(BuiltIn, StringComparison.Ordinal) ? null
         : provisioner;
 
-    /// <summary>The built-in driver that the volume was made for and that is no more, as <see cref="External"/> knows it; null for every
-    /// other volume.</summary>
+    /// <summary>
+    /// The built-in driver that the volume was made for and that is no more, as <see cref="External"/> knows it; null
+    /// for every other volume.
+    /// </summary>
     public static string? FormerlyBuiltIn(V1PersistentVolume volume) =>
         volume.Spec switch
         {
@@ -40,7 +42,7 @@ internal static class Provisioners
             _ => null,
         };
 
-    /// <summary>True where a driver deletes the volume once it is released.</summary>
+    /// <summary>True if a driver deletes the volume once it is released.</summary>
     public static bool Deletes(V1PersistentVolume volume) =>
         volume.Metadata.Annotation(StorageAnnotations.ProvisionedBy) is { Length: > 0 } provisioner
             ? External(provisioner) is not null

@@ -5,7 +5,7 @@ namespace Ballast.ControllerManager.VolumeBinding;
 /// <summary>What binder, scheduler and provisioners tell one another on volumes and claims.</summary>
 internal static class StorageAnnotations
 {
-    /// <summary>On a claim: it was bound before. That it is not any more is then a loss.</summary>
+    /// <summary>On a claim: it has been bound, so a missing binding means that it is lost.</summary>
     public const string BindCompleted = "pv.kubernetes.io/bind-completed";
 
     /// <summary>The binder chose the partner; without it, a person did.</summary>
@@ -14,16 +14,16 @@ internal static class StorageAnnotations
     /// <summary>On a claim: the scheduler has a node for its pod, and wants the volume there.</summary>
     public const string SelectedNode = "volume.kubernetes.io/selected-node";
 
-    /// <summary>On a volume: who made it.</summary>
+    /// <summary>On a volume: its provisioner.</summary>
     public const string ProvisionedBy = "pv.kubernetes.io/provisioned-by";
 
     /// <summary>On volumes and claims of a former built-in driver: the CSI driver that has them now.</summary>
     public const string MigratedTo = "pv.kubernetes.io/migrated-to";
 
-    /// <summary>On a claim: who is to make its volume.</summary>
+    /// <summary>On a claim: the provisioner that should create its volume.</summary>
     public const string Provisioner = "volume.kubernetes.io/storage-provisioner";
 
-    /// <summary>On a claim: who is to make its volume larger.</summary>
+    /// <summary>On a claim: the resizer that should expand its volume.</summary>
     public const string Resizer = "volume.kubernetes.io/storage-resizer";
 
     public const string BetaProvisioner = "volume.beta.kubernetes.io/storage-provisioner";
@@ -55,7 +55,7 @@ internal static class StorageAnnotations
 
     extension(V1PersistentVolumeClaim claim)
     {
-        /// <summary>The class it asks for; empty for none, null where it leaves the choice to the cluster.</summary>
+        /// <summary>The class it asks for; empty for none, null if it leaves the choice to the cluster.</summary>
         public string? ClassName => claim.Metadata.Annotation(BetaClass) ?? claim.Spec.StorageClassName;
     }
 
