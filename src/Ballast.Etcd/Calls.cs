@@ -3,7 +3,7 @@ using Grpc.Core;
 
 namespace Ballast.Etcd;
 
-/// <summary>One gRPC call: how it is made at a member, whether it may be repeated, and what its failures mean.</summary>
+/// <summary>One gRPC call: how it is sent to a member, whether it may be retried, and what its failures mean.</summary>
 internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider time)
 {
     /// <summary>Members without a leader then refuse at once instead of keeping the caller waiting.</summary>
@@ -11,7 +11,7 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
 
     private static readonly IReadOnlySet<Endpoint> NoneTried = new HashSet<Endpoint>();
 
-    /// <summary>A read: goes to member after member until one answers.</summary>
+    /// <summary>A read. Tries one member after another until one responds.</summary>
     public Task<T> ReadAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call,
         CancellationToken cancel,
@@ -19,9 +19,8 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
     ) => CallAsync(call, options.ReadTimeout, repeatable: true, requireLeader, cancel);
 
     /// <summary>
-    /// A read whose answer is small: where the member does not answer soon, another is asked as well, and the first answer counts. The one
-    /// that is late is left
-    /// to its own timeout, so that the pool sees it busy, and then failed.
+    /// A hedged read for small responses: if the member is slow, a second one is asked and the first response wins. The slow call runs to
+    /// its own timeout, so that the pool sees the member as busy and then as failed.
     /// </summary>
     public async Task<T> ReadSoonAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call,
@@ -59,7 +58,7 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
         }
     }
 
-    /// <summary>A write: goes to another member only when it surely was not carried out.</summary>
+    /// <summary>A write. Fails over to another member only if it was definitely not applied.</summary>
     public Task<T> WriteAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel) =>
         CallAsync(call, options.WriteTimeout, repeatable: false, requireLeader: true, cancel);
 
@@ -132,14 +131,15 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
     private static CallOptions Options(TimeSpan timeout, bool requireLeader, CancellationToken cancel) =>
         new(requireLeader ? RequireLeader : null, DateTime.UtcNow + timeout, cancel);
 
-    /// <summary>Whether another member may well answer where this one did not. (An unhealthy cluster refuses member changes, whoever is
-    /// asked.)</summary>
+    /// <summary>
+    /// Whether another member may well answer where this one did not. (An unhealthy cluster refuses member changes, on any member.)
+    /// </summary>
     private static bool IsMembersFault(RpcException e) =>
         (e.StatusCode == StatusCode.Unavailable && e.Status.Detail != "etcdserver: unhealthy cluster")
         || e.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.Cancelled or StatusCode.Unknown
         || (e.StatusCode == StatusCode.ResourceExhausted && e.Status.Detail.Contains("too many requests", StringComparison.Ordinal));
 
-    /// <summary>Whether a write may have been carried out in spite of the error.</summary>
+    /// <summary>Whether a write may have been applied in spite of the error.</summary>
     internal static bool WasSent(RpcException e)
     {
         if (e.StatusCode == StatusCode.ResourceExhausted)

@@ -3,7 +3,7 @@ using Grpc.Net.Client;
 
 namespace Ballast.Etcd;
 
-/// <summary>One member's client address, the connection to it, and what calls there have met.</summary>
+/// <summary>One member's client address, the connection to it, and its observed health.</summary>
 internal sealed class Endpoint : IDisposable
 {
     private readonly GrpcChannel _channel;
@@ -33,7 +33,8 @@ internal sealed class Endpoint : IDisposable
                 HttpClient = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan },
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = null,
-                // What etcd takes, as upstream's client has it. It would end the connection for more, with everybody's calls on it.
+                // etcd's request limit, as in upstream's client. A larger request would make etcd close the connection and
+                // fail every call on it.
                 MaxSendMessageSize = 2 * 1024 * 1024,
             }
         );
@@ -44,7 +45,7 @@ internal sealed class Endpoint : IDisposable
 
     public CallInvoker Invoker { get; }
 
-    /// <summary>Calls under way. A member that hangs gathers them, and so gets no more.</summary>
+    /// <summary>In-flight calls. They pile up on a hung member, so it stops being picked.</summary>
     public int Outstanding => Volatile.Read(ref _outstanding);
 
     /// <summary>Whether it failed and no probe has succeeded since.</summary>

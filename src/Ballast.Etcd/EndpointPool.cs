@@ -4,9 +4,8 @@ using Grpc.Core;
 namespace Ballast.Etcd;
 
 /// <summary>
-/// The members, and which of them a call should go to: a healthy one with the fewest calls under way. A member that failed is left alone,
-/// and
-/// probed once a second until it answers and knows a leader, so that no caller pays for finding out.
+/// The members, and which of them a call should go to: a healthy one with the fewest calls in progress. A member that failed is avoided,
+/// and probed once a second until it answers and knows a leader, so that no caller pays for finding out.
 /// </summary>
 internal sealed class EndpointPool : IDisposable
 {
@@ -24,7 +23,7 @@ internal sealed class EndpointPool : IDisposable
         var security = options.Tls is null ? null : new EtcdTransportSecurity(options.Tls);
         _endpoints = [.. options.Endpoints.Select(address => new Endpoint(address, options, security))];
         _time = time;
-        // Servers that start together should not all lean on the first member.
+        // Servers that start together should not all pick the first member.
         _turn = (uint)Random.Shared.Next(_endpoints.Length);
     }
 
@@ -88,7 +87,7 @@ internal sealed class EndpointPool : IDisposable
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {
-            // the client is being disposed of
+            // the client is being disposed
         }
     }
 

@@ -1,8 +1,7 @@
 namespace Ballast.Etcd;
 
 /// <summary>
-/// A client of one etcd cluster. Connections are made when needed and shared by all calls; whatever is under way when it is disposed of
-/// fails.
+/// A client of one etcd cluster. Connections are opened on demand and shared by all calls; disposing it fails in-flight calls.
 /// Safe for concurrent use.
 /// </summary>
 public sealed class EtcdClient : IDisposable

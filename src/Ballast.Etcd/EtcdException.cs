@@ -2,10 +2,10 @@ namespace Ballast.Etcd;
 
 public enum EtcdError
 {
-    /// <summary>No member could serve the call in time. A write was surely not carried out.</summary>
+    /// <summary>No member could serve the call in time. A write was definitely not applied.</summary>
     Unavailable,
 
-    /// <summary>The answer was lost: the write may or may not have been carried out.</summary>
+    /// <summary>The response was lost: the write may or may not have been applied.</summary>
     Unknown,
 
     /// <summary>The revision asked for was compacted away.</summary>
@@ -17,7 +17,7 @@ public enum EtcdError
     /// <summary>No such lease or member.</summary>
     NotFound,
 
-    /// <summary>The request is larger than etcd takes.</summary>
+    /// <summary>The request is larger than etcd accepts.</summary>
     TooLarge,
 
     /// <summary>etcd understood the call and refused it; the message is etcd's.</summary>

@@ -13,20 +13,21 @@ public sealed record EtcdOptions(IReadOnlyList<Uri> Endpoints)
     /// <summary>Longest wait for one answer of a read; then another member is asked.</summary>
     public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long a small read waits for its member before it asks another one as well: a member that hangs is not known as such for
-    /// a while.</summary>
+    /// <summary>
+    /// How long a small read waits for its member before it asks another one as well: it takes a while to detect a hung member.
+    /// </summary>
     public TimeSpan SecondAskAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Longest wait for the answer to a write. etcd itself gives up after 7 s.</summary>
     public TimeSpan WriteTimeout { get; init; } = TimeSpan.FromSeconds(7.5);
 
     /// <summary>
-    /// How long a call goes on looking for a member that can serve it: long enough for an election, short enough that a lost quorum is told
-    /// soon.
+    /// How long a call keeps looking for a member that can serve it: long enough for an election, short enough that a lost
+    /// quorum is reported soon.
     /// </summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Silence after which a watch asks its member for a sign of life; it leaves the member after the same time again.</summary>
+    /// <summary>How long a watch may be silent before it probes its member. It fails over after the same interval again.</summary>
     public TimeSpan WatchHeartbeat { get; init; } = TimeSpan.FromSeconds(1);
 }
 

@@ -4,8 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Ballast.Etcd;
 
-/// <summary>The TLS side of new connections; takes up renewed files by itself. A pair that does not fit or cannot be read leaves the last
-/// good one in use.</summary>
+/// <summary>
+/// TLS for new connections. Reloads renewed files automatically, and keeps the last good pair if the new one is mismatched or unreadable.
+/// </summary>
 internal sealed class EtcdTransportSecurity(EtcdTls tls)
 {
     private readonly Lock _gate = new();
@@ -26,7 +27,7 @@ internal sealed class EtcdTransportSecurity(EtcdTls tls)
         {
             try
             {
-                // The text itself: the times of a link say nothing of the file it points to. Connections are few.
+                // Compare contents: a symlink's timestamps say nothing about its target. New connections are rare.
                 var text = (File.ReadAllText(tls.CertFile), File.ReadAllText(tls.KeyFile));
                 if (_client is null || text != _text)
                     (_client, _text) = (X509Certificate2.CreateFromPem(text.Item1, text.Item2), text);
@@ -36,8 +37,8 @@ internal sealed class EtcdTransportSecurity(EtcdTls tls)
                     && failure is (IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
                 )
             {
-                // Both files are being replaced; the next connection looks again. One that stays wrong shows in handshakes that etcd
-                // refuses.
+                // Both files are being replaced; the next connection looks again. One that stays wrong shows in
+                // handshakes that etcd refuses.
             }
             return _client!;
         }

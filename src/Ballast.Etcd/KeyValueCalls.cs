@@ -7,7 +7,7 @@ namespace Ballast.Etcd;
 
 internal sealed class KeyValueCalls(Calls calls) : IKeyValues
 {
-    /// <summary>Below no prefix that anyone uses; only the answer's revision is of interest.</summary>
+    /// <summary>Below no prefix that anyone uses; only the response's revision is of interest.</summary>
     private static readonly RangeRequest RevisionProbe = new() { Key = ByteString.CopyFromUtf8("\0ballast"), CountOnly = true };
 
     public async Task<EtcdKeyValue?> GetAsync(string key, CancellationToken cancel, bool serializable)
@@ -90,7 +90,7 @@ internal sealed class KeyValueCalls(Calls calls) : IKeyValues
     public Task CompactAsync(long revision, CancellationToken cancel) =>
         calls.WriteAsync((invoker, o) => new KV.KVClient(invoker).CompactAsync(new CompactionRequest { Revision = revision }, o), cancel);
 
-    /// <summary>If the conditions hold, the write; else the key as it is, and when the others were changed.</summary>
+    /// <summary>Writes if the conditions hold. Otherwise returns the current key and the mod revisions of the other keys.</summary>
     private async Task<TransactionResult> TransactAsync(
         Compare condition,
         RequestOp write,

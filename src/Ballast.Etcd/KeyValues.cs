@@ -9,7 +9,7 @@ namespace Ballast.Etcd;
 /// <param name="Lease">0 for none.</param>
 public sealed record EtcdKeyValue(string Key, ReadOnlyMemory<byte> Value, long ModRevision, long CreateRevision, long Version, long Lease);
 
-/// <summary>Keys from <see cref="Start"/> up to, but without, <see cref="End"/>, in etcd's notation.</summary>
+/// <summary>Keys from <see cref="Start"/> up to, but excluding, <see cref="End"/>, in etcd's notation.</summary>
 public readonly record struct KeyRange(string Start, string End)
 {
     /// <summary>Every key there is.</summary>
@@ -28,9 +28,10 @@ public readonly record struct KeyRange(string Start, string End)
 }
 
 /// <param name="Revision">Read the keys as they were then; 0 for now.</param>
-/// <param name="Limit">Most keys to return; 0 for all.</param>
-/// <param name="Serializable">Any member may answer from what it has, also without a quorum; else the answer is at least as new as every
-/// acknowledged write.</param>
+/// <param name="Limit">The maximum number of keys to return; 0 for all.</param>
+/// <param name="Serializable">
+/// Any member may answer from what it has, also without a quorum; else the answer is at least as new as every acknowledged write.
+/// </param>
 /// <param name="CountOnly">Return no keys, only how many there are.</param>
 public sealed record RangeOptions(long Revision = 0, long Limit = 0, bool Serializable = false, bool CountOnly = false);
 
@@ -42,11 +43,12 @@ public sealed record RangeResult(IReadOnlyList<EtcdKeyValue> KeyValues, long Rev
 
 /// <param name="Succeeded">Whether the condition held and the write was made.</param>
 /// <param name="Revision">The write's revision, or the store's when the condition did not hold.</param>
-/// <param name="Current">When it did not hold: the key as it is, null where there is none.</param>
+/// <param name="Current">When it did not hold: the key as it is, null if there is none.</param>
 public sealed record TransactionResult(bool Succeeded, long Revision, EtcdKeyValue? Current)
 {
-    /// <summary>When it did not hold: the last changes of the other keys that the write depended on, in their order; 0 where there is
-    /// none.</summary>
+    /// <summary>
+    /// When it did not hold: the last changes of the other keys that the write depended on, in their order; 0 if there is none.
+    /// </summary>
     public IReadOnlyList<long> Others { get; init; } = [];
 }
 
@@ -57,13 +59,12 @@ public readonly record struct KeyRevision(string Key, long ModRevision);
 
 /// <summary>
 /// etcd's keys, read and written as Kubernetes does it. Reads go to another member when one fails. A write goes to another member only when
-/// it
-/// surely was not carried out; when that is not known the call throws <see cref="EtcdError.Unknown"/>, and the caller must look.
-/// Every call is bounded in time and throws <see cref="EtcdException"/>. Safe for concurrent use.
+/// it was definitely not applied; when that is not known the call throws <see cref="EtcdError.Unknown"/>, and the caller must check the
+/// outcome. Every call is bounded in time and throws <see cref="EtcdException"/>. Safe for concurrent use.
 /// </summary>
 public interface IKeyValues
 {
-    /// <summary>Null where there is no such key.</summary>
+    /// <summary>Null if there is no such key.</summary>
     Task<EtcdKeyValue?> GetAsync(string key, CancellationToken cancel, bool serializable = false);
 
     Task<RangeResult> RangeAsync(KeyRange range, RangeOptions options, CancellationToken cancel);
@@ -74,8 +75,10 @@ public interface IKeyValues
     /// <summary>Writes the key if there is none.</summary>
     Task<TransactionResult> CreateAsync(string key, ReadOnlyMemory<byte> value, long lease, CancellationToken cancel);
 
-    /// <summary>Writes the key if its last change is <paramref name="modRevision"/> (0: there is none), and <paramref name="others"/> are
-    /// as they say.</summary>
+    /// <summary>
+    /// Writes the key if its last change is <paramref name="modRevision"/> (0: there is none), and <paramref name="others"/> are at
+    /// their given revisions.
+    /// </summary>
     Task<TransactionResult> PutIfModRevisionAsync(
         string key,
         long modRevision,
@@ -88,8 +91,9 @@ public interface IKeyValues
     /// <summary>Writes the key if it was written <paramref name="version"/> times since its creation (0: does not exist).</summary>
     Task<TransactionResult> PutIfVersionAsync(string key, long version, ReadOnlyMemory<byte> value, CancellationToken cancel);
 
-    /// <summary>Removes the key if its last change is <paramref name="modRevision"/>, and <paramref name="others"/> are as they
-    /// say.</summary>
+    /// <summary>
+    /// Removes the key if its last change is <paramref name="modRevision"/>, and <paramref name="others"/> are at their given revisions.
+    /// </summary>
     Task<TransactionResult> DeleteIfModRevisionAsync(
         string key,
         long modRevision,
@@ -97,6 +101,6 @@ public interface IKeyValues
         IReadOnlyList<KeyRevision>? others = null
     );
 
-    /// <summary>Forgets what was replaced before <paramref name="revision"/>.</summary>
+    /// <summary>Discards revisions superseded before <paramref name="revision"/>.</summary>
     Task CompactAsync(long revision, CancellationToken cancel);
 }

@@ -2,11 +2,11 @@ using Etcdserverpb;
 
 namespace Ballast.Etcd;
 
-/// <summary>Leases: keys attached to one are removed when it runs out.</summary>
+/// <summary>Leases: keys attached to one are removed when it expires.</summary>
 public interface ILeases
 {
     /// <param name="seconds">Time to live.</param>
-    /// <param name="cancel">Ends the wait, not the grant.</param>
+    /// <param name="cancel">Cancels the wait, not the grant.</param>
     /// <returns>The lease's id.</returns>
     Task<long> GrantAsync(long seconds, CancellationToken cancel);
 
@@ -18,7 +18,7 @@ internal sealed class LeaseCalls(Calls calls) : ILeases
 {
     public async Task<long> GrantAsync(long seconds, CancellationToken cancel)
     {
-        // Repeatable: a grant that nobody learned of runs out by itself.
+        // Safe to retry: an orphaned lease simply expires.
         var response = await calls
             .ReadAsync((invoker, o) => new Lease.LeaseClient(invoker).LeaseGrantAsync(new LeaseGrantRequest { TTL = seconds }, o), cancel)
             .ConfigureAwait(false);
@@ -30,9 +30,8 @@ internal sealed class LeaseCalls(Calls calls) : ILeases
 }
 
 /// <summary>
-/// Leases shared by keys that end at about the same time, so that a thousand events do not make a thousand leases. A key lives at least as
-/// long as
-/// it asked for, and at most <see cref="Window"/> longer. Safe for concurrent use.
+/// Leases shared by keys that expire at about the same time, so that a thousand events do not create a thousand leases. A key lives at
+/// least as long as it asked for, and at most <see cref="Window"/> longer. Safe for concurrent use.
 /// </summary>
 public sealed class SharedLeases(ILeases leases, TimeProvider time)
 {

@@ -7,7 +7,7 @@ namespace Ballast.Etcd;
 /// <param name="ClusterId">Which cluster it belongs to: a restored one has another.</param>
 /// <param name="MemberId">Which member answered.</param>
 /// <param name="Version">etcd's version.</param>
-/// <param name="Leader">The leader's id; 0 where this member knows none.</param>
+/// <param name="Leader">The leader's id; 0 if this member knows none.</param>
 /// <param name="IsLearner">Whether the member has no vote yet.</param>
 /// <param name="Revision">The store's revision at this member.</param>
 /// <param name="DatabaseSize">Bytes on disk.</param>
@@ -34,30 +34,34 @@ public sealed record EtcdStatus(
     public bool IsLeader => Leader != 0 && Leader == MemberId;
 }
 
-/// <param name="MemberId">Who raised it.</param>
+/// <param name="MemberId">The member that raised it.</param>
 /// <param name="Alarm"><c>NOSPACE</c> or <c>CORRUPT</c>.</param>
 public sealed record EtcdAlarm(ulong MemberId, string Alarm);
 
-/// <summary>Work on one member, named by its endpoint, which must be one of the client's. Nothing here is repeated at another
-/// member.</summary>
+/// <summary>
+/// Maintenance of one member, named by its endpoint, which must be one of the client's. Nothing here is retried on another member.
+/// </summary>
 public interface IMemberMaintenance
 {
     Task<EtcdStatus> StatusAsync(Uri member, CancellationToken cancel);
 
-    /// <summary>Gives free space back to the file system. The member serves nothing meanwhile: one member at a time, the leader
-    /// last.</summary>
+    /// <summary>
+    /// Gives free space back to the file system. The member serves nothing meanwhile: one member at a time, the leader last.
+    /// </summary>
     Task DefragmentAsync(Uri member, CancellationToken cancel);
 
     Task<IReadOnlyList<EtcdAlarm>> AlarmsAsync(Uri member, CancellationToken cancel);
 
-    /// <summary>Ends every alarm that stands.</summary>
+    /// <summary>Clears all active alarms.</summary>
     Task DisarmAsync(Uri member, CancellationToken cancel);
 
     /// <summary>Hands leadership over; <paramref name="leader"/> must be the leader's endpoint.</summary>
     Task MoveLeaderAsync(Uri leader, ulong target, CancellationToken cancel);
 
     /// <summary>Writes the member's database, as <c>etcdctl snapshot restore</c> takes it, and returns how many bytes.</summary>
-    /// <exception cref="EtcdException"><see cref="EtcdError.Refused"/> where the checksum at its end is not that of what came.</exception>
+    /// <exception cref="EtcdException">
+    /// <see cref="EtcdError.Refused"/> if the trailing checksum does not match the data received.
+    /// </exception>
     Task<long> SnapshotAsync(Uri member, Stream destination, CancellationToken cancel);
 }
 

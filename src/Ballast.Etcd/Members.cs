@@ -9,8 +9,7 @@ namespace Ballast.Etcd;
 /// <param name="IsLearner">Whether it only follows, without a vote.</param>
 public sealed record EtcdMember(ulong Id, string Name, IReadOnlyList<string> PeerUrls, IReadOnlyList<string> ClientUrls, bool IsLearner);
 
-/// <summary>Who belongs to the quorum. Changes need a quorum and throw <see cref="EtcdException"/> with etcd's reason when
-/// refused.</summary>
+/// <summary>Cluster membership. Changes need a quorum and throw <see cref="EtcdException"/> with etcd's reason when refused.</summary>
 public interface IMembers
 {
     Task<IReadOnlyList<EtcdMember>> ListAsync(CancellationToken cancel);

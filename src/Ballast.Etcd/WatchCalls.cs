@@ -84,10 +84,10 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
             _heart = BeatAsync(new WatchRequest { CreateRequest = create });
         }
 
-        /// <summary>The next whole revisions; null when this member cannot go on.</summary>
+        /// <summary>The next whole revisions; null when this member cannot continue.</summary>
         public async Task<EtcdEventBatch?> ReadAsync()
         {
-            // A reader that was busy with the last batch is no silence of the member's.
+            // Time the reader spent on the last batch does not count as member silence.
             Volatile.Write(ref _lastHeard, _time.GetTimestamp());
             try
             {
@@ -120,8 +120,8 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
         }
 
         /// <summary>
-        /// Starts the watch, then asks for a sign of life whenever the member has been silent for a while: HTTP/2 pings alone would take
-        /// etcd's minimum of 5 s to find a member that hangs. Ends the stream when no sign comes.
+        /// Starts the watch, then probes the member whenever it has been silent for a while: HTTP/2 pings alone would take etcd's minimum
+        /// of 5 s to find a member that hangs. Ends the stream when the probe gets no response.
         /// </summary>
         private async Task BeatAsync(WatchRequest create)
         {
@@ -160,8 +160,9 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
         private Task SendAsync(WatchRequest request) =>
             _call.RequestStream.WriteAsync(request, _stop.Token).WaitAsync(2 * _heartbeat, _time, _stop.Token);
 
-        /// <summary>gRPC's own error, or what the connection below it says where gRPC passes that on: a ping that was not answered, a
-        /// reset.</summary>
+        /// <summary>
+        /// gRPC's own error, or what the connection below it says if gRPC passes that on: a ping that was not answered, a reset.
+        /// </summary>
         private static bool IsMembersEnd(Exception e) =>
             e is RpcException or IOException or HttpRequestException or OperationCanceledException or ObjectDisposedException;
 
