@@ -16,16 +16,16 @@ using Ballast.Kubelet.Volumes;
 namespace Ballast.Kubelet;
 
 /// <summary>
-/// A node's agent. Static pods come first and need nobody; the rest follows as soon as an API server answers. When it
-/// stops, its pods go on.
+/// A node's agent. Static pods come first and need no API server; the rest follows as soon as an API server answers. When it stops,
+/// its pods keep running.
 /// </summary>
-/// <param name="api">Null where it runs without an API server.</param>
+/// <param name="api">Null if it runs without an API server.</param>
 internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiClient? api, ComponentContext context)
 {
     private readonly TimeProvider _time = context.Time;
     private readonly ILoggerFactory _logs = context.Logs;
 
-    /// <summary>Runs until cancelled, or until a part of it fails for good.</summary>
+    /// <summary>Runs until cancelled, or until a part of it fails permanently.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);

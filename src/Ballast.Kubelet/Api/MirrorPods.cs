@@ -71,7 +71,7 @@ internal sealed class MirrorPods
         }
     }
 
-    /// <summary>False where something is left to do.</summary>
+    /// <summary>False if something is left to do.</summary>
     private async Task<bool> ReconcileAsync(CancellationToken cancel)
     {
         if (_node() is not { } node)

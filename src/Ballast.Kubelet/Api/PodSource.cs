@@ -80,6 +80,8 @@ internal sealed class PodSource
         }
     }
 
-    /// <summary>Every API server gives UUIDs. A static pod's uid is none, so no pod of the API can pass for one that runs here.</summary>
+    /// <summary>
+    /// Every API server assigns UUIDs. A static pod's uid is not one, so no pod of the API can pass for one that runs here.
+    /// </summary>
     private static bool HasApiUid(V1Pod pod) => Guid.TryParseExact(pod.Metadata.Uid, "D", out _);
 }

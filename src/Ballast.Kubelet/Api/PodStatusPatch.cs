@@ -24,7 +24,7 @@ internal static class PodStatusPatch
         "qosClass",
     ];
 
-    /// <summary>A strategic merge patch for <c>pods/status</c>, or null where there is nothing to say.</summary>
+    /// <summary>A strategic merge patch for <c>pods/status</c>, or null if there is nothing to say.</summary>
     public static JsonObject? Between(V1Pod seen, V1PodStatus known)
     {
         var before = Fields(seen.Status ?? new V1PodStatus());
@@ -39,7 +39,7 @@ internal static class PodStatusPatch
             )
                 status[field] = after[field]?.DeepClone();
         }
-        // The uid makes the patch fail where another pod has taken the name.
+        // The uid makes the patch fail if another pod has taken the name.
         return status.Count == 0
             ? null
             : new JsonObject

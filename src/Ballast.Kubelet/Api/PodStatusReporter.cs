@@ -36,7 +36,7 @@ internal sealed class PodStatusReporter : IDisposable
         _client = api.Resources<V1Pod>();
         _queue = new RateLimitingQueue<string>("pod_status", time);
         statuses.Changed += _queue.Add;
-        // Whoever else writes a status is set right at once.
+        // A status overwritten by someone else is corrected immediately.
         pods.AddHandler(changed: pod => _queue.Add(OwnUid(pod)));
         pods.Listed += ForgetWritten;
     }
@@ -117,8 +117,9 @@ internal sealed class PodStatusReporter : IDisposable
             cancel
         );
 
-    /// <summary>The API's pod of ours: itself, or for a static pod its mirror. The newer of what was watched and what was
-    /// written.</summary>
+    /// <summary>
+    /// The API's pod of ours: itself, or for a static pod its mirror. The newer of what was watched and what was written.
+    /// </summary>
     private V1Pod? Find(V1Pod pod)
     {
         var watched = _pods.Store.Get(pod.Metadata.NamespaceProperty, pod.Metadata.Name);

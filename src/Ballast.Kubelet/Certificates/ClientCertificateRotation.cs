@@ -7,11 +7,9 @@ using k8s.Models;
 namespace Ballast.Kubelet.Certificates;
 
 /// <summary>
-/// <c>--rotate-certificates</c>: long before its client certificate ends, at a moment between 70 % and 90 % of its lifetime that is another
-/// on every node, the kubelet
-/// asks for the next one with a CertificateSigningRequest, which the cluster approves and signs. The key is new and never leaves the node.
-/// What fails is tried again,
-/// less and less often.
+/// <c>--rotate-certificates</c>: long before its client certificate expires, at a moment between 70 % and 90 % of its lifetime that differs
+/// for every node, the kubelet asks for the next one with a CertificateSigningRequest, which the cluster approves and signs. The key is new
+/// and never leaves the node. Failures are retried with backoff.
 /// </summary>
 internal sealed class ClientCertificateRotation(
     ApiClient api,
@@ -23,7 +21,7 @@ internal sealed class ClientCertificateRotation(
 {
     private const string Signer = "kubernetes.io/kube-apiserver-client-kubelet";
 
-    /// <summary>The files are looked at as often: somebody else may have renewed the certificate.</summary>
+    /// <summary>The files are looked at as often: someone else may have renewed the certificate.</summary>
     private static readonly TimeSpan LookEvery = TimeSpan.FromHours(1);
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(2);

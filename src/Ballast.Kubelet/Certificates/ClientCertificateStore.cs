@@ -7,9 +7,9 @@ using Ballast.Client;
 namespace Ballast.Kubelet.Certificates;
 
 /// <summary>
-/// The kubelet's client certificate: the one that its kubeconfig holds, and once it has been rotated, <c>pki/kubelet-client-current.pem</c>
-/// below the kubelet's folder, a
-/// link to the newest file of certificate and key. The kubeconfig then names that link; its client follows both.
+/// The kubelet's client certificate: the one that its kubeconfig holds, and once it has been rotated,
+/// <c>pki/kubelet-client-current.pem</c> below the kubelet's folder, a link to the newest file of certificate and key. The kubeconfig
+/// then names that link; its client follows both.
 /// </summary>
 internal sealed class ClientCertificateStore(string kubeconfigPath, string rootFolder, TimeProvider time)
 {
@@ -19,7 +19,7 @@ internal sealed class ClientCertificateStore(string kubeconfigPath, string rootF
 
     private string Link => Path.Combine(_folder, "kubelet-client-current.pem");
 
-    /// <summary>The certificate as the files hold it now, without its key; null where the kubeconfig has none.</summary>
+    /// <summary>The certificate as the files hold it now, without its key; null if the kubeconfig has none.</summary>
     public X509Certificate2? Current()
     {
         var config = KubeconfigReader.Load(kubeconfigPath);
@@ -30,7 +30,7 @@ internal sealed class ClientCertificateStore(string kubeconfigPath, string rootF
             : null;
     }
 
-    /// <summary>Puts a pair in use. Whoever dies in between leaves the old one in use or the new one.</summary>
+    /// <summary>Activates a pair. A crash leaves either the old or the new one in use.</summary>
     public void Save(string certificatePem, string keyPem)
     {
         Directory.CreateDirectory(_folder, Secret | UnixFileMode.UserExecute);

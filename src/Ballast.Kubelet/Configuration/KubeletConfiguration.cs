@@ -6,8 +6,8 @@ using YamlDotNet.Serialization.NamingConventions;
 namespace Ballast.Kubelet.Configuration;
 
 /// <summary>
-/// The fields of <c>kubelet.config.k8s.io/v1beta1</c> that this kubelet knows. Null where the file does not say. Any other
-/// field is an error that names it: a setting that is not honoured must not look as if it were.
+/// The fields of <c>kubelet.config.k8s.io/v1beta1</c> that this kubelet knows. Null if the file does not say. Any other field is an error
+/// that names it: a setting that is not honoured must not look as if it were.
 /// </summary>
 internal sealed class KubeletConfiguration
 {

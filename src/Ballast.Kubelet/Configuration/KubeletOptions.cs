@@ -3,11 +3,10 @@ using k8s.Models;
 
 namespace Ballast.Kubelet.Configuration;
 
-/// <summary>Everything a kubelet is told: flags, and where they are silent the configuration file, and where that is, upstream's
-/// defaults.</summary>
-/// <param name="KubeconfigPath">Null where it runs without an API server.</param>
+/// <summary>The kubelet's settings. Flags override the configuration file, which overrides upstream's defaults.</summary>
+/// <param name="KubeconfigPath">Null if it runs without an API server.</param>
 /// <param name="ManifestPath">The static pods' folder; null for none.</param>
-/// <param name="ClientCAFile">Null where nobody can be authenticated; then only <c>/healthz</c> answers.</param>
+/// <param name="ClientCAFile">Null if nobody can be authenticated; then only <c>/healthz</c> answers.</param>
 internal sealed record KubeletOptions(
     string NodeName,
     IPAddress NodeIP,
@@ -27,7 +26,7 @@ internal sealed record KubeletOptions(
     IPNetwork? PodCidr
 )
 {
-    /// <summary>Ask for the next client certificate before the present one ends.</summary>
+    /// <summary>Ask for the next client certificate before the present one expires.</summary>
     public bool RotateCertificates { get; init; }
 
     /// <summary>The servers that pods ask for names; without any, they ask the machine's.</summary>

@@ -32,7 +32,7 @@ public static partial class ContainerdCommand
             };
         });
 
-    /// <summary>Returns only where it fails: whoever started this process watches and ends containerd itself.</summary>
+    /// <summary>Execs containerd, so that the parent process supervises it directly. Returns only on failure.</summary>
     private static int Become(string program, params string[] arguments)
     {
         _ = Execute(program, [program, .. arguments, null]);

@@ -4,7 +4,7 @@ namespace Ballast.Kubelet.Containerd;
 /// <param name="Root">What stays: images and containers.</param>
 /// <param name="State">What need not outlive the machine's uptime; short, because sockets are in it.</param>
 /// <param name="Socket">Where it answers.</param>
-/// <param name="NetworkFolder">Where CNI configurations are. Whoever installs a network of their own puts one there.</param>
+/// <param name="NetworkFolder">Where CNI configurations are. Third-party network plugins put theirs here.</param>
 internal sealed record ContainerdSettings(string Root, string State, string Socket, string NetworkFolder)
 {
     // Debian's.

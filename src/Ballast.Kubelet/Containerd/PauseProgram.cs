@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Ballast.Kubelet.Containerd;
 
 /// <summary>
-/// The program that holds a pod's namespaces open: it ignores the ends of its children, so that none stays as a zombie, and sleeps. So few
-/// instructions need no compiler; they are written here, for each architecture.
+/// The program that holds a pod's namespaces open: it ignores SIGCHLD, so that no child becomes a zombie, and sleeps. So few instructions
+/// need no compiler; they are written here, for each architecture.
 /// </summary>
 internal static class PauseProgram
 {
@@ -15,7 +15,7 @@ internal static class PauseProgram
     // Behind the instructions: struct sigaction with the handler SIG_IGN, and all else 0.
     private const int ActionSize = 32;
 
-    /// <summary>rt_sigaction(SIGCHLD, action, null, 8), then pause() for ever.</summary>
+    /// <summary>rt_sigaction(SIGCHLD, action, null, 8), then pause() forever.</summary>
     private static readonly byte[] X64 =
     [
         .. new byte[] { 0xb8, 13, 0, 0, 0 }, // mov eax, rt_sigaction

@@ -101,7 +101,7 @@ internal static class Machine
                 ?[(field.Length + 1)..].Trim('"')
             : null;
 
-    /// <summary>Empty where this machine, or this user, cannot tell.</summary>
+    /// <summary>Empty if this machine, or this user, cannot tell.</summary>
     private static string ReadLine(string path)
     {
         try

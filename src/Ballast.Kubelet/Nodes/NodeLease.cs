@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace Ballast.Kubelet.Nodes;
 
-/// <summary>Renews the Node's Lease in <c>kube-node-lease</c>: the sign of life by which the cluster knows a dead node.</summary>
+/// <summary>Renews the Node's Lease in <c>kube-node-lease</c>: the heartbeat by which the cluster detects a dead node.</summary>
 /// <param name="node">The registered Node, which owns the Lease; null while there is none.</param>
 internal sealed class NodeLease(
     ApiClient api,

@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace Ballast.Kubelet.Nodes;
 
-/// <summary>Makes the Node and its status from what the machine and the options say.</summary>
+/// <summary>Creates the Node and its status from what the machine and the options say.</summary>
 internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime, TimeProvider time)
 {
     public V1Node Node() =>

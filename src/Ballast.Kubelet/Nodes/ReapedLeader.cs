@@ -18,7 +18,7 @@ internal sealed class ReapedLeader(ProcessRuntime runtime, TimeProvider time, IL
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
     private static readonly string[] Components = ["kube-controller-manager", "kube-scheduler", "backup-controller"];
 
-    /// <summary>What a component's command says about its election; null where it holds none.</summary>
+    /// <summary>What a component's command says about its election; null if it holds none.</summary>
     internal sealed record Election(string Kubeconfig, string Namespace, string Name)
     {
         public static Election? Of(IReadOnlyList<string> command)
@@ -101,7 +101,7 @@ internal sealed class ReapedLeader(ProcessRuntime runtime, TimeProvider time, IL
         }
     }
 
-    /// <summary>Empties the lock's record if the lock's identity holds it. False where it does not.</summary>
+    /// <summary>Empties the lock's record if the lock's identity holds it. False if it does not.</summary>
     internal static async Task<bool> ReleaseAsync(ILeaderLock leaderLock, TimeProvider time, CancellationToken cancel)
     {
         if (await leaderLock.GetAsync(cancel) is not { } record || record.HolderIdentity != leaderLock.Identity)

@@ -19,7 +19,7 @@ internal static class GrpcHealth
         Marshallers.Create<Answer>(_ => throw new NotSupportedException(), ReadResponse)
     );
 
-    /// <summary>Null where <paramref name="service"/> is SERVING.</summary>
+    /// <summary>Null if <paramref name="service"/> is SERVING.</summary>
     public static async Task<string?> CheckAsync(string host, int port, string service, CancellationToken cancel)
     {
         var address = host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host;

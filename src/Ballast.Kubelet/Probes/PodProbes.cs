@@ -7,8 +7,8 @@ using k8s.Models;
 namespace Ballast.Kubelet.Probes;
 
 /// <summary>
-/// The probes of one pod: for every running container one loop a probe, which ends with the container. A startup probe
-/// holds the other two back until it has passed.
+/// The probes of one pod: one loop per probe and running container, which ends with the container. A startup probe holds the other two back
+/// until it has passed.
 /// </summary>
 /// <param name="changed">Called, from any thread, after a verdict changed.</param>
 /// <param name="unhealthy">Called with the container and the message for each probe that failed.</param>
@@ -143,7 +143,7 @@ internal sealed class PodProbes(
         _verdicts.TryGetValue((containerId, kind), out var now) && now != verdict ? now : (ProbeVerdict)(-1);
 }
 
-/// <summary>Turns single results into a verdict: so many in a row, as the thresholds say.</summary>
+/// <summary>Turns individual results into a verdict, using the probe's thresholds for consecutive results.</summary>
 internal sealed class ProbeCounter(ProbeKind kind, int successThreshold, int failureThreshold)
 {
     private bool _last;
@@ -152,7 +152,7 @@ internal sealed class ProbeCounter(ProbeKind kind, int successThreshold, int fai
     /// <summary>The last verdict reached; null before the first.</summary>
     public ProbeVerdict? Verdict { get; private set; }
 
-    /// <summary>The verdict after one more result; null while there is none yet or the row is too short to change it.</summary>
+    /// <summary>The verdict after one more result; null while there is none yet or the streak is too short to change it.</summary>
     public ProbeVerdict? Add(bool passed)
     {
         _row = _row > 0 && passed == _last ? _row + 1 : 1;

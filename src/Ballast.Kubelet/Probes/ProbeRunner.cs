@@ -12,20 +12,21 @@ namespace Ballast.Kubelet.Probes;
 /// <summary>Runs one probe once.</summary>
 internal interface IProbeRunner
 {
-    /// <summary>Null where the probe passed, else what went wrong, worded for the Unhealthy event.</summary>
+    /// <summary>Null if the probe passed, else what went wrong, worded for the Unhealthy event.</summary>
     Task<string?> RunAsync(V1Probe probe, ProbeTarget target, CancellationToken cancel);
 }
 
 /// <param name="Host">The pod's address.</param>
 internal sealed record ProbeTarget(IRuntime Runtime, string ContainerId, V1Container Container, string Host);
 
-/// <summary>Probes as upstream defines them: http and https (any certificate will do), tcp, grpc health, and a command in the
-/// container.</summary>
+/// <summary>
+/// Probes as upstream defines them: http and https (any certificate will do), tcp, grpc health, and a command in the container.
+/// </summary>
 internal sealed class ProbeRunner : IProbeRunner, IDisposable
 {
     private const int MaxBody = 10 * 1024;
 
-    // Every probe makes a connection of its own: that a new client is served is what it is to find out.
+    // Each probe opens a new connection, because it must verify that new clients are served.
     private readonly HttpMessageInvoker _http = new(
         new SocketsHttpHandler
         {

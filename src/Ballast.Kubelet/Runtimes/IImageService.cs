@@ -3,7 +3,7 @@ namespace Ballast.Kubelet.Runtimes;
 /// <summary>The images of a runtime, in the shape of CRI's ImageService.</summary>
 internal interface IImageService
 {
-    /// <summary>Null where the machine does not have it.</summary>
+    /// <summary>Null if the machine does not have it.</summary>
     /// <exception cref="RuntimeException">The runtime cannot tell.</exception>
     Task<Image?> FindAsync(string reference, CancellationToken cancel);
 
@@ -13,7 +13,7 @@ internal interface IImageService
 }
 
 /// <param name="Id">What containers are made from.</param>
-/// <param name="User">The id of the user that it runs as; null where it names one instead, or says nothing.</param>
+/// <param name="User">The id of the user that it runs as; null if it names one instead, or says nothing.</param>
 internal sealed record Image(string Id, long Size, long? User = null, string UserName = "");
 
 internal sealed record RegistryCredentials(string UserName, string Password);

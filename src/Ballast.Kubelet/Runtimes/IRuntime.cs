@@ -16,32 +16,32 @@ internal interface IRuntime : IAsyncDisposable
     string Version { get; }
 
     /// <summary>
-    /// False where nothing real runs: probes and lifecycle hooks are then taken as passed, because there is nothing to ask, and containers
-    /// get no environment, because nobody reads it.
+    /// False if nothing real runs: probes and lifecycle hooks are then taken as passed, because there is nothing to ask, and containers get
+    /// no environment, because nobody reads it.
     /// </summary>
     bool RunsWorkloads { get; }
 
     /// <summary>
-    /// True where a container has a root folder of its own, made from an image: it then gets images, volumes and all that the pod's spec
-    /// says of isolation.
+    /// True if a container has a root folder of its own, made from an image: it then gets images, volumes and all that the pod's
+    /// spec says of isolation.
     /// </summary>
     bool Isolates => Images is not null;
 
-    /// <summary>Null where no images are used.</summary>
+    /// <summary>Null if no images are used.</summary>
     IImageService? Images => null;
 
     /// <summary>Returns once the runtime can tell what runs: what it lists before that is not complete.</summary>
     Task ReadyAsync(CancellationToken cancel) => Task.CompletedTask;
 
-    /// <summary>Why the node is not ready for pods: what the Node's Ready condition says. Null where it is.</summary>
+    /// <summary>Why the node is not ready for pods: what the Node's Ready condition says. Null if it is.</summary>
     string? Trouble => null;
 
     /// <summary>The node's range of pod addresses is known now.</summary>
     Task UsePodCidrAsync(string range, CancellationToken cancel) => Task.CompletedTask;
 
     /// <summary>
-    /// Raised with the pod's uid after something about its containers changed on its own. A hint: the receiver reads the
-    /// state anew, and hints may be repeated, but never lost.
+    /// Raised with the pod's uid after something about its containers changed on its own. A hint: the receiver reads the state again, and
+    /// hints may be repeated, but never lost.
     /// </summary>
     event Action<string>? PodChanged;
 
@@ -60,8 +60,8 @@ internal interface IRuntime : IAsyncDisposable
     Task StartContainerAsync(string containerId, CancellationToken cancel);
 
     /// <summary>
-    /// Asks the container to end, and after <paramref name="grace"/> makes it. Returns when it has ended. Cancelling
-    /// leaves the first request standing; a second call may then have a shorter grace.
+    /// Asks the container to stop and kills it after <paramref name="grace"/>. Returns when it has exited. Cancelling leaves the first
+    /// request standing; a second call may then have a shorter grace.
     /// </summary>
     Task StopContainerAsync(string containerId, TimeSpan grace, CancellationToken cancel);
 
@@ -106,7 +106,7 @@ internal sealed record PodSandbox(string Id, PodSandboxConfig Config, string Pod
 /// <param name="Attempt">0 for the first container of that name in the pod; what <c>restartCount</c> shows.</param>
 /// <param name="Hash">Of the container's spec: another hash means that the container must be replaced.</param>
 /// <param name="Annotations">The pod's.</param>
-/// <param name="RunsToCompletion">An init container that is no sidecar: the pod goes on when it has ended.</param>
+/// <param name="RunsToCompletion">An init container that is not a sidecar: the pod proceeds once it has exited.</param>
 internal sealed record ContainerConfig(
     string Name,
     int Attempt,
@@ -155,7 +155,7 @@ internal sealed record Container(
     string Message = ""
 )
 {
-    /// <summary>Which image it was made from, by its content. Null where there are no images.</summary>
+    /// <summary>Which image it was made from, by its content. Null if there are no images.</summary>
     public string? ImageID { get; init; }
 }
 

@@ -17,7 +17,7 @@ internal sealed class Callers(string? clientCAFile, ComponentContext context)
         ? null
         : CertificateAuthorities.FromFlag("client-ca-file", clientCAFile, context);
 
-    /// <summary>True where the request was answered with a refusal.</summary>
+    /// <summary>True if the request was answered with a refusal.</summary>
     public async Task<bool> RefuseAsync(HttpContext http)
     {
         if (_authority is null || !_authority.Trusts(http))

@@ -11,7 +11,7 @@ internal sealed class ContainerLogs(PodStatuses statuses, RuntimeSet runtimes, T
 {
     public async Task HandleAsync(HttpContext http, string ns, string podName, string containerName)
     {
-        // Where a pod of the API has a static pod's name, that one is asked for: who may read it need not be let in to the other.
+        // If an API pod has a static pod's name, serve the API pod: its readers may not be allowed to see the other.
         var entry = statuses
             .All.Where(e => e.Pod.Metadata.NamespaceProperty == ns && e.Pod.Metadata.Name == podName)
             .OrderBy(e => e.Pod.IsStatic)

@@ -25,8 +25,9 @@ internal sealed class ManifestFolder(
     /// <summary>The pods as last read.</summary>
     public IReadOnlyList<StaticPod> Pods => [.. _files.Values.Select(f => f.Pod).OfType<StaticPod>()];
 
-    /// <summary>Calls the workers for every change until cancelled. The first reading is done when <paramref name="ready"/> is
-    /// called.</summary>
+    /// <summary>
+    /// Calls the workers for every change until cancelled. The first reading is done when <paramref name="ready"/> is called.
+    /// </summary>
     public async Task RunAsync(Action<StaticPod> update, Action<string> remove, Action ready, CancellationToken cancel)
     {
         var changed = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });

@@ -9,10 +9,10 @@ using k8s.Models;
 
 namespace Ballast.Kubelet.StaticPods;
 
-/// <summary>Makes a static pod of a manifest's text: upstream's name, uid, annotations and defaults.</summary>
+/// <summary>Creates a static pod from a manifest's text: upstream's name, uid, annotations and defaults.</summary>
 internal static class ManifestReader
 {
-    /// <exception cref="FormatException">The text is no pod; the message says what is wrong.</exception>
+    /// <exception cref="FormatException">The text is not a pod; the message says what is wrong.</exception>
     public static StaticPod Read(string text, string nodeName, DateTimeOffset now)
     {
         V1Pod? pod;
@@ -26,7 +26,7 @@ internal static class ManifestReader
             throw new FormatException(e.InnerException?.Message ?? e.Message, e);
         }
         Check(pod);
-        // The uid follows from the content, so that another content is another pod, and the same one the same pod.
+        // The uid is derived from the content, so a changed manifest is a different pod and an unchanged one the same pod.
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{nodeName}\0{text}")).AsSpan(0, 16));
         pod.Metadata.Name = $"{pod.Metadata.Name}-{nodeName}".ToLowerInvariant();
         pod.Metadata.NamespaceProperty ??= "default";

@@ -16,8 +16,8 @@ internal sealed partial class AtomicFolder(string path, TimeProvider time)
     private const UnixFileMode FolderMode = (UnixFileMode)0b111_101_101;
 
     /// <param name="group">The pod's <c>fsGroup</c>, which may then read everything.</param>
-    /// <param name="files">By their paths in the volume. Nothing is written where all are there as they are.</param>
-    /// <returns>True where something changed.</returns>
+    /// <param name="files">By their paths in the volume. Nothing is written if all are there as they are.</param>
+    /// <returns>True if something changed.</returns>
     public bool Write(IReadOnlyDictionary<string, VolumeFile> files, long? group = null)
     {
         var link = new DirectoryInfo(Path.Combine(path, Data));

@@ -7,10 +7,10 @@ namespace Ballast.Kubelet.Volumes;
 /// <remarks>Every call throws a <see cref="RuntimeException"/> where the API does not answer.</remarks>
 internal interface IClusterObjects
 {
-    /// <summary>Null where there is none.</summary>
+    /// <summary>Null if there is none.</summary>
     Task<V1ConfigMap?> FindConfigMapAsync(string ns, string name, CancellationToken cancel);
 
-    /// <summary>Null where there is none.</summary>
+    /// <summary>Null if there is none.</summary>
     Task<V1Secret?> FindSecretAsync(string ns, string name, CancellationToken cancel);
 
     /// <summary>A token of the pod's service account, which ends with the pod.</summary>

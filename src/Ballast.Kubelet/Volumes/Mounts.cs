@@ -18,7 +18,7 @@ internal static partial class Mounts
     /// <summary>Every mount point of this process, outer ones first.</summary>
     public static IReadOnlyList<string> All => [.. File.ReadLines("/proc/self/mountinfo").Select(line => Unescape(line.Split(' ')[4]))];
 
-    /// <summary>A file system in memory; nothing of it is ever on a disk. Nothing happens where there is one.</summary>
+    /// <summary>A file system in memory; nothing of it is ever on a disk. Nothing happens if there is one.</summary>
     /// <param name="size">In bytes; null for the kernel's default.</param>
     public static void Memory(string folder, long? size)
     {
@@ -30,8 +30,8 @@ internal static partial class Mounts
     }
 
     /// <summary>
-    /// Shows what is at <paramref name="path"/> below <paramref name="folder"/> at <paramref name="target"/> too; a folder is made where
-    /// there is nothing. Whoever can write to the folder may put links there, at any moment: what lies outside it is never shown.
+    /// Bind-mounts <paramref name="path"/> below <paramref name="folder"/> at <paramref name="target"/>, creating a directory if nothing is
+    /// there. Anyone who can write to the folder may plant symlinks at any time; nothing outside it is ever mounted.
     /// </summary>
     /// <exception cref="RuntimeException">The path leads out of the folder.</exception>
     public static void BindBeneath(string folder, string path, string target)

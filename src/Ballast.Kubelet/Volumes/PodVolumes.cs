@@ -31,7 +31,7 @@ internal sealed class PodVolumes(string podFolder, IClusterObjects objects, Time
             }
             catch (RuntimeException e) when (IsWritten(volume))
             {
-                // Its containers go on with what they have, and start again with it.
+                // Its containers continue with what they have, and start again with it.
                 logger.LogWarning("Volume {Volume} of pod {Pod} is not refreshed: {Error}", volume.Name, pod.Metadata.Name, e.Message);
             }
             catch (Exception e) when (e is RuntimeException or IOException or UnauthorizedAccessException)
@@ -125,7 +125,7 @@ internal sealed class PodVolumes(string podFolder, IClusterObjects objects, Time
             VolumeOwner.Give(folder, id, writable: true);
     }
 
-    /// <summary>Shows the part of a volume at a place where nobody but the kubelet can change what it is.</summary>
+    /// <summary>Mounts a volume's subPath at a location that only the kubelet can change.</summary>
     private static void ShowPart(string folder, string path, string target)
     {
         if (Path.IsPathRooted(path) || path.Split('/').Contains(".."))

@@ -18,7 +18,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
 
     private readonly Dictionary<string, (string Token, DateTimeOffset RenewAt)> _tokens = [];
 
-    /// <summary>True where the volume's files can change while the pod runs.</summary>
+    /// <summary>True if the volume's files can change while the pod runs.</summary>
     public static bool Has(V1Volume volume) =>
         volume.ConfigMap is not null || volume.Secret is not null || volume.DownwardAPI is not null || volume.Projected is not null;
 

@@ -26,7 +26,7 @@ internal static partial class VolumeOwner
         const uint Same = uint.MaxValue;
         if (ChangeOwner(path, Same, (uint)group) != 0)
             throw new IOException($"{path} cannot be given to the group {group}: {Marshal.GetLastPInvokeErrorMessage()}");
-        // After the change of owner, which takes the bit for the group away.
+        // After the chown, which clears the setgid bit.
         File.SetUnixFileMode(path, File.GetUnixFileMode(path) | more);
     }
 

@@ -5,7 +5,7 @@ using Wire = global::Cri.V1;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
 
-/// <summary>Makes a container's configuration out of what the pod's spec says of it, with upstream's defaults.</summary>
+/// <summary>Creates a container's configuration from what the pod's spec says of it, with upstream's defaults.</summary>
 internal sealed class CriContainers(CriSettings settings)
 {
     private const long CpuPeriod = 100_000; // Microseconds.
@@ -92,7 +92,7 @@ internal sealed class CriContainers(CriSettings settings)
         };
     }
 
-    /// <summary>Who is killed first when the whole machine is short of memory: who uses more than was asked for.</summary>
+    /// <summary>The OOM kill order when the machine is short of memory: containers that exceed their requests go first.</summary>
     private long OomScore(V1Pod pod, long requested) =>
         QualityOfService.ClassOf(pod) switch
         {

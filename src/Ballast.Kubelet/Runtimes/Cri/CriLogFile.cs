@@ -210,7 +210,7 @@ internal sealed record CriLogFile(string Path)
     }
 }
 
-/// <param name="IsWhole">False where the line goes on in the next entry.</param>
+/// <param name="IsWhole">False if the line continues in the next entry.</param>
 internal readonly record struct LogLine(ReadOnlyMemory<byte> Time, ReadOnlyMemory<byte> Text, bool IsWhole)
 {
     public static bool TryParse(ReadOnlyMemory<byte> line, out LogLine entry)

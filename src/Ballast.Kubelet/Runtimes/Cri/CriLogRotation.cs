@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Ballast.Kubelet.Runtimes.Cri;
 
 /// <summary>
-/// Keeps the logs of running containers within bounds: 10 MiB a file, five files a container, upstream's defaults. A full file is renamed,
-/// and the runtime is asked to begin another: no line is lost.
+/// Keeps the logs of running containers within bounds: 10 MiB per file, five files per container, upstream's defaults. A full file is
+/// renamed, and the runtime is asked to begin another: no line is lost.
 /// </summary>
 internal sealed class CriLogRotation(TimeProvider time, ILogger logger, long maxSize = 10 << 20, int maxFiles = 5)
 {
@@ -29,7 +29,7 @@ internal sealed class CriLogRotation(TimeProvider time, ILogger logger, long max
             }
             catch (RuntimeException e)
             {
-                // The runtime still writes into the old file: it gets its name back, and is tried again.
+                // The runtime still writes into the old file: it gets its name back, and is retried.
                 logger.LogError("Log is not rotated {Path}: {Error}", log.Path, e.Message);
                 File.Move(part, log.Path);
                 continue;

@@ -6,7 +6,7 @@ namespace Ballast.Kubelet.Runtimes.Cri;
 
 /// <summary>
 /// Runs pods with whatever speaks CRI v1 on a Unix socket. What runs is the runtime's: a kubelet that starts finds it there, and one that
-/// stops leaves it alone. CRI tells nobody of changes, so all is listed every second, as upstream does it.
+/// stops leaves it alone. CRI reports no changes, so everything is relisted every second, as upstream does.
 /// </summary>
 internal sealed class CriRuntime : IRuntime
 {
@@ -180,7 +180,7 @@ internal sealed class CriRuntime : IRuntime
             );
     }
 
-    /// <summary>Stops listing. What runs goes on.</summary>
+    /// <summary>Stops relisting. Containers keep running.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_stopping.IsCancellationRequested)
@@ -260,7 +260,7 @@ internal sealed class CriRuntime : IRuntime
 
     private async Task RelistAsync(CancellationToken cancel)
     {
-        // What is made while the lists are read is in none of them, and is not gone for that.
+        // Something created during the relist is missing from the lists, but is not gone.
         var (sandboxesBefore, containersBefore) = (_sandboxes.Values.ToList(), _containers.Values.ToList());
         var sandboxes = (await _connection.Runtime.ListPodSandboxAsync(new(), cancellationToken: cancel).Answer(cancel))
             .Items.Where(s => s.Labels.ContainsKey(CriLabels.PodUid))

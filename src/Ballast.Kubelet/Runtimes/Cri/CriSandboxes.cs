@@ -6,7 +6,7 @@ using Wire = global::Cri.V1;
 namespace Ballast.Kubelet.Runtimes.Cri;
 
 /// <summary>
-/// Makes a sandbox's configuration out of its pod. The same pod gives the same: it goes to the runtime with every container again.
+/// Creates a sandbox's configuration from its pod. The same pod gives the same: it goes to the runtime with every container again.
 /// </summary>
 /// <param name="settings">What the node says.</param>
 internal sealed class CriSandboxes(CriSettings settings)
@@ -23,7 +23,7 @@ internal sealed class CriSandboxes(CriSettings settings)
                 Uid = pod.Metadata.Uid,
                 Attempt = (uint)attempt,
             },
-            // The node's own, where its network is used.
+            // The node's own, if its network is used.
             Hostname = spec.HostNetwork == true ? "" : pod.Hostname,
             LogDirectory = settings.LogDirectory(pod.Metadata.NamespaceProperty, pod.Metadata.Name, pod.Metadata.Uid),
             DnsConfig = settings.Dns.For(pod),

@@ -4,7 +4,7 @@ using Wire = global::Cri.V1;
 namespace Ballast.Kubelet.Runtimes.Cri;
 
 /// <summary>
-/// What a container that ended says of it: in its own file or, where its spec allows that and it failed, at the end of its log.
+/// What a container that ended says of it: in its own file or, if its spec allows that and it failed, at the end of its log.
 /// </summary>
 internal static class TerminationMessage
 {
@@ -33,7 +33,7 @@ internal static class TerminationMessage
             || !File.Exists(mount.HostPath)
         )
             return "";
-        // The container could write there: no more is read than may be told.
+        // The container controls this file, so read no more than may be reported.
         using var file = File.OpenRead(mount.HostPath);
         if (file.Length > LongestMessage)
             file.Position = file.Length - LongestMessage;

@@ -24,7 +24,7 @@ internal sealed class AddressPool
         _count = (1u << (32 - range.PrefixLength)) - 3;
     }
 
-    /// <param name="preferred">Taken where it is in the range and free.</param>
+    /// <param name="preferred">Taken if it is in the range and free.</param>
     /// <exception cref="RuntimeException">None is left.</exception>
     public IPAddress Take(string? preferred)
     {

@@ -10,13 +10,13 @@ namespace Ballast.Kubelet.Runtimes.Hollow;
 /// Runs nothing: pods are up as soon as they are asked for and gone as soon as they are told to. For rehearsals and for
 /// clusters of thousands of pods on one machine. What a pod should seem to do is said by its annotations.
 /// </summary>
-/// <remarks>State is kept in memory only; a restarted kubelet starts its hollow pods anew, with the addresses they had.</remarks>
+/// <remarks>State is kept in memory only; a restarted kubelet starts its hollow pods again, with the addresses they had.</remarks>
 internal sealed class HollowRuntime(IPNetwork? podCidr, string nodeIP, TimeProvider time) : IRuntime
 {
     /// <summary>A container of a pod with this annotation ends by itself after so long: <c>5s</c>.</summary>
     public const string ExitAfterAnnotation = "hollow.ballast.dev/exit-after";
 
-    /// <summary>With which code it ends; 0 where it is absent.</summary>
+    /// <summary>With which code it ends; 0 if it is absent.</summary>
     public const string ExitCodeAnnotation = "hollow.ballast.dev/exit-code";
 
     private readonly ConcurrentDictionary<string, Pod> _pods = new();
@@ -136,7 +136,7 @@ internal sealed class HollowRuntime(IPNetwork? podCidr, string nodeIP, TimeProvi
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Null where it runs until it is stopped.</summary>
+    /// <summary>Null if it runs until it is stopped.</summary>
     private static TimeSpan? Lifetime(Container container) =>
         container.Config.Annotations.TryGetValue(ExitAfterAnnotation, out var text) && GoDuration.TryParse(text, out var lifetime)
             ? lifetime

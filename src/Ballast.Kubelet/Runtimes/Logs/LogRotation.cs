@@ -3,9 +3,9 @@ using System.Globalization;
 namespace Ballast.Kubelet.Runtimes.Logs;
 
 /// <summary>
-/// Keeps the logs of running containers within bounds: 10 MiB a file, five files a container, upstream's defaults.
-/// The writer holds the file open for as long as it lives, so the content is copied away and the file cut to nothing;
-/// what is written between the last copied byte and the cut, a few microseconds, is lost.
+/// Keeps the logs of running containers within bounds: 10 MiB per file, five files per container, upstream's defaults. The writer holds the
+/// file open for as long as it lives, so the content is copied away and the file cut to nothing; what is written between the last copied
+/// byte and the cut, a few microseconds, is lost.
 /// </summary>
 internal sealed class LogRotation(TimeProvider time, ILogger logger, long maxSize = 10 << 20, int maxFiles = 5)
 {

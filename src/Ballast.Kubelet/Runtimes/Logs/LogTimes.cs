@@ -15,8 +15,9 @@ internal sealed class LogTimes
         Refresh();
     }
 
-    /// <summary>Notes that the log's bytes from <paramref name="offset"/> on are no older than <paramref name="seen"/>, give or take a
-    /// second.</summary>
+    /// <summary>
+    /// Notes that the log's bytes from <paramref name="offset"/> on are no older than <paramref name="seen"/>, give or take a second.
+    /// </summary>
     public static void Append(string path, long offset, DateTimeOffset seen) =>
         File.AppendAllText(path, string.Create(CultureInfo.InvariantCulture, $"{offset} {seen.ToUnixTimeMilliseconds()}\n"));
 
@@ -52,7 +53,7 @@ internal sealed class LogTimes
         return found.Seen != default ? found.Seen : File.GetLastWriteTimeUtc(_path);
     }
 
-    /// <summary>Where the bytes not older than <paramref name="since"/> begin; null where all are older.</summary>
+    /// <summary>Where the bytes not older than <paramref name="since"/> begin; null if all are older.</summary>
     public long? OffsetAt(DateTimeOffset since)
     {
         var index = _growth.FindIndex(g => g.Seen >= since);

@@ -5,12 +5,12 @@ using System.Runtime.InteropServices;
 
 namespace Ballast.Kubelet.Runtimes.Processes;
 
-/// <param name="ExitCode">Null where the process was not this one's child: then only the parent learns it.</param>
+/// <param name="ExitCode">Null if the process was not this one's child: then only the parent learns it.</param>
 internal sealed record ProcessExit(int? ExitCode, int Signal);
 
 /// <summary>
-/// Tells when processes end, whether they are children or were adopted. One thread waits on the pidfds of all of them,
-/// so an exit is seen at once and nothing polls.
+/// Reports process exits, whether they are children or were adopted. One thread waits on the pidfds of all of them, so an exit is seen at
+/// once and nothing polls.
 /// </summary>
 internal sealed class ExitWatcher : IDisposable
 {
@@ -31,13 +31,13 @@ internal sealed class ExitWatcher : IDisposable
 
     private sealed record Watch(int Pid, TaskCompletionSource<ProcessExit> Exit);
 
-    /// <summary>Completes when <paramref name="process"/> has ended and, where it is a child, was reaped.</summary>
+    /// <summary>Completes when <paramref name="process"/> has ended and, if it is a child, was reaped.</summary>
     public unsafe Task<ProcessExit> WatchAsync(HostProcess process)
     {
         var descriptor = Libc.PidfdOpen(process.Pid);
         if (descriptor < 0)
             return Marshal.GetLastPInvokeError() == Libc.ESRCH ? Task.FromResult(new ProcessExit(null, 0)) : throw new Win32Exception();
-        // The descriptor holds one process for good. Only now is it certain which one it is.
+        // The descriptor holds one process permanently. Only now is it certain which one it is.
         if (HostProcess.Find(process.Pid) is not { } found || found != process)
         {
             _ = Libc.Close(descriptor);

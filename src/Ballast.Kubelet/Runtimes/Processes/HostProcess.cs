@@ -28,8 +28,9 @@ internal sealed record HostProcess(int Pid, long StartTime, string BootId)
             _ = Libc.Kill(-Pid, signal);
     }
 
-    /// <summary>Every process that carries <paramref name="value"/> for <paramref name="variable"/> in the environment it was started
-    /// with.</summary>
+    /// <summary>
+    /// Every process that carries <paramref name="value"/> for <paramref name="variable"/> in the environment it was started with.
+    /// </summary>
     public static IEnumerable<int> WithEnvironment(string variable, string value)
     {
         var wanted = System.Text.Encoding.UTF8.GetBytes($"{variable}={value}");

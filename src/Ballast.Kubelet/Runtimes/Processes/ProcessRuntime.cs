@@ -227,7 +227,7 @@ internal sealed class ProcessRuntime : IRuntime
         return log.WriteAsync(options, entry.Ended.Task, output, _time, cancel);
     }
 
-    /// <summary>Stops watching. What runs goes on; nothing is written to the folder any more.</summary>
+    /// <summary>Stops watching. Processes keep running; nothing is written to the folder any more.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_stopping.IsCancellationRequested)
@@ -314,8 +314,8 @@ internal sealed class ProcessRuntime : IRuntime
     }
 
     /// <summary>
-    /// Records what already is so. Where that fails (a full disk) the container is what it is all the same: the next kubelet
-    /// finds its process by its environment, or finds it gone.
+    /// Records what already is so. If that fails (a full disk) the container is what it is all the same: the next kubelet finds its process
+    /// by its environment, or finds it gone.
     /// </summary>
     private void Save(ContainerRecord record)
     {
