@@ -92,7 +92,7 @@ public sealed class ApiLoadBalancer : IDisposable
         var health = _health.RunAsync(checking.Token);
         var following = _follower?.RunAsync(cancel) ?? Task.CompletedTask;
         await _listener.RunAsync(_options.DrainTimeout, cancel);
-        // Checks go on while connections drain: they are what moves them off a dying server.
+        // Checks continue while connections drain: they are what moves them off a dying server.
         await checking.CancelAsync();
         await Task.WhenAll(health, following);
         if (_status is not null)

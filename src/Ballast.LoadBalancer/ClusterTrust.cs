@@ -11,8 +11,7 @@ namespace Ballast.LoadBalancer;
 
 /// <summary>
 /// The cluster's CA, which every server is checked against, and the credentials the balancer reads its server list with. Follows its files:
-/// they are read again for
-/// every new connection, and what was read last stays in use while they cannot be. Safe for concurrent use.
+/// they are read again for every new connection, and what was read last stays in use while they cannot be. Safe for concurrent use.
 /// </summary>
 internal sealed partial class ClusterTrust
 {

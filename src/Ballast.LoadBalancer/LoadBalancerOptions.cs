@@ -25,6 +25,6 @@ public sealed record LoadBalancerOptions
 
     public TimeSpan HealthCheckInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long connections may go on at a server that drains, and at the balancer when it stops.</summary>
+    /// <summary>How long connections may stay open at a server that drains, and at the balancer when it stops.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
 }

@@ -29,7 +29,7 @@ public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset no
     /// <summary>Connections open or being opened.</summary>
     public int Connections => Volatile.Read(ref _connections);
 
-    /// <summary>Fires when a check goes unanswered: who still waits for this server's first byte goes to another.</summary>
+    /// <summary>Fires when a check goes unanswered: connections still waiting for this server's first byte move to another.</summary>
     public CancellationToken Unanswered => Volatile.Read(ref _unanswered).Token;
 
     /// <summary>Fires when its connections have to end now.</summary>
@@ -42,7 +42,7 @@ public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset no
     /// <summary>Notes that one of its connections brought bytes, at a timestamp of the monotonic clock.</summary>
     public void Heard(long timestamp) => Volatile.Write(ref _heard, timestamp);
 
-    /// <summary>The timestamp of the last bytes from it; null where there were none.</summary>
+    /// <summary>The timestamp of the last bytes from it; null if there were none.</summary>
     public long? LastHeard => Volatile.Read(ref _heard) is var heard && heard == long.MinValue ? null : heard;
 
     public void List() => _unlistedSince = null;
@@ -74,7 +74,7 @@ public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset no
         }
     }
 
-    // The old source is cancelled only after the new one is in place, so that whoever comes now waits for the next event.
+    // The old source is cancelled only after the new one is in place, so that a new caller waits for the next event.
     private static void Fire(ref CancellationTokenSource source) =>
         _ = Interlocked.Exchange(ref source, new CancellationTokenSource()).CancelAsync();
 

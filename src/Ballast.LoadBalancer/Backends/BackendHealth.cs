@@ -9,7 +9,7 @@ public enum BackendState
     /// <summary>Its <c>/readyz</c> is green.</summary>
     Ready,
 
-    /// <summary>It answers, but not ready: it gets no new connections while another server is ready; the old ones go on.</summary>
+    /// <summary>It answers, but not ready: it gets no new connections while another server is ready; the existing ones stay open.</summary>
     NotReady,
 
     /// <summary>It does not answer.</summary>

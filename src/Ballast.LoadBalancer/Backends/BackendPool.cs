@@ -10,7 +10,7 @@ public sealed class BackendPool(TimeProvider time)
 
     public ImmutableArray<Backend> Backends => ImmutableInterlocked.InterlockedCompareExchange(ref _backends, default, default);
 
-    /// <summary>Called for each server that joins, before anybody can be sent to it.</summary>
+    /// <summary>Called for each server that joins, before anyone can be sent to it.</summary>
     public event Action<Backend>? Added;
 
     /// <summary>Called for each server that is forgotten.</summary>
@@ -26,8 +26,8 @@ public sealed class BackendPool(TimeProvider time)
     }
 
     /// <summary>
-    /// Takes over the cluster's own list. New servers join; those no longer on it are drained and forgotten later.
-    /// An empty list is never taken: an API server that serves it proves that one is there. True when something changed.
+    /// Adopts the cluster's own list. New servers join; those no longer on it are drained and forgotten later. An empty list is never
+    /// accepted: an API server that serves it proves that at least one exists. True when something changed.
     /// </summary>
     public bool Follow(IReadOnlyCollection<BackendAddress> listed)
     {

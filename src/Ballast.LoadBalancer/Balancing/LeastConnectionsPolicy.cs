@@ -2,8 +2,9 @@ using Ballast.LoadBalancer.Backends;
 
 namespace Ballast.LoadBalancer.Balancing;
 
-/// <summary>The server with the fewest open connections; equals take turns. API connections live long, so their number is the
-/// load.</summary>
+/// <summary>
+/// The server with the fewest open connections; ties are round-robin. API connections live long, so their number is the load.
+/// </summary>
 internal sealed class LeastConnectionsPolicy : IBalancingPolicy
 {
     private int _turn;

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.LoadBalancer.Endpoints;
 
 /// <summary>
-/// Follows the EndpointSlice <c>kubernetes</c> in the namespace <c>default</c>, where every API server keeps its own address.
-/// It is a client of the balancer itself, so that its requests are moved off a dead server like anybody's.
+/// Follows the EndpointSlice <c>kubernetes</c> in the namespace <c>default</c>, where every API server keeps its own address. It is a
+/// client of the balancer itself, so that its requests are moved off a dead server like anyone's.
 /// </summary>
 internal sealed class EndpointsFollower : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class EndpointsFollower : IDisposable
         "https://kubernetes/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?fieldSelector=metadata.name%3Dkubernetes";
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    // A watch goes on for as long as it lives; lists see to it that a renewed certificate is shown before the one before it ends.
+    // A watch keeps its connection. Periodic lists ensure that a renewed certificate is presented before the old one expires.
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.Health;
 
-/// <summary>Checks every server on its own beat, and ends the connections of those that cannot serve them any more.</summary>
+/// <summary>Checks every server on its own timer, and closes the connections of those that cannot serve them any more.</summary>
 internal sealed class HealthMonitor(
     BackendPool pool,
     IHealthProbe probe,
@@ -49,14 +49,14 @@ internal sealed class HealthMonitor(
     /// <summary>A connection to it failed: it is out at once, whatever the last check said.</summary>
     public void ReportFailure(Backend backend, string reason)
     {
-        // Where it is out already its beat tells when it is back: every client that waits for that fails again and again.
+        // If it is already marked down, leave recovery to the periodic check: waiting clients report failures over and over.
         if (!backend.Failed(reason, time.GetUtcNow()))
             return;
         LogChange(backend);
         RequestCheck(backend);
     }
 
-    /// <summary>Something about it is odd: look now.</summary>
+    /// <summary>Triggers an immediate health check.</summary>
     public void RequestCheck(Backend backend)
     {
         if (_wakeups.TryGetValue(backend, out var wakeup) && wakeup.CurrentCount == 0)
@@ -111,7 +111,7 @@ internal sealed class HealthMonitor(
             LogChange(backend);
     }
 
-    /// <summary>Whether its connections are better off elsewhere. Never when there is no elsewhere.</summary>
+    /// <summary>Whether its connections should move to another server. Never true if there is no alternative.</summary>
     internal bool MustEvict(Backend backend)
     {
         if (backend.Connections == 0)
@@ -127,8 +127,10 @@ internal sealed class HealthMonitor(
         };
     }
 
-    /// <summary>A server that still sends to its clients does not hang: it is too busy to answer in time, and cutting its connections would
-    /// only move the load.</summary>
+    /// <summary>
+    /// A server that still sends to its clients does not hang: it is too busy to answer in time, and cutting its connections
+    /// would only move the load.
+    /// </summary>
     private bool IsBusy(Backend backend) =>
         backend.LastHeard is { } heard && time.GetElapsedTime(heard) < options.Interval * FailuresToEvict;
 
@@ -171,6 +173,6 @@ internal sealed class HealthMonitor(
 /// <param name="DrainTimeout">How long a server that is not ready, or off the list, keeps its connections.</param>
 internal sealed record HealthMonitorOptions(TimeSpan Interval, TimeSpan DrainTimeout)
 {
-    /// <summary>Shorter than the interval, so that a hanging server costs at most one beat.</summary>
+    /// <summary>Shorter than the interval, so that a hanging server costs at most one check.</summary>
     public TimeSpan Timeout => Interval * 0.8;
 }

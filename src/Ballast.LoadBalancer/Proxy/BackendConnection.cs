@@ -20,7 +20,7 @@ internal sealed class BackendConnection : IDisposable
 
     public Socket Socket { get; } = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 
-    // Taken when the connection is made: what fires before that is no news to it, what fires after must reach it.
+    // Captured at connect time: earlier signals do not concern this connection, and later ones must reach it.
     public CancellationToken Unanswered { get; }
 
     public CancellationToken Evicted { get; }

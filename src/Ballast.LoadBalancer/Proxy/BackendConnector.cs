@@ -31,7 +31,7 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
     public void ReportUnanswered(Backend backend)
     {
         metrics.Retried(backend);
-        // No verdict: a client that speaks no TLS is dropped without a word too.
+        // Inconclusive: servers also silently drop clients that do not speak TLS.
         health.RequestCheck(backend);
     }
 

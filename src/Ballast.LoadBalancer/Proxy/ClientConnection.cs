@@ -6,7 +6,7 @@ namespace Ballast.LoadBalancer.Proxy;
 /// <summary>One client's connection, from accept to end.</summary>
 internal sealed class ClientConnection(BackendConnector connector, LoadBalancerMetrics metrics, TimeProvider time)
 {
-    /// <summary>How long a client may take to read what a server had sent before it ended, and to end itself.</summary>
+    /// <summary>How long a client has to read the remaining data and close after the server has closed.</summary>
     private static readonly TimeSpan UntilRead = TimeSpan.FromSeconds(30);
 
     /// <summary>Serves <paramref name="client"/> until either side is done. The token cuts the connection.</summary>
@@ -61,13 +61,13 @@ internal sealed class ClientConnection(BackendConnector connector, LoadBalancerM
         }
         catch (TimeoutException)
         {
-            // What it goes on sending is of no use to a server that has ended.
+            // The server has closed, so further client data is useless.
             client.Abort();
             await up;
         }
     }
 
-    // A peer whose host vanished sends nothing, not even an end. Found within about a minute.
+    // A peer whose host vanished sends nothing, not even a FIN. Detected within about a minute.
     private static void DetectDeadPeer(Socket socket)
     {
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);

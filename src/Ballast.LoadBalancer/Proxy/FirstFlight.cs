@@ -19,10 +19,10 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
     private readonly byte[] _sent = ArrayPool<byte>.Shared.Rent(Capacity);
     private int _length;
 
-    /// <summary>A wait for the client's next bytes that is still under way; whoever goes on with the connection takes it over.</summary>
+    /// <summary>A pending wait for the client's next bytes, which the connection's next owner takes over.</summary>
     public Task<int>? ClientReadable { get; private set; }
 
-    /// <summary>The client has sent its FIN, and the server has been told.</summary>
+    /// <summary>The client has sent its FIN, and it has been forwarded to the server.</summary>
     public bool ClientEnded { get; private set; }
 
     /// <summary>Finds a server that answers. Null when there is none, or the client gave up.</summary>
@@ -41,7 +41,7 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
                 server.Dispose();
                 connector.ReportUnanswered(server.Backend);
             }
-            // If servers took the connection and dropped it, it is the client's doing. If nobody took it, somebody may in a moment.
+            // If servers accepted the connection and dropped it, the client is at fault. If none accepted it, one may shortly.
             if (accepted || time.GetElapsedTime(started) > Patience)
                 return null;
             await Task.Delay(PauseBetweenRounds, time, cancel);

@@ -15,7 +15,7 @@ internal sealed class ProxyListener : IDisposable
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _open = 1; // the listener itself, until it stops accepting
 
-    /// <summary>Binds at once. Throws <see cref="SocketException"/> when the address cannot be had.</summary>
+    /// <summary>Binds at once. Throws <see cref="SocketException"/> when the address cannot be bound.</summary>
     public ProxyListener(IPEndPoint endpoint, ClientConnection connection, TimeProvider time, ILogger<ProxyListener> log)
     {
         (_connection, _time, _log) = (connection, time, log);

@@ -3,18 +3,16 @@ using System.Net.Sockets;
 
 namespace Ballast.LoadBalancer.Proxy;
 
-/// <summary>Copies bytes between two sockets. An idle connection holds no buffer; a busy one holds one a direction.</summary>
+/// <summary>Copies bytes between two sockets. An idle connection holds no buffer; a busy one holds one per direction.</summary>
 internal static class Relay
 {
     private const int BufferSize = 64 * 1024;
 
-    /// <summary>
-    /// Copies what the client sends until it ends, then passes the end on; the other direction may go on.
-    /// </summary>
+    /// <summary>Copies client data until EOF, then half-closes the server side. The other direction may continue.</summary>
     /// <param name="client">From here.</param>
     /// <param name="server">To here.</param>
-    /// <param name="readable">A wait for the first bytes that is already under way.</param>
-    /// <param name="arrived">Told of bytes as they come.</param>
+    /// <param name="readable">A wait for the first bytes that is already in progress.</param>
+    /// <param name="arrived">Notified of bytes as they come.</param>
     public static async Task RequestsAsync(Socket client, Socket server, Task<int>? readable, Action<int> arrived)
     {
         if (await CopyAsync(client, server, readable, arrived))
@@ -24,19 +22,19 @@ internal static class Relay
     }
 
     /// <summary>
-    /// Copies what the server sends until it ends, in whatever way, and then ends the connection to the client such that it gets all of
-    /// that first. (That the end was none of the server's own making TLS tells it.)
+    /// Copies server data until the server closes or fails, then closes the client connection after delivering all of it. TLS lets the
+    /// client detect an abnormal close.
     /// </summary>
     /// <param name="server">From here.</param>
     /// <param name="client">To here.</param>
-    /// <param name="arrived">Told of bytes as they come.</param>
+    /// <param name="arrived">Notified of bytes as they come.</param>
     public static async Task AnswersAsync(Socket server, Socket client, Action<int> arrived)
     {
         await CopyAsync(server, client, readable: null, arrived);
         client.End();
     }
 
-    /// <returns>False where <paramref name="from"/> did not end but broke.</returns>
+    /// <returns>False if <paramref name="from"/> did not end but broke.</returns>
     private static async Task<bool> CopyAsync(Socket from, Socket to, Task<int>? readable, Action<int> arrived)
     {
         try
@@ -79,8 +77,8 @@ internal static class Relay
     }
 
     /// <summary>
-    /// Whoever takes nothing any more may have said something before, which is still on its way in the other direction: nothing is broken
-    /// off for that. What it does not take is thrown away.
+    /// A peer that stops accepting data may still have data in flight the other way, so nothing is aborted.
+    /// Undeliverable data is discarded.
     /// </summary>
     private static async ValueTask PassOnAsync(Socket to, ReadOnlyMemory<byte> data)
     {
@@ -105,7 +103,7 @@ internal static class SocketExtensions
                 data = data[await socket.SendAsync(data, cancel)..];
         }
 
-        /// <summary>Sends an end after all that was sent before; bytes of the peer may still be read.</summary>
+        /// <summary>Sends a FIN after the pending data. The peer's data can still be read.</summary>
         public void End()
         {
             try

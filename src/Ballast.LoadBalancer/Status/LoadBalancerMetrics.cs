@@ -3,7 +3,7 @@ using Prometheus;
 
 namespace Ballast.LoadBalancer.Status;
 
-/// <summary>The balancer's figures for Prometheus.</summary>
+/// <summary>The balancer's metrics for Prometheus.</summary>
 internal sealed class LoadBalancerMetrics
 {
     private readonly Counter _connections;

@@ -69,6 +69,7 @@ internal sealed class StatusReport(BackendPool pool, IBalancingPolicy policy, Pr
 /// <summary>The JSON at <c>/status</c>.</summary>
 public sealed record LoadBalancerStatus(string Address, string Policy, int Connections, IReadOnlyList<BackendStatus> Backends);
 
-/// <summary>One server: <c>State</c> is Unknown, Ready, NotReady or Down; not <c>Listed</c> is off the cluster's list, being drained or in
-/// reserve.</summary>
+/// <summary>
+/// One server: <c>State</c> is Unknown, Ready, NotReady or Down; not <c>Listed</c> is off the cluster's list, being drained or in reserve.
+/// </summary>
 public sealed record BackendStatus(string Address, string State, bool Listed, int Connections, DateTimeOffset Since, string? Reason);

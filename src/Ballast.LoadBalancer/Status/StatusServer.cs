@@ -11,8 +11,10 @@ using Prometheus;
 
 namespace Ballast.LoadBalancer.Status;
 
-/// <summary>Plain HTTP: <c>/</c> for people, <c>/status</c> (JSON), <c>/metrics</c>, <c>/healthz</c>, <c>/livez</c>, and <c>/readyz</c>,
-/// green while any server is ready.</summary>
+/// <summary>
+/// Plain HTTP: <c>/</c> for people, <c>/status</c> (JSON), <c>/metrics</c>, <c>/healthz</c>, <c>/livez</c>, and <c>/readyz</c>, green while
+/// any server is ready.
+/// </summary>
 internal sealed class StatusServer : IDisposable
 {
     private readonly WebApplication _app;
@@ -24,8 +26,7 @@ internal sealed class StatusServer : IDisposable
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton(logs);
         _app = builder.Build();
-        // Plain request delegates: making delegates of lambdas that return results costs a host that starts a good part of a second of its
-        // processor.
+        // Plain request delegates: compiling result-returning lambdas costs a good part of a CPU second at startup.
         Map("/", context => Answer(context, report.Html(), type: "text/html; charset=utf-8"));
         Map("/status", context => context.Response.WriteAsJsonAsync(report.Current));
         Map("/healthz", context => Answer(context, "ok"));
@@ -59,7 +60,7 @@ internal sealed class StatusServer : IDisposable
             ? new(IPAddress.Parse(uri.Host), uri.Port)
             : null;
 
-    /// <summary>Throws <see cref="UsageException"/> when the address cannot be had.</summary>
+    /// <summary>Throws <see cref="UsageException"/> when the address cannot be bound.</summary>
     public async Task StartAsync(CancellationToken cancel)
     {
         try

@@ -1,6 +1,6 @@
 namespace Ballast.LoadBalancer.VirtualAddresses;
 
-/// <summary>The load balancer on the same host, whichever program it is, by what its status says.</summary>
+/// <summary>The load balancer on the same host, of any implementation, as seen through its status endpoint.</summary>
 /// <param name="http">Its client.</param>
 /// <param name="readyz">Green while it leads to an API server.</param>
 internal sealed class BalancerBeside(HttpClient http, Uri readyz)
@@ -8,7 +8,7 @@ internal sealed class BalancerBeside(HttpClient http, Uri readyz)
     private bool _isReady;
     private Task<bool> _question = Task.FromResult(false);
 
-    /// <summary>As it last said. Does not wait, and asks again.</summary>
+    /// <summary>The last known state. Does not block, and starts a new check.</summary>
     public bool IsReady()
     {
         if (_question.IsCompleted)

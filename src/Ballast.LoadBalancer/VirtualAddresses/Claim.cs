@@ -1,6 +1,6 @@
 namespace Ballast.LoadBalancer.VirtualAddresses;
 
-/// <summary>What a host says of itself when it announces an address as its own. Where two do, the greater claim stays.</summary>
+/// <summary>A host's claim to an address. If two hosts claim it, the greater claim wins.</summary>
 /// <param name="IsFit">The load balancer on it leads to an API server.</param>
 /// <param name="Hardware">The address of its interface, which no other has.</param>
 internal readonly record struct Claim(bool IsFit, long Hardware)

@@ -14,7 +14,7 @@ internal sealed partial class GratuitousArp : IAnnouncements
     private const ushort EtherTypeArp = 0x0806;
     private const int FrameLength = 42;
 
-    /// <summary>So many are read at a time: whoever floods the network must not keep this host from its own announcements.</summary>
+    /// <summary>Read limit per call, so that a flood cannot keep this host from sending its own announcements.</summary>
     private const int MostAtOnce = 1000;
 
     private readonly byte[] _address;
@@ -57,8 +57,10 @@ internal sealed partial class GratuitousArp : IAnnouncements
 
     public void Dispose() => _ = Close(_socket);
 
-    /// <summary>An ARP packet of an address's owner about itself: Ethernet header and body. Neighbours take a request (RFC 5227 calls it an
-    /// announcement) and a reply alike; here a reply says that the host is not fit.</summary>
+    /// <summary>
+    /// An ARP packet of an address's owner about itself: Ethernet header and body. Neighbours take a request (RFC 5227 calls it an
+    /// announcement) and a reply alike; here a reply says that the host is not fit.
+    /// </summary>
     internal static byte[] Frame(byte[] address, byte[] hardware, bool isFit) =>
         [
             .. Enumerable.Repeat((byte)0xff, 6),

@@ -1,9 +1,9 @@
 namespace Ballast.LoadBalancer.VirtualAddresses;
 
-/// <summary>By which the hosts on a network tell one another, and all their neighbours, where an address is.</summary>
+/// <summary>How hosts announce the location of an address to each other and to their neighbours.</summary>
 internal interface IAnnouncements : IDisposable
 {
-    /// <summary>Tells that it is here now.</summary>
+    /// <summary>Announces that this host has the address.</summary>
     /// <param name="isFit">The load balancer here leads to an API server.</param>
     void Announce(bool isFit);
 

@@ -5,11 +5,13 @@ using Ballast.ComponentBase.Commands;
 
 namespace Ballast.LoadBalancer.VirtualAddresses;
 
-/// <summary>An interface of this machine, by <c>ip</c> of iproute2. The kernel counts the address's lifetime: it goes also where this
-/// process hangs or was killed.</summary>
+/// <summary>
+/// An interface of this machine, managed with <c>ip</c> of iproute2. The kernel enforces the address's lifetime, so it expires even if this
+/// process hangs or is killed.
+/// </summary>
 internal sealed class LinuxInterface : IInterface
 {
-    /// <summary>What takes longer is killed: it might put the address there when another host has it.</summary>
+    /// <summary>A slower command is killed, since it might add the address after another host has taken it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private readonly VirtualAddress _vip;
@@ -75,8 +77,9 @@ internal sealed class LinuxInterface : IInterface
 
     public void Dispose() => _announcements.Dispose();
 
-    /// <summary>The kernel would look for a second or two whether another host has an IPv6 address; what the others announce says that none
-    /// does.</summary>
+    /// <summary>
+    /// Skips IPv6 duplicate address detection, which takes a second or two. The announcements already show that no other host has it.
+    /// </summary>
     private string[] WithoutProbe => _vip.IsIPv6 ? ["nodad"] : [];
 
     private bool IsThere() =>

@@ -4,14 +4,16 @@ using Ballast.ComponentBase.Commands;
 
 namespace Ballast.LoadBalancer.VirtualAddresses;
 
-/// <summary>The packets by which hosts say to all their neighbours that an IPv6 address is at their own hardware address now (RFC 4861,
-/// unsolicited).</summary>
+/// <summary>
+/// The packets by which hosts say to all their neighbours that an IPv6 address is at their own hardware address now
+/// (RFC 4861, unsolicited).
+/// </summary>
 internal sealed class NeighborAdvertisement : IAnnouncements
 {
     private const byte Type = 136;
     private const int Length = 32;
 
-    /// <summary>So many are read at a time: whoever floods the network must not keep this host from its own announcements.</summary>
+    /// <summary>Read limit per call, so that a flood cannot keep this host from sending its own announcements.</summary>
     private const int MostAtOnce = 1000;
 
     private static readonly IPAddress AllNodes = IPAddress.Parse("ff02::1");
@@ -69,8 +71,10 @@ internal sealed class NeighborAdvertisement : IAnnouncements
 
     public void Dispose() => _socket.Dispose();
 
-    /// <summary>ICMPv6, with the flag that overrides what neighbours know. The kernel puts in the checksum. The last of the bits that
-    /// nobody looks at says that the host is not fit.</summary>
+    /// <summary>
+    /// ICMPv6, with the flag that overrides what neighbours know. The kernel puts in the checksum. The last of the bits that nobody looks
+    /// at says that the host is not fit.
+    /// </summary>
     internal static byte[] Packet(IPAddress address, byte[] hardware, bool isFit) =>
         [Type, 0, 0, 0, 0x20, 0, 0, (byte)(isFit ? 0 : 1), .. address.GetAddressBytes(), 2, 1, .. hardware];
 

@@ -3,9 +3,9 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.LoadBalancer.VirtualAddresses;
 
 /// <summary>
-/// Has a virtual address on one of several hosts. Who holds it announces that several times a second; a host that has heard nothing for a
-/// second takes it. Nobody else is asked, so that clients are led on whatever happens to the API servers. Who hangs or was killed loses the
-/// address by the kernel, a moment after another may have it: meanwhile the neighbours go by the last announcement.
+/// Keeps a virtual address on one of several hosts. The holder announces it several times a second, and a host that hears nothing for a
+/// second takes over. No external service is involved, so it works whatever happens to the API servers. The kernel expires the address of a
+/// hung or killed holder shortly after another may have taken it; until then neighbours follow the latest announcement.
 /// </summary>
 /// <param name="vip">The address.</param>
 /// <param name="link">Where it is put.</param>
@@ -26,7 +26,7 @@ internal sealed class VirtualAddressHolder(
     /// <summary>The kernel counts whole seconds.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
 
-    /// <summary>After which the holder is taken for dead.</summary>
+    /// <summary>The holder is presumed dead after this much silence.</summary>
     internal static readonly TimeSpan Silence = TimeSpan.FromSeconds(1);
 
     /// <summary>As above, for a host that is not fit itself: better than none, but others come first.</summary>
@@ -36,10 +36,10 @@ internal sealed class VirtualAddressHolder(
     private long _heardAt;
     private long _lookedAt;
 
-    /// <summary>Null where the address is not here.</summary>
+    /// <summary>Null if the address is not here.</summary>
     private long? _keptAt;
 
-    /// <summary>Until it is told to end; the address is gone then.</summary>
+    /// <summary>Runs until cancelled, then removes the address.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         // What a predecessor left.
@@ -77,7 +77,7 @@ internal sealed class VirtualAddressHolder(
         var other = link.Heard();
         if (_holds)
         {
-            // Whoever took over while this host hung may keep it.
+            // A host that took over while this one hung may keep the address.
             _holds = other is not { } claim || (own.IsGreaterThan(claim) && !hung);
             _heardAt = _lookedAt;
         }
