@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.Scheduler;
 
-/// <summary>What goes on beside the scheduling loop: telling the API, mostly. So much at once, and no more.</summary>
+/// <summary>Runs work outside the scheduling loop, mostly API calls, with bounded concurrency.</summary>
 internal sealed class BackgroundWork(int most, ILogger<BackgroundWork> log) : IDisposable
 {
     private readonly SemaphoreSlim _slots = new(most);
@@ -38,7 +38,7 @@ internal sealed class BackgroundWork(int most, ILogger<BackgroundWork> log) : ID
         }
     }
 
-    /// <summary>Ends when all of it has; nothing may be started meanwhile.</summary>
+    /// <summary>Completes when all work has finished. No work may be started meanwhile.</summary>
     public async Task DrainAsync()
     {
         for (var i = 0; i < most; i++)

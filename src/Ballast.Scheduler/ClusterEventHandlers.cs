@@ -7,7 +7,7 @@ using k8s.Models;
 
 namespace Ballast.Scheduler;
 
-/// <summary>Carries what the informers see into the cache and the queue. A pod is ours where it names one of our profiles.</summary>
+/// <summary>Carries what the informers see into the cache and the queue. A pod is ours if it names one of our profiles.</summary>
 internal sealed class ClusterEventHandlers(SchedulerCache cache, SchedulingQueue queue, Nominator nominator, Func<V1Pod, bool> isOurs)
 {
     public void Register(Informer<V1Node> nodes, Informer<V1Pod> pods, Informer<V1Namespace> namespaces)
@@ -96,7 +96,7 @@ internal sealed class ClusterEventHandlers(SchedulerCache cache, SchedulingQueue
         {
             if (!isOurs(pod))
                 return;
-            // Whoever takes a nomination back, here or there, frees the room.
+            // Clearing a nomination, here or elsewhere, frees the room.
             if (old.Status?.NominatedNodeName is { Length: > 0 } && string.IsNullOrEmpty(pod.Status?.NominatedNodeName))
                 nominator.Withdraw(pod.Metadata.Uid);
             Waiting(new(pod), queue.Update);
@@ -107,7 +107,7 @@ internal sealed class ClusterEventHandlers(SchedulerCache cache, SchedulingQueue
         {
             var after = new PodInfo(pod);
             var before = cache.SetPod(after);
-            // Most updates are of its status: they let nobody in.
+            // Most updates are status changes, which make no pod schedulable.
             if (
                 before is null
                 || !Same(before.Labels, after.Labels)

@@ -2,7 +2,7 @@ using Ballast.Scheduler.Framework;
 
 namespace Ballast.Scheduler;
 
-/// <summary>Why no node takes a pod, in upstream's words: they are what people see in <c>kubectl describe pod</c>.</summary>
+/// <summary>Why no node takes a pod, in upstream's wording: they are what people see in <c>kubectl describe pod</c>.</summary>
 internal sealed class FitError(int nodeCount, IReadOnlyDictionary<string, Status> nodeStatuses, Status? preFilter = null)
 {
     public IReadOnlyDictionary<string, Status> NodeStatuses { get; } = nodeStatuses;
@@ -10,7 +10,7 @@ internal sealed class FitError(int nodeCount, IReadOnlyDictionary<string, Status
     /// <summary>What PostFilter has to add.</summary>
     public string PostFilterMessage { get; set; } = "";
 
-    /// <summary>Plugins that knew which nodes alone could do.</summary>
+    /// <summary>The plugins that restricted the candidate nodes.</summary>
     public IReadOnlyList<string> RestrictedBy { get; init; } = [];
 
     public IEnumerable<string> Plugins =>

@@ -102,7 +102,7 @@ internal sealed class KubeScheduler : IDisposable
         Metrics.DefaultRegistry.AddBeforeCollectCallback(() => Report(_queue, cache));
     }
 
-    /// <summary>Watches the cluster until cancelled. Ends when everything has been listed once.</summary>
+    /// <summary>Watches the cluster until cancelled. Completes when everything has been listed once.</summary>
     public Task StartAsync(CancellationToken cancel)
     {
         _informers.Start(cancel);

@@ -41,7 +41,7 @@ internal sealed class NodeSelection(int percentageOfNodesToScore, Random random,
         switch (feasible.Count)
         {
             case 0:
-                // Nodes that were never looked at, since plugins knew that they would not do.
+                // Nodes that were never evaluated, because plugins had ruled them out.
                 if (state.Candidates is not null)
                     RefuseOthers(
                         snapshot,

@@ -12,8 +12,9 @@ internal sealed class PodStatusWriter(ApiClient client, TimeProvider time, ILogg
 {
     private readonly ResourceClient<V1Pod> _pods = client.Resources<V1Pod>();
 
-    /// <summary>Sets the condition <c>PodScheduled</c> to False, and the nomination where it is not null. Writes nothing where nothing
-    /// changes.</summary>
+    /// <summary>
+    /// Sets the condition <c>PodScheduled</c> to False, and the nomination if it is not null. Writes nothing if nothing changes.
+    /// </summary>
     public async Task WriteNotScheduledAsync(PodInfo pod, string reason, string message, string? nominatedNode, CancellationToken cancel)
     {
         var current = pod.Pod.Status?.Conditions?.FirstOrDefault(c => c.Type == "PodScheduled");
@@ -83,7 +84,7 @@ internal sealed class PodStatusWriter(ApiClient client, TimeProvider time, ILogg
         }
         catch (HttpOperationException e) when (e.IsNotFound || e.IsConflict)
         {
-            // Deleted, or made again under its name: there is nothing to say about it any more.
+            // Deleted, or recreated under its name: there is nothing to say about it any more.
         }
         catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException)
         {

@@ -3,7 +3,7 @@ using Prometheus;
 
 namespace Ballast.Scheduler;
 
-/// <summary>The scheduler's figures under upstream's names.</summary>
+/// <summary>The scheduler's metrics under upstream's names.</summary>
 internal static class SchedulerMetrics
 {
     public const string Scheduled = "scheduled",

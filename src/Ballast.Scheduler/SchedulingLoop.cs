@@ -13,8 +13,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.Scheduler;
 
-/// <summary>Takes one pod after the other from the queue and finds it a node. Telling the API happens beside it, for many pods at
-/// once.</summary>
+/// <summary>
+/// Takes pods from the queue one at a time and finds each a node. API calls run in the background, for many pods at once.
+/// </summary>
 internal sealed class SchedulingLoop(
     IReadOnlyDictionary<string, SchedulingProfile> profiles,
     SchedulingQueue queue,
@@ -38,7 +39,7 @@ internal sealed class SchedulingLoop(
     // Pods whose volumes or devices are being made ready. That may take minutes, so they hold no slot. The loop's alone.
     private readonly List<Task> _preparing = [];
 
-    /// <summary>Schedules until cancelled; when it ends, nothing is being bound any more.</summary>
+    /// <summary>Schedules until cancelled; when it returns, nothing is being bound any more.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         try
@@ -108,7 +109,7 @@ internal sealed class SchedulingLoop(
         }
     }
 
-    // What was queued may be gone, or bound by somebody else, by the time its turn comes.
+    // What was queued may be gone, or bound by someone else, by the time its turn comes.
     private bool NeedsNode(PodInfo pod) =>
         pods.Get(pod.Key) is { } now
         && now.Metadata.Uid == pod.Uid
@@ -119,7 +120,7 @@ internal sealed class SchedulingLoop(
     private async Task RefuseAsync(SchedulingProfile profile, CycleState state, QueuedPod queued, FitError error, CancellationToken cancel)
     {
         var pod = queued.Info;
-        // With no node at all, or nobody to make room, an old promise is worth nothing.
+        // With no nodes, or no plugin to make room, an old nomination is void.
         var result =
             error.NodeStatuses.Count > 0 && profile.HasPostFilter
                 ? await profile.RunPostFilterAsync(state, pod, snapshot, error.NodeStatuses, cancel)
@@ -145,7 +146,7 @@ internal sealed class SchedulingLoop(
         await background.StartAsync(() => RetryLaterAsync(queued, error.ApiMessage, cancel), cancel);
     }
 
-    /// <summary>Has ready what the pod needs on its node, then binds it.</summary>
+    /// <summary>Prepares what the pod needs on its node, then binds it.</summary>
     private async Task PrepareAsync(
         SchedulingProfile profile,
         CycleState state,
@@ -220,7 +221,7 @@ internal sealed class SchedulingLoop(
             .Observe(Math.Max(0, (time.GetUtcNow() - queued.FirstAttempt!.Value).TotalSeconds));
     }
 
-    /// <summary>False where no extender binds this pod.</summary>
+    /// <summary>False if no extender binds this pod.</summary>
     private async Task<bool> IsBoundByExtenderAsync(PodInfo pod, string node, CancellationToken cancel)
     {
         foreach (var extender in extenders.Where(e => e.Binds && e.IsInterested(pod)))
@@ -238,7 +239,7 @@ internal sealed class SchedulingLoop(
         return false;
     }
 
-    /// <summary>A request whose answer was lost may have been carried out; only the API knows.</summary>
+    /// <summary>A request whose response was lost may have been applied; only the API knows.</summary>
     private async Task<bool> WasBoundAfterAllAsync(PodInfo pod, string node, Exception error, CancellationToken cancel)
     {
         if (
@@ -288,7 +289,7 @@ internal sealed class SchedulingLoop(
         return statuses.WriteNotScheduledAsync(queued.Info, "SchedulerError", message, "", cancel);
     }
 
-    /// <summary>The chosen node turned out not to do.</summary>
+    /// <summary>The chosen node turned out to be unsuitable.</summary>
     private Task TurnAwayAsync(QueuedPod queued, string node, Status rejection, CancellationToken cancel)
     {
         var message = new FitError(1, new Dictionary<string, Status> { [node] = rejection }).Message;

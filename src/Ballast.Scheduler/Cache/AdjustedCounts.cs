@@ -15,7 +15,7 @@ internal sealed class AdjustedCounts(DomainCounts counts)
 
     public int Near(NodeInfo node) => counts.DomainOf(node) is var domain and >= 0 ? InDomain(domain) : 0;
 
-    /// <summary>Pods came to the node; negative where they went.</summary>
+    /// <summary>Pods came to the node; negative if they went.</summary>
     public void Add(NodeInfo node, int pods)
     {
         if (counts.DomainOf(node) is var domain and >= 0)

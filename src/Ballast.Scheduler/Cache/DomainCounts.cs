@@ -3,13 +3,12 @@ using Ballast.Scheduler.Framework;
 namespace Ballast.Scheduler.Cache;
 
 /// <summary>
-/// How many pods of some kind there are in each domain of a topology: the nodes with the same value of a label. Kept from one scheduling
-/// attempt to the next, so that only the nodes that changed are counted again. Belongs to a <see cref="Snapshot"/>, and is true until
-/// that is
-/// updated.
+/// How many pods of some kind there are in each domain of a topology: the nodes with the same value of a label. Kept from one
+/// scheduling attempt to the next, so that only the nodes that changed are counted again. Belongs to a <see cref="Snapshot"/>, and is
+/// true until that is updated.
 /// </summary>
 /// <param name="topologyKey">The label.</param>
-/// <param name="count">The pods on a node; negative where the node does not take part. Asks for nothing but the node.</param>
+/// <param name="count">The pods on a node; negative if the node does not take part. Asks for nothing but the node.</param>
 public sealed class DomainCounts(string topologyKey, Func<NodeInfo, int> count)
 {
     /// <summary>The number of nodes outside the topology.</summary>

@@ -7,8 +7,10 @@ namespace Ballast.Scheduler.Cache;
 /// The nodes and the pods on them, as the API shows them, and pods that were given a node here but are not yet seen there
 /// ("assumed"). Thread-safe.
 /// </summary>
-/// <remarks>An assumed pod counts until the API shows it bound, shows it gone, or its binding is known to have failed: never by a
-/// timer, because a watch that lags must not let a node be given away twice.</remarks>
+/// <remarks>
+/// An assumed pod counts until the API shows it bound, shows it gone, or its binding is known to have failed: never by a timer, because a
+/// watch that lags must not let a node be given away twice.
+/// </remarks>
 public sealed class SchedulerCache
 {
     private readonly Lock _lock = new(); // guards everything below
@@ -57,7 +59,7 @@ public sealed class SchedulerCache
         }
     }
 
-    /// <summary>Takes back what <see cref="Assume"/> did; nothing where the API has confirmed it meanwhile.</summary>
+    /// <summary>Takes back what <see cref="Assume"/> did; nothing if the API has confirmed it meanwhile.</summary>
     public void Forget(PodInfo pod)
     {
         lock (_lock)

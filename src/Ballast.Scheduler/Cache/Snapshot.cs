@@ -6,7 +6,7 @@ namespace Ballast.Scheduler.Cache;
 /// <summary>The nodes as they were at the start of a scheduling attempt. Read by the scheduling loop only.</summary>
 public sealed class Snapshot
 {
-    // As many kinds of pods are counted at a time: most pods are like others that came just before.
+    // How many pod kinds have cached counts. Most pods resemble recent ones.
     private const int MaxCounts = 128;
 
     private readonly Dictionary<string, NodeInfo> _byName = [];
@@ -19,7 +19,7 @@ public sealed class Snapshot
     /// <summary>In an order that takes zones in turn.</summary>
     public IReadOnlyList<NodeInfo> Nodes => _nodes;
 
-    /// <summary>As <see cref="Nodes"/>, for loops.</summary>
+    /// <summary>Like <see cref="Nodes"/>, for loops.</summary>
     internal ReadOnlySpan<NodeInfo> AllNodes => _nodes;
 
     /// <summary>Labels of namespaces, for affinity terms that select namespaces.</summary>
@@ -61,7 +61,7 @@ public sealed class Snapshot
         return counts;
     }
 
-    /// <summary>Everything is counted anew: something changed that is no part of a node.</summary>
+    /// <summary>Forces a full recount, after a change outside any node.</summary>
     internal void ForgetCounts() => _counts.Clear();
 
     /// <summary>Takes over <paramref name="changed"/> nodes (null: gone), which this snapshot owns from now on.</summary>

@@ -1,6 +1,6 @@
 namespace Ballast.Scheduler.Configuration;
 
-/// <summary>A process of somebody else's that has a say over HTTP. A verb that is empty is one it does not have.</summary>
+/// <summary>An external process that takes part in scheduling over HTTP. An empty verb is unsupported.</summary>
 internal sealed record ExtenderConfiguration
 {
     public string UrlPrefix { get; init; } = "";
@@ -24,10 +24,10 @@ internal sealed record ExtenderConfiguration
     /// <summary>It knows the nodes, and is sent their names only.</summary>
     public bool NodeCacheCapable { get; init; }
 
-    /// <summary>Where there are any, it is asked only about pods that want one of them.</summary>
+    /// <summary>If there are any, it is asked only about pods that want one of them.</summary>
     public IReadOnlyList<ManagedResource> ManagedResources { get; init; } = [];
 
-    /// <summary>Scheduling goes on where it fails.</summary>
+    /// <summary>Scheduling continues if it fails.</summary>
     public bool Ignorable { get; init; }
 }
 
@@ -39,7 +39,7 @@ internal sealed record ManagedResource
     public bool IgnoredByScheduler { get; init; }
 }
 
-/// <summary>Data goes before files.</summary>
+/// <summary>Inline data takes precedence over files.</summary>
 internal sealed record ExtenderTlsConfiguration
 {
     public bool Insecure { get; init; }

@@ -58,7 +58,7 @@ internal sealed record NodeResourcesFitArgs : PluginArgs
     /// <summary>Extended resources that are not looked at when nodes are filtered.</summary>
     public IReadOnlyList<string> IgnoredResources { get; init; } = [];
 
-    /// <summary>As <see cref="IgnoredResources"/>, by what stands before the slash.</summary>
+    /// <summary>Like <see cref="IgnoredResources"/>, by what stands before the slash.</summary>
     public IReadOnlyList<string> IgnoredResourceGroups { get; init; } = [];
 
     public ScoringStrategy ScoringStrategy { get; init; } = new();
@@ -101,7 +101,7 @@ internal sealed record PodTopologySpreadArgs : PluginArgs
     public const string System = "System",
         List = "List";
 
-    /// <summary>For pods that name no constraint themselves. Whom they spread comes from the pod's Services and its controller.</summary>
+    /// <summary>For pods that name no constraint themselves. The selector comes from the pod's Services and its controller.</summary>
     public IReadOnlyList<V1TopologySpreadConstraint> DefaultConstraints { get; init; } = [];
 
     /// <summary>Whether <see cref="DefaultConstraints"/> count, or the built-in ones.</summary>

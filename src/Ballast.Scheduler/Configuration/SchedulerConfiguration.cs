@@ -3,8 +3,9 @@ using Ballast.Client.LeaderElection;
 
 namespace Ballast.Scheduler.Configuration;
 
-/// <summary>A <c>KubeSchedulerConfiguration</c> of <c>kubescheduler.config.k8s.io/v1</c>, field by field; its defaults are
-/// upstream's.</summary>
+/// <summary>
+/// A <c>KubeSchedulerConfiguration</c> of <c>kubescheduler.config.k8s.io/v1</c>, field by field; its defaults are upstream's.
+/// </summary>
 internal sealed record SchedulerConfiguration
 {
     public const string DefaultSchedulerName = "default-scheduler";
@@ -16,7 +17,7 @@ internal sealed record SchedulerConfiguration
     /// <summary>Checked, and without effect: a decision takes one thread.</summary>
     public int Parallelism { get; init; } = 16;
 
-    /// <summary>Null where the file leaves it to the flags.</summary>
+    /// <summary>Null if the file leaves it to the flags.</summary>
     public LeaderElectionFields? LeaderElection { get; init; }
 
     public ClientConnectionFields ClientConnection { get; init; } = new();
@@ -72,8 +73,9 @@ internal sealed record LeaderElectionFields
     public LeaderElectionConfiguration ToConfiguration() => new(LeaderElect, Options, ResourceNamespace, ResourceName);
 }
 
-/// <summary>How the API server is reached. Only the kubeconfig has an effect: the client always speaks JSON, and sets itself no
-/// rate.</summary>
+/// <summary>
+/// How the API server is reached. Only the kubeconfig has an effect: the client always speaks JSON, and sets itself no rate.
+/// </summary>
 internal sealed record ClientConnectionFields
 {
     public string Kubeconfig { get; init; } = "";
@@ -93,7 +95,7 @@ internal sealed record ProfileConfiguration
     /// <summary>Pods name it in <c>spec.schedulerName</c>.</summary>
     public string SchedulerName { get; init; } = "";
 
-    /// <summary>Null where the one for all profiles counts.</summary>
+    /// <summary>Null if the one for all profiles counts.</summary>
     public int? PercentageOfNodesToScore { get; init; }
 
     /// <summary>By extension point, or <c>multiPoint</c> for all of them.</summary>

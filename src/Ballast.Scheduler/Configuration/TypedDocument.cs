@@ -7,8 +7,9 @@ using Ballast.ComponentBase.Flags;
 
 namespace Ballast.Scheduler.Configuration;
 
-/// <summary>Reads a document into one of the configuration's types. A field that the type does not have, or that holds something else, is
-/// named.</summary>
+/// <summary>
+/// Reads a document into one of the configuration's types. A field that the type does not have, or that holds something else, is named.
+/// </summary>
 internal static class TypedDocument
 {
     private static readonly JsonSerializerOptions Options = new()
@@ -18,7 +19,7 @@ internal static class TypedDocument
         Converters = { new DurationConverter() },
     };
 
-    /// <summary>Null where something is wrong; <paramref name="problems"/> says what.</summary>
+    /// <summary>Null if something is wrong; <paramref name="problems"/> says what.</summary>
     public static T? Read<T>(JsonObject document, FieldPath path, List<string> problems)
         where T : class
     {
@@ -56,7 +57,7 @@ internal static class TypedDocument
                 break;
             default:
                 var fields = (JsonObject)node;
-                // A null is as good as nothing: the default counts.
+                // A null counts as absent, so the default applies.
                 foreach (var name in fields.Where(f => f.Value is null).Select(f => f.Key).ToArray())
                     fields.Remove(name);
                 foreach (var (name, value) in fields)
@@ -74,7 +75,7 @@ internal static class TypedDocument
         }
     }
 
-    /// <summary>What a single value should have been, empty where it is that; null for types that are not single values.</summary>
+    /// <summary>What a single value should have been, empty if it is that; null for types that are not single values.</summary>
     private static string? ExpectedValue(JsonNode node, Type type)
     {
         var kind = node.GetValueKind();

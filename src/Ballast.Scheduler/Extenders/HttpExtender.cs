@@ -16,7 +16,7 @@ namespace Ballast.Scheduler.Extenders;
 /// <summary>A process that has a say in scheduling over HTTP, as its configuration describes it. Thread-safe.</summary>
 internal sealed class HttpExtender : IDisposable
 {
-    /// <summary>Stands where a plugin's name does, for pods that an extender turned away.</summary>
+    /// <summary>Stands where a plugin's name does, for pods that an extender rejected.</summary>
     public const string PluginName = "Extender";
 
     private const int MaxAnswerBytes = 64 << 20;
@@ -65,8 +65,7 @@ internal sealed class HttpExtender : IDisposable
         bool Wants(IDictionary<string, ResourceQuantity>? list) => list?.Keys.Any(_managed.Contains) == true;
     }
 
-    /// <summary>The nodes of <paramref name="nodes"/> that will do; why the others will not is added to <paramref
-    /// name="refusals"/>.</summary>
+    /// <summary>The nodes of <paramref name="nodes"/> that fit; why the others do not is added to <paramref name="refusals"/>.</summary>
     /// <exception cref="ExtenderException">It failed.</exception>
     public async Task<List<NodeInfo>> FilterAsync(
         PodInfo pod,
@@ -120,7 +119,7 @@ internal sealed class HttpExtender : IDisposable
             throw new ExtenderException(result.Error);
     }
 
-    /// <summary>The nodes where preemption may go on, with the victims' uids and the budgets they violate.</summary>
+    /// <summary>The nodes where preemption may continue, with the victims' uids and the budgets they violate.</summary>
     /// <exception cref="ExtenderException">It failed.</exception>
     public async Task<IReadOnlyDictionary<string, MetaVictims>> PreemptAsync(
         PodInfo pod,
@@ -204,7 +203,7 @@ internal sealed class HttpExtender : IDisposable
             // The platform's TLS takes no key that was never in a store.
             sockets.SslOptions.ClientCertificates = [X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null)];
         }
-        // Upstream trusts any server where HTTPS is on and no CA is given.
+        // Upstream trusts any server if HTTPS is on and no CA is given.
         if (tls.Insecure || (configuration.EnableHTTPS && ca.Length == 0))
 #pragma warning disable CA5359 // as the configuration says
             sockets.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;

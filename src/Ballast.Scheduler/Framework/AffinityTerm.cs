@@ -6,9 +6,10 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Framework;
 
-/// <summary>One term of a pod's affinity or anti-affinity to pods: which pods, and what counts as the same place. Terms that mean the
-/// same are
-/// equal.</summary>
+/// <summary>
+/// One term of a pod's affinity or anti-affinity to pods: which pods, and what counts as the same place. Terms that
+/// mean the same are equal.
+/// </summary>
 public sealed class AffinityTerm : IEquatable<AffinityTerm>
 {
     private readonly LabelSelector _selector;

@@ -1,6 +1,6 @@
 namespace Ballast.Scheduler.Framework;
 
-/// <summary>What plugins work out once for a pod and read for every node; one a scheduling attempt, keyed by the data's type.</summary>
+/// <summary>What plugins compute once for a pod and read for every node; one per scheduling attempt, keyed by the data's type.</summary>
 public sealed class CycleState
 {
     private static int _slots;
@@ -22,10 +22,10 @@ public sealed class CycleState
 
     public HashSet<string> SkipScore { get; }
 
-    /// <summary>The only nodes that can do, where a plugin knows; null where any may. Not each of them need exist.</summary>
+    /// <summary>The only feasible nodes, if a plugin knows them; null for any. Some may not exist.</summary>
     public IReadOnlySet<string>? Candidates { get; private set; }
 
-    /// <summary>Who said so.</summary>
+    /// <summary>The plugins that restricted the candidates.</summary>
     public IReadOnlyList<string> RestrictedBy { get; private set; } = [];
 
     /// <summary>The profile's filters but the skipped ones; null before PreFilter has run.</summary>
@@ -34,7 +34,7 @@ public sealed class CycleState
     /// <summary>How often each of <see cref="Filters"/> was asked.</summary>
     internal long[] FilterCalls { get; set; } = [];
 
-    /// <summary>Says in PreFilter that no other node can do: then the others are not looked at.</summary>
+    /// <summary>Called in PreFilter to rule out all other nodes, which are then not evaluated.</summary>
     public void RestrictTo(string plugin, IReadOnlySet<string> nodes)
     {
         Candidates = Candidates is null ? nodes : Candidates.Intersect(nodes).ToHashSet();
@@ -69,6 +69,6 @@ public sealed class CycleState
 /// <summary>A plugin's data in the <see cref="CycleState"/>.</summary>
 public interface ICycleData
 {
-    /// <summary>Itself where it never changes after it was written.</summary>
+    /// <summary>Itself if it never changes after it was written.</summary>
     ICycleData Copy();
 }

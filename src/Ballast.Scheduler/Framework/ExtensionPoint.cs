@@ -2,7 +2,7 @@ namespace Ballast.Scheduler.Framework;
 
 /// <summary>A place where plugins take part, as configurations name it.</summary>
 /// <param name="Name">In <c>profiles[].plugins</c>.</param>
-/// <param name="Interface">What a plugin implements there; null where none here does.</param>
+/// <param name="Interface">What a plugin implements there; null if none here does.</param>
 internal sealed record ExtensionPoint(string Name, Type? Interface)
 {
     public static IReadOnlyList<ExtensionPoint> All { get; } =

@@ -105,7 +105,7 @@ public sealed class NodeInfo
         _usedPorts.AddRange(pod.HostPorts);
     }
 
-    /// <summary>True where a pod with that uid was there.</summary>
+    /// <summary>True if a pod with that uid was there.</summary>
     public bool RemovePod(string uid)
     {
         var index = _pods.FindIndex(p => p.Uid == uid);

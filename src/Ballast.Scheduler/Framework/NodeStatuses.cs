@@ -4,7 +4,7 @@ using Ballast.Scheduler.Cache;
 
 namespace Ballast.Scheduler.Framework;
 
-/// <summary>Why each node that was looked at refused a pod, by the node's name. True until the next pod's turn.</summary>
+/// <summary>Why each node that was looked at refused a pod, by the node's name. Valid until the next pod's turn.</summary>
 internal sealed class NodeStatuses(Snapshot snapshot) : IReadOnlyDictionary<string, Status>
 {
     private Status?[] _statuses = []; // by the node's place: there may be thousands
@@ -38,7 +38,7 @@ internal sealed class NodeStatuses(Snapshot snapshot) : IReadOnlyDictionary<stri
         _statuses[node.Place] = status;
     }
 
-    /// <summary>Null where it did not refuse the pod.</summary>
+    /// <summary>Null if it did not refuse the pod.</summary>
     public Status? Of(NodeInfo node) => _statuses[node.Place];
 
     public bool ContainsKey(string key) => TryGetValue(key, out _);

@@ -4,9 +4,9 @@ using Ballast.Scheduler.Queue;
 namespace Ballast.Scheduler.Framework;
 
 /// <summary>
-/// A part of the decision. A plugin implements the interfaces of the extension points it takes part in and is called at those only.
-/// All are called from the one scheduling loop, but <see cref="IPreEnqueuePlugin"/>, <see cref="IPreBindPlugin"/>,
-/// <see cref="IBindPlugin"/> and queueing hints, which must be thread-safe.
+/// A part of the decision. A plugin implements the interfaces of the extension points it takes part in and is called at those only. All are
+/// called from the one scheduling loop, except <see cref="IPreEnqueuePlugin"/>, <see cref="IPreBindPlugin"/>, <see cref="IBindPlugin"/> and
+/// queueing hints, which must be thread-safe.
 /// </summary>
 public interface IPlugin
 {
@@ -22,24 +22,24 @@ public interface IPreEnqueuePlugin : IPlugin
 /// <summary>Orders the active queue. Exactly one is enabled.</summary>
 public interface IQueueSortPlugin : IPlugin
 {
-    /// <summary>Less than zero where <paramref name="left"/> goes first.</summary>
+    /// <summary>Less than zero if <paramref name="left"/> goes first.</summary>
     int Compare(QueuedPod left, QueuedPod right);
 }
 
-/// <summary>Names the events that can make a pod fit which this plugin turned away.</summary>
+/// <summary>Lists the events that can make a pod rejected by this plugin schedulable.</summary>
 public interface IEnqueueExtensions : IPlugin
 {
     IReadOnlyList<QueueingHint> Events { get; }
 }
 
-/// <summary>Runs once a pod, before any node is looked at.</summary>
+/// <summary>Runs once per pod, before any node is looked at.</summary>
 public interface IPreFilterPlugin : IPlugin
 {
     /// <summary>A rejection ends the attempt; <see cref="Status.Skip"/> leaves this plugin's Filter out.</summary>
     Status? PreFilter(CycleState state, PodInfo pod, Snapshot snapshot);
 }
 
-/// <summary>Keeps PreFilter's data true while a simulation moves pods.</summary>
+/// <summary>Keeps PreFilter's data valid while a simulation moves pods.</summary>
 public interface IPreFilterExtensions : IPlugin
 {
     void AddPod(CycleState state, PodInfo pod, PodInfo added, NodeInfo node);
@@ -47,7 +47,7 @@ public interface IPreFilterExtensions : IPlugin
     void RemovePod(CycleState state, PodInfo pod, PodInfo removed, NodeInfo node);
 }
 
-/// <summary>Says whether a pod can run on a node. Called for every node: it allocates nothing where the answer is yes.</summary>
+/// <summary>Says whether a pod can run on a node. Called for every node: it allocates nothing if the answer is yes.</summary>
 public interface IFilterPlugin : IPlugin
 {
     Status? Filter(CycleState state, PodInfo pod, NodeInfo node);
@@ -72,7 +72,7 @@ internal interface IPostFilterPlugin : IPlugin
 /// <param name="Message">Added to the message about the pod.</param>
 public readonly record struct PostFilterResult(string? NominatedNode, string Message);
 
-/// <summary>Runs once a pod, over the nodes that fit.</summary>
+/// <summary>Runs once per pod, over the nodes that fit.</summary>
 public interface IPreScorePlugin : IPlugin
 {
     /// <summary><see cref="Status.Skip"/> leaves this plugin's Score out.</summary>
@@ -82,8 +82,7 @@ public interface IPreScorePlugin : IPlugin
 /// <summary>Grades a node; the higher, the better.</summary>
 public interface IScorePlugin : IPlugin
 {
-    /// <summary>0 to <see cref="Scores.Max"/>, or any number where the plugin also implements
-    /// <see cref="INormalizeScorePlugin"/>.</summary>
+    /// <summary>0 to <see cref="Scores.Max"/>, or any number if the plugin also implements <see cref="INormalizeScorePlugin"/>.</summary>
     long Score(CycleState state, PodInfo pod, NodeInfo node);
 }
 
@@ -99,19 +98,19 @@ public interface IReservePlugin : IPlugin
     /// <summary>A rejection, or an exception, ends the attempt; <see cref="Unreserve"/> is called then as well.</summary>
     Status? Reserve(CycleState state, PodInfo pod, string nodeName);
 
-    /// <summary>The pod does not go there after all: lets go of what is still held. Thread-safe, and harmless where nothing is
-    /// held.</summary>
+    /// <summary>The pod does not go there after all: lets go of what is still held. Thread-safe, and harmless if nothing is held.</summary>
     void Unreserve(CycleState state, PodInfo pod, string nodeName);
 }
 
-/// <summary>Has something made ready before the pod is bound, such as its volumes. Thread-safe.</summary>
+/// <summary>Prepares something before the pod is bound, such as its volumes. Thread-safe.</summary>
 public interface IPreBindPlugin : IPlugin
 {
-    /// <summary>False where there is nothing to do for this pod.</summary>
+    /// <summary>False if there is nothing to do for this pod.</summary>
     bool NeedsPreBind(CycleState state, PodInfo pod, string nodeName);
 
-    /// <summary>May take minutes. A rejection sends the pod back until a change may help; an exception, until its backoff is
-    /// over.</summary>
+    /// <summary>
+    /// May take minutes. A rejection sends the pod back until a change may help; an exception, until its backoff is over.
+    /// </summary>
     Task<Status?> PreBindAsync(CycleState state, PodInfo pod, string nodeName, CancellationToken cancel);
 }
 

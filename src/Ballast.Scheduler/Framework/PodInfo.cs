@@ -40,7 +40,7 @@ public sealed class PodInfo
 
     public Resources Requests { get; }
 
-    /// <summary>As <see cref="Requests"/>, with a small amount for containers that ask for none, so that they too are spread.</summary>
+    /// <summary>Like <see cref="Requests"/>, with a small amount for containers that ask for none, so that they too are spread.</summary>
     public Resources NonZeroRequests { get; }
 
     public IReadOnlyList<HostPort> HostPorts { get; }

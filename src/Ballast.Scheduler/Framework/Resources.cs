@@ -17,7 +17,7 @@ public sealed class Resources
 
     public long EphemeralStorage { get; set; }
 
-    /// <summary>Extended resources and huge pages; null where there are none, as on most pods.</summary>
+    /// <summary>Extended resources and huge pages; null if there are none, as on most pods.</summary>
     public Dictionary<string, long>? Scalars { get; private set; }
 
     public static Resources From(IDictionary<string, ResourceQuantity>? list)
@@ -85,7 +85,7 @@ public sealed class Resources
         }
     }
 
-    /// <summary>Whether a resource is somebody's own: neither Kubernetes' nor huge pages.</summary>
+    /// <summary>Whether a resource is someone's own: neither Kubernetes' nor huge pages.</summary>
     public static bool IsExtended(string name) =>
         name.Contains('/', StringComparison.Ordinal)
         && !name.Contains("kubernetes.io/", StringComparison.Ordinal)

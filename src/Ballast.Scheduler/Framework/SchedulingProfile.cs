@@ -47,7 +47,7 @@ internal sealed class SchedulingProfile
 
     public QueueingRules Queueing { get; }
 
-    /// <summary>Null where the one for all profiles counts.</summary>
+    /// <summary>Null if the one for all profiles counts.</summary>
     public int? PercentageOfNodesToScore { get; init; }
 
     /// <summary>Without any scores, one node is as good as another.</summary>
@@ -55,7 +55,7 @@ internal sealed class SchedulingProfile
 
     public bool HasPostFilter => _postFilter.Count > 0;
 
-    /// <summary>Null where nodes are to be looked at.</summary>
+    /// <summary>Null if nodes are to be looked at.</summary>
     public Status? RunPreFilter(CycleState state, PodInfo pod, Snapshot snapshot)
     {
         var started = Stopwatch.GetTimestamp();
@@ -85,7 +85,7 @@ internal sealed class SchedulingProfile
         return rejection;
     }
 
-    /// <summary>The first refusal, or null where the pod can run there beside the pods that are nominated to it.</summary>
+    /// <summary>The first refusal, or null if the pod can run there beside the pods that are nominated to it.</summary>
     /// <remarks>A nominated pod may come or not, so the pod must fit both with those of its priority and above, and without them.</remarks>
     public Status? RunFilterWithNominated(CycleState state, PodInfo pod, NodeInfo node)
     {
@@ -182,7 +182,7 @@ internal sealed class SchedulingProfile
         return total;
     }
 
-    /// <summary>Null where every plugin holds what it needs there.</summary>
+    /// <summary>Null if every plugin holds what it needs there.</summary>
     public Status? RunReserve(CycleState state, PodInfo pod, string nodeName)
     {
         var started = Stopwatch.GetTimestamp();
@@ -206,7 +206,7 @@ internal sealed class SchedulingProfile
         return false;
     }
 
-    /// <summary>Null where the pod can be bound.</summary>
+    /// <summary>Null if the pod can be bound.</summary>
     public async Task<Status?> RunPreBindAsync(CycleState state, PodInfo pod, string nodeName, CancellationToken cancel)
     {
         var started = Stopwatch.GetTimestamp();

@@ -2,7 +2,7 @@ namespace Ballast.Scheduler.Framework;
 
 public enum StatusCode
 {
-    /// <summary>Something broke; the pod is tried again after a backoff.</summary>
+    /// <summary>Something broke; the pod is retried after a backoff.</summary>
     Error,
 
     /// <summary>The pod does not fit now; taking other pods away might help.</summary>

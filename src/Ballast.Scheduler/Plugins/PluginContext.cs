@@ -7,8 +7,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.Scheduler.Plugins;
 
-/// <summary>What plugins may use. The client refuses writes when leadership is lost; an informer is asked for before they all
-/// start.</summary>
+/// <summary>
+/// What plugins may use. The client refuses writes when leadership is lost; an informer is asked for before they all start.
+/// </summary>
 internal sealed record PluginContext(
     ApiClient Client,
     SharedInformerFactory Informers,
@@ -26,7 +27,7 @@ internal sealed record PluginContext(
     /// <summary>Asked by preemption, when all else has found a node.</summary>
     public IReadOnlyList<Extenders.HttpExtender> Extenders { get; init; } = [];
 
-    /// <summary>For what goes on while the next pods are scheduled.</summary>
+    /// <summary>For work that runs while the next pods are scheduled.</summary>
     public BackgroundWork Background { get; init; } = new(100, Logs.CreateLogger<BackgroundWork>());
 
     /// <summary>Tries a pod again at once, by its uid.</summary>

@@ -4,8 +4,8 @@ using Ballast.Scheduler.Framework;
 namespace Ballast.Scheduler.Plugins;
 
 /// <summary>
-/// Which plugins a profile runs where, and in which order. What is said of one extension point goes before what is said of all
-/// (<c>multiPoint</c>), and that before the defaults; enabled goes before disabled.
+/// Which plugins a profile runs where, and in which order. Settings for one extension point override <c>multiPoint</c>, which overrides the
+/// defaults. Enabled overrides disabled.
 /// </summary>
 internal static class PluginOrder
 {
@@ -38,8 +38,9 @@ internal static class PluginOrder
             .DistinctBy(p => p.Name)
             .ToDictionary(p => p.Name, p => Math.Max(1, p.Weight));
 
-    /// <summary>The default plugins as <c>multiPoint</c> changes them: another weight leaves a plugin in its place, new ones are
-    /// last.</summary>
+    /// <summary>
+    /// The default plugins as <c>multiPoint</c> changes them: another weight leaves a plugin in its place, new ones are last.
+    /// </summary>
     private static IEnumerable<PluginReference> Everywhere(ProfileConfiguration profile)
     {
         var set = profile.Plugins.GetValueOrDefault(MultiPoint, Nothing);

@@ -21,7 +21,7 @@ public enum ClusterEvents
     Other = 1 << 9,
     NodeFeatures = 1 << 10,
 
-    /// <summary>Of this and the next ones an object was added or updated.</summary>
+    /// <summary>For this and the following values: an object of that kind was added or updated.</summary>
     PersistentVolumeClaim = 1 << 11,
     PersistentVolume = 1 << 12,
     StorageClass = 1 << 13,
@@ -38,7 +38,7 @@ public enum ClusterEvents
     AnyNode = NodeAdded | NodeAllocatable | NodeLabels | NodeTaints | NodeConditions,
 }
 
-/// <summary>One event, with the node, the pod or the other object it is about: before and after where it was an update.</summary>
+/// <summary>One event, with the node, the pod or the other object it is about: before and after if it was an update.</summary>
 public sealed record ClusterEvent(
     ClusterEvents Kinds,
     NodeInfo? Node = null,
@@ -51,11 +51,12 @@ public sealed record ClusterEvent(
 
 /// <summary>An event a plugin waits for.</summary>
 /// <param name="Kinds">Any of these.</param>
-/// <param name="Helps">Whether this one can make the pod fit; null where any can. Where in doubt, true: a false no leaves the pod waiting
-/// for minutes.</param>
+/// <param name="Helps">
+/// Whether this one can make the pod fit; null if any can. If in doubt, true: a false no leaves the pod waiting for minutes.
+/// </param>
 public sealed record QueueingHint(ClusterEvents Kinds, Func<PodInfo, ClusterEvent, bool>? Helps = null)
 {
-    /// <summary>A hint on one kind of object; <paramref name="helps"/> gets it before, null where it is new, and after.</summary>
+    /// <summary>A hint on one kind of object; <paramref name="helps"/> gets it before, null if it is new, and after.</summary>
     public static QueueingHint On<T>(ClusterEvents kind, Func<PodInfo, T?, T, bool> helps)
         where T : class => new(kind, (pod, e) => helps(pod, (T?)e.OldObject, (T)e.Object!));
 }

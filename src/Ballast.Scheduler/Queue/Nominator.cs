@@ -3,8 +3,9 @@ using Ballast.Scheduler.Framework;
 
 namespace Ballast.Scheduler.Queue;
 
-/// <summary>Pods that wait for their victims to leave a node, by node: others must not take the room that was made for them.
-/// Thread-safe.</summary>
+/// <summary>
+/// Pods that wait for their victims to leave a node, by node: others must not take the room that was made for them. Thread-safe.
+/// </summary>
 public sealed class Nominator
 {
     private readonly Lock _lock = new(); // guards writes, and the second map

@@ -15,16 +15,16 @@ public sealed class QueuedPod(PodInfo info, DateTimeOffset now)
 
     public int Attempts { get; set; }
 
-    /// <summary>How often it was turned away; that lengthens the backoff.</summary>
+    /// <summary>How often it was rejected; that lengthens the backoff.</summary>
     public int UnschedulableCount { get; set; }
 
     /// <summary>Errors in a row since it was last tried in full. As long as there are any, they alone make the backoff.</summary>
     public int ErrorCount { get; set; }
 
-    /// <summary>Who turned it away last. Empty after an error: then any event may help.</summary>
+    /// <summary>Who rejected it last. Empty after an error: then any event may help.</summary>
     public HashSet<string> UnschedulablePlugins { get; } = [];
 
-    /// <summary>The PreEnqueue plugin that keeps it out; null where none does.</summary>
+    /// <summary>The PreEnqueue plugin that keeps it out; null if none does.</summary>
     public string? GatedBy { get; set; }
 
     /// <summary>It waited so long that it is tried without any event.</summary>
@@ -36,7 +36,7 @@ public sealed class QueuedPod(PodInfo info, DateTimeOffset now)
 
     internal DateTimeOffset BackoffUntil { get; set; }
 
-    /// <summary>It is to be tried again at once, whatever becomes of the attempt under way.</summary>
+    /// <summary>It is to be retried at once, whatever becomes of the attempt in progress.</summary>
     internal bool IsActivated { get; set; }
 
     public override string ToString() => Info.ToString();
@@ -49,7 +49,7 @@ internal enum QueuePart
     None,
     Active,
 
-    /// <summary>Was turned away lately. It is tried early if nothing else is there to be tried.</summary>
+    /// <summary>Was rejected lately. It is tried early if nothing else is there to be tried.</summary>
     Backoff,
 
     /// <summary>Something broke when it was tried, so its whole backoff counts.</summary>

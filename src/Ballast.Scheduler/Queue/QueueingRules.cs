@@ -9,7 +9,7 @@ public sealed class QueueingRules(IReadOnlyList<IPreEnqueuePlugin> preEnqueue, I
 {
     private readonly Dictionary<string, QueueingHint[]> _hints = events.ToDictionary(p => p.Name, p => p.Events.ToArray());
 
-    /// <summary>Why the pod may not be tried yet; null where it may.</summary>
+    /// <summary>Why the pod may not be tried yet; null if it may.</summary>
     public Status? PreEnqueue(PodInfo pod)
     {
         foreach (var plugin in preEnqueue)
@@ -18,8 +18,9 @@ public sealed class QueueingRules(IReadOnlyList<IPreEnqueuePlugin> preEnqueue, I
         return null;
     }
 
-    /// <summary>Whether the event can make <paramref name="plugin"/> change its mind about the pod. Anything may, where the plugin does not
-    /// say.</summary>
+    /// <summary>
+    /// Whether the event can make <paramref name="plugin"/> change its mind about the pod. Anything may, if the plugin does not say.
+    /// </summary>
     public bool MayHelp(string plugin, PodInfo pod, ClusterEvent clusterEvent)
     {
         if (!_hints.TryGetValue(plugin, out var hints))

@@ -58,7 +58,7 @@ public sealed class SchedulingQueue : IDisposable
         }
     }
 
-    /// <summary>By the plugin that turned them away, as <c>scheduler_unschedulable_pods</c> counts them.</summary>
+    /// <summary>By the plugin that rejected them, as <c>scheduler_unschedulable_pods</c> counts them.</summary>
     internal IReadOnlyDictionary<(string Plugin, string Profile), int> Unschedulable
     {
         get
@@ -71,7 +71,7 @@ public sealed class SchedulingQueue : IDisposable
         }
     }
 
-    /// <summary>A pod that has no node appeared. Returns why it may not be tried yet; null where it may.</summary>
+    /// <summary>A pod that has no node appeared. Returns why it may not be tried yet; null if it may.</summary>
     public Status? Add(PodInfo info)
     {
         lock (_lock)
@@ -154,16 +154,19 @@ public sealed class SchedulingQueue : IDisposable
             Land(pod);
     }
 
-    /// <summary>The pod has a node, and may take minutes to be bound there. If that fails, it is tried again whatever happened
-    /// meanwhile, so that no events are kept for it.</summary>
+    /// <summary>
+    /// The pod has a node, and may take minutes to be bound there. If that fails, it is retried whatever happened meanwhile, so that no
+    /// events are kept for it.
+    /// </summary>
     public void ForgetEvents(QueuedPod pod)
     {
         lock (_lock)
             pod.PoppedAt = long.MaxValue;
     }
 
-    /// <summary>The attempt failed. The pod waits for an event that helps; where one came during the attempt, or after an error, it only
-    /// backs off.</summary>
+    /// <summary>
+    /// The attempt failed. The pod waits for an event that helps; if one came during the attempt, or after an error, it only backs off.
+    /// </summary>
     public void AddUnschedulable(QueuedPod pod)
     {
         lock (_lock)
@@ -194,7 +197,7 @@ public sealed class SchedulingQueue : IDisposable
         }
     }
 
-    /// <summary>Something changed in the cluster: pods it may help are tried again.</summary>
+    /// <summary>Something changed in the cluster: pods it may help are retried.</summary>
     public void Move(ClusterEvent clusterEvent)
     {
         lock (_lock)
@@ -411,7 +414,7 @@ public sealed class SchedulingQueue : IDisposable
 
 /// <param name="InitialBackoff">After the first failed attempt.</param>
 /// <param name="MaxBackoff">The longest, however often it failed.</param>
-/// <param name="MaxInUnschedulable">After this long a pod is tried again without any event.</param>
+/// <param name="MaxInUnschedulable">After this long a pod is retried without any event.</param>
 public sealed record QueueOptions(TimeSpan InitialBackoff, TimeSpan MaxBackoff, TimeSpan MaxInUnschedulable)
 {
     public static QueueOptions Default { get; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10), TimeSpan.FromMinutes(5));

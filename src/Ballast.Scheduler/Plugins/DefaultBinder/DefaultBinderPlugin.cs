@@ -20,7 +20,7 @@ internal sealed class DefaultBinderPlugin(ApiClient client) : IBindPlugin
             {
                 ApiVersion = "v1",
                 Kind = "Binding",
-                // With the uid, a pod deleted and made again meanwhile is not bound by mistake.
+                // With the uid, a pod deleted and recreated meanwhile is not bound by mistake.
                 Metadata = new()
                 {
                     NamespaceProperty = pod.Namespace,

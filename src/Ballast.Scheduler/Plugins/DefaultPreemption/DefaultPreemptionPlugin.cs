@@ -23,7 +23,7 @@ internal sealed class DefaultPreemptionPlugin(
 
     public string Name => "DefaultPreemption";
 
-    // A victim's going may open the gate. Whether the pod fits then is the other plugins' matter.
+    // A victim's deletion may lift the gate. The other plugins decide whether the pod then fits.
     public IReadOnlyList<QueueingHint> Events { get; } = [new(ClusterEvents.AssignedPodDeleted, (_, _) => false)];
 
     public void Attach(SchedulingProfile profile) => _profile = profile;

@@ -27,8 +27,10 @@ internal sealed class Evictions(
     private readonly ConcurrentDictionary<string, ObjectKey?> _underWay = [];
 
     /// <summary>Whether room is still being made for the pod: until then it need not be tried.</summary>
-    /// <remarks>The last victim's going may be seen before the answer to its deletion. The pod must not be held back then, since nothing
-    /// would bring it back.</remarks>
+    /// <remarks>
+    /// The last victim's delete event may arrive before the delete response. The pod must not be gated then, since
+    /// nothing would requeue it.
+    /// </remarks>
     public bool AreUnderWayFor(string uid) =>
         _underWay.TryGetValue(uid, out var last) && (last is not { } key || pods.Get(key) is { Metadata.DeletionTimestamp: null });
 
@@ -64,7 +66,7 @@ internal sealed class Evictions(
         finally
         {
             _underWay.TryRemove(pod.Uid, out _);
-            // No victim's going may bring the pod back now.
+            // There may be no victim deletion left to requeue the pod.
             if (!succeeded && !cancel.IsCancellationRequested)
                 activate(pod.Uid);
             var result = succeeded ? "success" : "error";

@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.DefaultPreemption;
 
-/// <summary>Finds the fewest and least important pods whose going makes room on a node.</summary>
+/// <summary>Finds the fewest and least important pods whose removal makes room on a node.</summary>
 internal sealed class VictimSearch(SchedulingProfile profile, IReadOnlyList<V1PodDisruptionBudget> budgets)
 {
     private static readonly Status NoVictims = Status.Unresolvable("DefaultPreemption", "No preemption victims found for incoming pod");
@@ -14,7 +14,7 @@ internal sealed class VictimSearch(SchedulingProfile profile, IReadOnlyList<V1Po
         .. budgets.Select(b => (b, LabelSelector.From(b.Spec.Selector))),
     ];
 
-    /// <summary>Null and the reason where even without all less important pods there is no room, or where there are none.</summary>
+    /// <summary>Null and the reason if even without all less important pods there is no room, or if there are none.</summary>
     public (Candidate? Candidate, Status? Refusal) Search(CycleState cycle, PodInfo pod, NodeInfo actual)
     {
         var removable = actual.Pods.Where(p => p.Priority < pod.Priority).ToArray();
@@ -26,7 +26,7 @@ internal sealed class VictimSearch(SchedulingProfile profile, IReadOnlyList<V1Po
         if (profile.RunFilterWithNominated(state, pod, node) is { } refusal)
             return (null, refusal);
 
-        // Give back as many as there is room for: first those a budget protects, and the important before the others.
+        // Reprieve as many as there is room for: first those a budget protects, and the important before the others.
         Array.Sort(removable, ByImportance);
         var (violating, others) = SplitByBudget(removable);
         var victims = new List<PodInfo>();
@@ -82,7 +82,7 @@ internal sealed class VictimSearch(SchedulingProfile profile, IReadOnlyList<V1Po
         return (violating, others);
     }
 
-    // Higher priority first, then whoever runs longer.
+    // Higher priority first, then the longer-running pod.
     private static int ByImportance(PodInfo a, PodInfo b) =>
         b.Priority.CompareTo(a.Priority) is not 0 and var order ? order : Candidate.Started(a).CompareTo(Candidate.Started(b));
 }

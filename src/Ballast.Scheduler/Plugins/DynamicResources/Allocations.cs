@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.DynamicResources;
 
-/// <summary>Puts down what was found for a claim as the claim's status has it.</summary>
+/// <summary>Builds a claim's allocation result from the chosen devices.</summary>
 internal static class Allocations
 {
     /// <param name="claim">The claim.</param>
@@ -34,7 +34,7 @@ internal static class Allocations
             ConsumedCapacity = chosen.Taken?.ToDictionary(t => t.Key, t => new ResourceQuantity(t.Value.ToString())),
         };
 
-    /// <summary>What drivers are told: first by the classes, each once, then by the claim.</summary>
+    /// <summary>The driver configuration: first from the classes, each once, then from the claim.</summary>
     private static IEnumerable<V1DeviceAllocationConfiguration> Configuration(
         Resourcev1ResourceClaim claim,
         IReadOnlyList<ChosenDevice> devices

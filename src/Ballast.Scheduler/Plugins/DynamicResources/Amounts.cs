@@ -8,8 +8,10 @@ internal static class Amounts
 {
     public static Quantity Of(ResourceQuantity amount) => Quantity.Parse(amount.ToString());
 
-    /// <summary>Each capacity with what the device's policy makes of the request; null where the device does not have what is asked for, or
-    /// does not give so much at once.</summary>
+    /// <summary>
+    /// Each capacity with what the device's policy makes of the request; null if the device does not have what is asked for, or does not
+    /// give so much at once.
+    /// </summary>
     public static Dictionary<string, Quantity>? Taken(V1Device device, IDictionary<string, ResourceQuantity>? requested)
     {
         var capacities = device.Capacity ?? new Dictionary<string, V1DeviceCapacity>();
@@ -29,7 +31,7 @@ internal static class Amounts
         return taken;
     }
 
-    /// <summary>The next amount that the policy allows; null where there is none.</summary>
+    /// <summary>The next amount that the policy allows; null if there is none.</summary>
     private static Quantity? Rounded(Quantity wanted, V1CapacityRequestPolicy? policy)
     {
         if (policy?.ValidValues is { Count: > 0 } values)

@@ -5,7 +5,7 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.DynamicResources;
 
-/// <summary>Writes a claim's devices down and reserves it for its pod, and takes both back.</summary>
+/// <summary>Writes a claim's allocation and its reservation for the pod, and undoes both.</summary>
 internal sealed class ClaimWriter(
     ResourceClient<Resourcev1ResourceClaim> api,
     Store<Resourcev1ResourceClaim> claims,
@@ -17,7 +17,7 @@ internal sealed class ClaimWriter(
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
 
-    /// <param name="claim">As the scheduler knows it; with the devices in its status where it has just found them.</param>
+    /// <param name="claim">As the scheduler knows it; with the devices in its status if it has just found them.</param>
     /// <param name="isNew">Whether the devices are to be written, too.</param>
     /// <param name="pod">Who needs the claim.</param>
     /// <param name="cancel">Ends the attempt.</param>
@@ -96,7 +96,7 @@ internal sealed class ClaimWriter(
         api.UpdateStatusAsync(claim with { Status = new() }, cancel);
 
     /// <summary>Waits until the drivers say that the devices are there.</summary>
-    /// <exception cref="PluginException">They say that it failed, or nothing in time.</exception>
+    /// <exception cref="PluginException">They report a failure, or do not report in time.</exception>
     public async Task WaitAsync(IReadOnlyList<Resourcev1ResourceClaim> reserved, CancellationToken cancel)
     {
         while (true)

@@ -24,10 +24,10 @@ internal sealed class OfferedDevice(DevicePool pool, V1ResourceSliceSpec slice, 
     /// <summary>Several claims may have a part of it each.</summary>
     public bool IsShared => Device.AllowMultipleAllocations == true;
 
-    // Where the slice leaves it to the devices, each says itself who reaches it.
+    // If the slice leaves it to the devices, each says itself who reaches it.
     private bool SaysItself => slice.PerDeviceNodeSelection == true;
 
-    /// <summary>The only node that has it; null where that is left to <see cref="Reach"/>.</summary>
+    /// <summary>The only node that has it; null if that is left to <see cref="Reach"/>.</summary>
     public string? NodeName => SaysItself ? Device.NodeName : slice.NodeName;
 
     /// <summary>Which nodes reach it; null for all, or for <see cref="NodeName"/>.</summary>
@@ -39,7 +39,7 @@ internal sealed class OfferedDevice(DevicePool pool, V1ResourceSliceSpec slice, 
             : (SaysItself ? Device.AllNodes : slice.AllNodes) == true
                 || Reach?.NodeSelectorTerms?.Any(t => NodeSelector.Matches(t, node, labels)) == true;
 
-    /// <summary>The attribute as text that is equal for equal values; null where the device has none.</summary>
+    /// <summary>The attribute as text that is equal for equal values; null if the device has none.</summary>
     /// <param name="name">With the domain. Names without one are the driver's.</param>
     public string? Attribute(string name)
     {
@@ -96,7 +96,7 @@ internal sealed class DevicePool
     /// <summary>False while the driver is writing it.</summary>
     public bool IsComplete { get; }
 
-    /// <summary>False where the driver contradicts itself.</summary>
+    /// <summary>False if the driver contradicts itself.</summary>
     public bool IsValid { get; }
 
     public bool HasBindingConditions { get; }

@@ -6,11 +6,11 @@ namespace Ballast.Scheduler.Plugins.DynamicResources;
 /// <summary>What a claim asks for, or one of the alternatives it would take.</summary>
 /// <param name="Claim">The claim's name, for messages.</param>
 /// <param name="Parent">The request's name.</param>
-/// <param name="Alternative">The alternative's; null where there are none.</param>
-/// <param name="Class">Which devices come into question.</param>
+/// <param name="Alternative">The alternative's; null if there are none.</param>
+/// <param name="Class">Which devices are eligible.</param>
 /// <param name="WantsAll">Every device there is, instead of <paramref name="Count"/>.</param>
 /// <param name="Count">How many.</param>
-/// <param name="IsAdmin">For looking after devices that others use.</param>
+/// <param name="IsAdmin">Admin access to devices that others may be using.</param>
 /// <param name="Selectors">In addition to those of the class.</param>
 /// <param name="Tolerations">Of taints on devices.</param>
 /// <param name="Capacity">How much of each.</param>

@@ -15,8 +15,8 @@ internal sealed record OpenClaim(Resourcev1ResourceClaim Claim, IReadOnlyList<IR
 internal sealed record ChosenDevice(int Claim, DeviceRequest Request, OfferedDevice Device, IReadOnlyDictionary<string, Quantity>? Taken);
 
 /// <summary>
-/// Looks for devices on one node for all claims of a pod at once: it takes the first that will do for each request, and goes back where
-/// that leaves nothing for a later one. The first solution counts.
+/// Looks for devices on one node for all claims of a pod at once: it takes the first that fits for each request, and backtracks if that
+/// leaves nothing for a later one. The first solution wins.
 /// </summary>
 internal sealed class DeviceSearch(
     IReadOnlyList<OpenClaim> claims,
@@ -31,7 +31,7 @@ internal sealed class DeviceSearch(
     /// <summary>The API stores no more for one claim.</summary>
     private const int MaxDevices = 32;
 
-    // The clock is read once in so many steps.
+    // The number of steps between clock checks.
     private const int StepsATime = 256;
 
     private readonly List<ChosenDevice> _chosen = [];
@@ -41,7 +41,7 @@ internal sealed class DeviceSearch(
     /// <summary>Constraints can make a search endless. It was given up: there may be a solution.</summary>
     public bool IsGivenUp { get; private set; }
 
-    /// <summary>Null where the node does not have what the claims need.</summary>
+    /// <summary>Null if the node does not have what the claims need.</summary>
     public IReadOnlyList<ChosenDevice>? Run() => Satisfy(0, 0) ? _chosen : null;
 
     private bool Satisfy(int claim, int request)
@@ -61,8 +61,10 @@ internal sealed class DeviceSearch(
         return false;
     }
 
-    /// <summary>Takes <paramref name="missing"/> more devices, none of them before <paramref name="from"/>: the order of the devices of one
-    /// request makes no difference.</summary>
+    /// <summary>
+    /// Takes <paramref name="missing"/> more devices, none of them before <paramref name="from"/>: the order of the devices of one request
+    /// makes no difference.
+    /// </summary>
     private bool Take(int claim, int request, DeviceRequest alternative, List<OfferedDevice> candidates, int from, int missing)
     {
         if (missing == 0)

@@ -36,7 +36,7 @@ internal sealed class DeviceUse
             .Aggregate(Quantity.Zero, (sum, amount) => sum + amount);
     }
 
-    // Who only looks after a device does not use it.
+    // Admin access does not consume a device.
     private static IEnumerable<V1DeviceRequestAllocationResult> Devices(Resourcev1ResourceClaim claim) =>
         (claim.Status?.Allocation?.Devices?.Results ?? []).Where(r => r.AdminAccess != true);
 

@@ -114,7 +114,7 @@ internal sealed class DynamicResourcesPlugin
         return devices.Open.Count == 0 ? null : Search(devices, node.Name, node.Labels).Refusal;
     }
 
-    /// <summary>Where no node will do because a claim has devices elsewhere, and nobody uses them, the claim is given others.</summary>
+    /// <summary>If no node fits because a claim has unused devices elsewhere, the claim is deallocated so that it can get others.</summary>
     public async ValueTask<PostFilterResult> PostFilterAsync(
         CycleState state,
         PodInfo pod,
@@ -243,7 +243,7 @@ internal sealed class DynamicResourcesPlugin
         return true;
     }
 
-    /// <summary>The claim with its classes; null and the reason where one does not exist.</summary>
+    /// <summary>The claim with its classes; null and the reason if one does not exist.</summary>
     private OpenClaim? Open(Resourcev1ResourceClaim claim, out string? problem)
     {
         problem = null;

@@ -5,8 +5,9 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.DynamicResources;
 
-/// <summary>Claims that were given devices here, as long as the API does not show it. Nobody else gets the devices meanwhile.
-/// Thread-safe.</summary>
+/// <summary>
+/// Claims that were given devices here, as long as the API does not show it. Nobody else gets the devices meanwhile. Thread-safe.
+/// </summary>
 internal sealed class PendingAllocations(Informer<Resourcev1ResourceClaim> claims)
 {
     private readonly ConcurrentDictionary<string, Pending> _pending = [];
@@ -26,7 +27,7 @@ internal sealed class PendingAllocations(Informer<Resourcev1ResourceClaim> claim
     public void Written(Resourcev1ResourceClaim claim) =>
         _pending[claim.Metadata.Uid] = new(claim, ResourceVersions.Parse(claim.Metadata.ResourceVersion));
 
-    /// <summary>It was not written, and will not be. Nothing where it was.</summary>
+    /// <summary>It was not written, and will not be. Nothing if it was.</summary>
     public void Remove(Resourcev1ResourceClaim claim)
     {
         if (_pending.TryGetValue(claim.Metadata.Uid, out var pending) && pending.Written is null)

@@ -3,8 +3,9 @@ using Ballast.Scheduler.Framework;
 
 namespace Ballast.Scheduler.Plugins.ImageLocality;
 
-/// <summary>Prefers nodes that have the pod's images; an image counts less the fewer nodes have it, so that one node does not draw every
-/// pod.</summary>
+/// <summary>
+/// Prefers nodes that have the pod's images; an image counts less the fewer nodes have it, so that one node does not draw every pod.
+/// </summary>
 internal sealed class ImageLocalityPlugin : IPreScorePlugin, IScorePlugin
 {
     private const long Mebibyte = 1024 * 1024,

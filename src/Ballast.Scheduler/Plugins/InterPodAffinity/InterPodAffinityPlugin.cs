@@ -5,8 +5,9 @@ using Ballast.Scheduler.Queue;
 
 namespace Ballast.Scheduler.Plugins.InterPodAffinity;
 
-/// <summary>Pods that want to be, or must not be, where certain other pods are; and what pods already placed have to say about the new
-/// one.</summary>
+/// <summary>
+/// Pods that want to be, or must not be, where certain other pods are; and what pods already placed have to say about the new one.
+/// </summary>
 internal sealed class InterPodAffinityPlugin(InterPodAffinityArgs args)
     : IPreFilterPlugin,
         IPreFilterExtensions,

@@ -65,7 +65,7 @@ internal sealed class Rules : ICycleData
         return false;
     }
 
-    /// <summary>As if <paramref name="pods"/> of <paramref name="moved"/>'s kind had come to the node: 1, or -1 where it went.</summary>
+    /// <summary>As if <paramref name="pods"/> of <paramref name="moved"/>'s kind had come to the node: 1, or -1 if it went.</summary>
     public void Move(PodInfo moved, NodeInfo node, int pods)
     {
         if (_affinity.Length > 0 && PodCounts.MatchesAll(_snapshot, moved, _pod.RequiredAffinity))

@@ -68,7 +68,7 @@ internal sealed class NodeAffinityPlugin(NodeAffinityArgs args)
         return NodeSelector.Matches(pod.Pod.Spec, node.Name, node.Labels) ? null : Rejected;
     }
 
-    /// <summary>The nodes that the terms name; null where one of them names none, so that any node may do.</summary>
+    /// <summary>The nodes that the terms name; null if one of them names none, so that any node may do.</summary>
     private static HashSet<string>? NamedNodes(IList<V1NodeSelectorTerm> terms)
     {
         HashSet<string>? all = null;

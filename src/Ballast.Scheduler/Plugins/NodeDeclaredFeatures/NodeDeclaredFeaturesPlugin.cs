@@ -5,13 +5,14 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.NodeDeclaredFeatures;
 
-/// <summary>A pod that needs a new feature of the kubelet runs only on nodes that say they have it: in a cluster that is being upgraded
-/// not all do.</summary>
+/// <summary>
+/// A pod that needs a new feature of the kubelet runs only on nodes that say they have it: in a cluster that is being upgraded not all do.
+/// </summary>
 internal sealed class NodeDeclaredFeaturesPlugin : IPreFilterPlugin, IFilterPlugin, IEnqueueExtensions
 {
     private static readonly Status Rejected = Status.Unresolvable("NodeDeclaredFeatures", "node(s) didn't match Pod's required features");
 
-    /// <summary>The features that tell by the pod whether it needs them.</summary>
+    /// <summary>The features whose need can be inferred from the pod.</summary>
     private static readonly (string Feature, Func<V1PodSpec, bool> IsNeeded)[] Features =
     [
         ("RestartAllContainersOnContainerExits", RestartsAllContainers),

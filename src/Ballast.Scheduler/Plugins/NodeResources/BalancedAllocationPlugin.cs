@@ -15,7 +15,7 @@ internal sealed class BalancedAllocationPlugin(NodeResourcesBalancedAllocationAr
     public Status? PreScore(CycleState state, PodInfo pod, Snapshot snapshot, IReadOnlyList<NodeInfo> nodes) =>
         _resources.All(r => pod.Requests[r.Name] == 0) ? Status.Skip : null;
 
-    /// <summary>75 where the balance stays as it is, 50 where it is lost and 100 where it is won.</summary>
+    /// <summary>75 if the balance stays as it is, 50 if it is lost and 100 if it is won.</summary>
     public long Score(CycleState state, PodInfo pod, NodeInfo node)
     {
         Span<double> with = stackalloc double[_resources.Count];
@@ -32,7 +32,7 @@ internal sealed class BalancedAllocationPlugin(NodeResourcesBalancedAllocationAr
         return Scores.Max / 2 + (Scores.Max / 2 + Balance(with[..count]) - Balance(without[..count])) / 2;
     }
 
-    /// <summary>100 where all shares are equal; less by their standard deviation.</summary>
+    /// <summary>100 if all shares are equal; less by their standard deviation.</summary>
     private static long Balance(ReadOnlySpan<double> shares)
     {
         double deviation = 0;

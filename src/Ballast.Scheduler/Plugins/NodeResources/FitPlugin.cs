@@ -4,8 +4,9 @@ using Ballast.Scheduler.Queue;
 
 namespace Ballast.Scheduler.Plugins.NodeResources;
 
-/// <summary>A node must have what the pod asks for. Which of several is preferred is the strategy's matter; by default the one with more
-/// left.</summary>
+/// <summary>
+/// A node must have what the pod asks for. The scoring strategy picks among those that do; by default, the least allocated.
+/// </summary>
 internal sealed class FitPlugin(NodeResourcesFitArgs args) : IFilterPlugin, IScorePlugin, IEnqueueExtensions
 {
     private static readonly string[] Common =
@@ -16,7 +17,7 @@ internal sealed class FitPlugin(NodeResourcesFitArgs args) : IFilterPlugin, ISco
         "Insufficient ephemeral-storage",
     ];
 
-    // Thousands of nodes may refuse a pod for the same reasons: by their bits, and whether there is no hope.
+    // Thousands of nodes may refuse a pod for the same reasons: statuses are cached by reason bits and by whether they are unresolvable.
     private static readonly Status[] Refusals = [.. Enumerable.Range(0, 32).Select(i => Refusal(i & 15, i >= 16, []))];
 
     private readonly HashSet<string> _ignored = [.. args.IgnoredResources];

@@ -2,7 +2,7 @@ using Ballast.Scheduler.Framework;
 
 namespace Ballast.Scheduler.Plugins.NodeResources;
 
-/// <summary>How much of a resource would be used with the pod, and how much there is; nothing of both where it does not count.</summary>
+/// <summary>How much of a resource would be used with the pod, and how much there is; nothing of both if it does not count.</summary>
 internal readonly record struct ResourceUse(long Requested, long Capacity, long Before)
 {
     /// <param name="resource">Its name.</param>

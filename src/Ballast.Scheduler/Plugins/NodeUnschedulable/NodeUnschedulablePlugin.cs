@@ -5,7 +5,7 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.NodeUnschedulable;
 
-/// <summary>Keeps pods off cordoned nodes, but those that tolerate the taint of a cordon.</summary>
+/// <summary>Keeps pods off cordoned nodes, except those that tolerate the taint of a cordon.</summary>
 internal sealed class NodeUnschedulablePlugin : IFilterPlugin, IEnqueueExtensions
 {
     private static readonly V1Taint Cordoned = new() { Key = "node.kubernetes.io/unschedulable", Effect = "NoSchedule" };

@@ -8,8 +8,9 @@ namespace Ballast.Scheduler.Plugins.NodeVolumeLimits;
 /// <summary>A volume that a CSI driver attaches to nodes.</summary>
 internal sealed record AttachableVolume(string Driver, string Handle);
 
-/// <summary>Which volumes of a pod CSI drivers attach. Those of drivers that were once part of Kubernetes count for their
-/// successors.</summary>
+/// <summary>
+/// Which volumes of a pod CSI drivers attach. Those of drivers that were once part of Kubernetes count for their successors.
+/// </summary>
 internal sealed class AttachableVolumes(SharedInformerFactory informers)
 {
     private static readonly Dictionary<string, string> Successors = new()
@@ -55,7 +56,7 @@ internal sealed class AttachableVolumes(SharedInformerFactory informers)
     {
         if (!string.IsNullOrEmpty(claim.Spec.VolumeName) && _volumes.Get("", claim.Spec.VolumeName) is { } volume)
             return Of(volume.Spec);
-        // There is none yet: the class says who will make it.
+        // There is no volume yet; the class names its provisioner.
         return _classes.Get("", claim.ClassName)?.Provisioner is { Length: > 0 } provisioner
             ? new(Successors.GetValueOrDefault(provisioner, provisioner), $"claim {claim.Metadata.NamespaceProperty}/{claim.Metadata.Name}")
             : null;

@@ -69,7 +69,7 @@ internal sealed class NodeVolumeLimitsPlugin : IPreFilterPlugin, IFilterPlugin, 
             return true;
         var attached = node.Pods.SelectMany(_volumes.Of).Where(v => v.Driver == driver).ToHashSet();
         var missing = added.Count(v => v.Driver == driver && !attached.Contains(v));
-        // Volumes of pods that are gone take their place until they are detached.
+        // Volumes of pods that are gone count against the limit until they are detached.
         attached.UnionWith(attachments.Where(a => a.Spec.Attacher == driver).Select(_volumes.Of).OfType<AttachableVolume>());
         return missing == 0 || attached.Count + missing <= limit;
     }

@@ -4,8 +4,9 @@ using Ballast.Scheduler.Queue;
 
 namespace Ballast.Scheduler.Plugins.PodTopologySpread;
 
-/// <summary>Spreads pods over zones, hosts or any other topology: strictly where the pod says <c>DoNotSchedule</c>, as a preference
-/// otherwise.</summary>
+/// <summary>
+/// Spreads pods over zones, hosts or any other topology: strictly if the pod says <c>DoNotSchedule</c>, as a preference otherwise.
+/// </summary>
 internal sealed class PodTopologySpreadPlugin(DefaultSpread defaults)
     : IPreFilterPlugin,
         IPreFilterExtensions,
@@ -184,7 +185,7 @@ internal sealed class PodTopologySpreadPlugin(DefaultSpread defaults)
 
         public AdjustedCounts[] Counts => counts;
 
-        /// <summary>1 where the pod itself will count.</summary>
+        /// <summary>1 if the pod itself will count.</summary>
         public int[] Own { get; } = [.. constraints.Select(c => c.Matches(pod) ? 1 : 0)];
 
         /// <summary>The emptiest domain's count; 0 while there are fewer domains than asked for.</summary>

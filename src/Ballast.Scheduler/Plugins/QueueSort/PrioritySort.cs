@@ -3,7 +3,7 @@ using Ballast.Scheduler.Queue;
 
 namespace Ballast.Scheduler.Plugins.QueueSort;
 
-/// <summary>Higher priority first; among equals, who waits longest.</summary>
+/// <summary>Higher priority first; among equals, the pod that has waited longest.</summary>
 internal sealed class PrioritySort : IQueueSortPlugin
 {
     public string Name => "PrioritySort";

@@ -5,7 +5,7 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.TaintToleration;
 
-/// <summary>Keeps pods off nodes with taints they do not tolerate, and prefers nodes with fewer of the mild kind.</summary>
+/// <summary>Keeps pods off nodes with taints they do not tolerate, and prefers nodes with fewer PreferNoSchedule taints.</summary>
 internal sealed class TaintTolerationPlugin : IFilterPlugin, IPreScorePlugin, INormalizeScorePlugin, IEnqueueExtensions
 {
     private (V1Taint Taint, Status Status)? _last; // many nodes have the same taint

@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.TaintToleration;
 
-/// <summary>Which tolerations bear which taints.</summary>
+/// <summary>Matches tolerations against taints.</summary>
 internal static class Tolerations
 {
     public static bool Tolerate(IList<V1Toleration>? tolerations, V1Taint taint)

@@ -6,8 +6,9 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.VolumeBinding;
 
-/// <summary>Objects as they will be once what was decided here is written. What the API shows counts again as soon as it is newer.
-/// Thread-safe.</summary>
+/// <summary>
+/// Objects as they will be once what was decided here is written. What the API shows counts again as soon as it is newer. Thread-safe.
+/// </summary>
 internal sealed class AssumedObjects<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
@@ -29,7 +30,7 @@ internal sealed class AssumedObjects<T>
         );
     }
 
-    /// <summary>Null where the API shows none.</summary>
+    /// <summary>Null if the API shows none.</summary>
     public T? Get(ObjectKey key) => _shown.Get(key) is { } shown ? Newest(shown) : null;
 
     public T Newest(T shown) =>
@@ -42,7 +43,7 @@ internal sealed class AssumedObjects<T>
     /// <summary>Counts from now on, before it is written or after.</summary>
     public void Assume(T item) => _assumed[ObjectKey.Of(item)] = item;
 
-    /// <summary>It is not going to be written. Nothing where it was, or where another has taken its place.</summary>
+    /// <summary>It is not going to be written. Nothing if it was, or if another has taken its place.</summary>
     public void Forget(T item)
     {
         if (_assumed.TryGetValue(ObjectKey.Of(item), out var assumed) && ReferenceEquals(assumed, item))

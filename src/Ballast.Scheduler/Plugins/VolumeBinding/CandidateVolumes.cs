@@ -3,8 +3,9 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.VolumeBinding;
 
-/// <summary>Volumes that would do for a claim. There can be thousands, each a disk in another host: for a node only its own are looked
-/// at.</summary>
+/// <summary>
+/// Volumes that would do for a claim. There can be thousands, each a disk in another host: for a node only its own are looked at.
+/// </summary>
 internal sealed class CandidateVolumes
 {
     private readonly Dictionary<string, List<(int Rank, V1PersistentVolume Volume)>> _inHosts = [];
@@ -24,7 +25,7 @@ internal sealed class CandidateVolumes
         }
     }
 
-    /// <summary>The best that a node with these labels can use and that is not taken; null where there is none.</summary>
+    /// <summary>The best that a node with these labels can use and that is not taken; null if there is none.</summary>
     public V1PersistentVolume? BestOn(IDictionary<string, string> labels, NodeVolumes taken)
     {
         var best = (Rank: int.MaxValue, Volume: (V1PersistentVolume?)null);

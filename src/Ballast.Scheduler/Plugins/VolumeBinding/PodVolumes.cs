@@ -47,11 +47,11 @@ internal sealed record PodVolumes(IReadOnlyList<V1PersistentVolume?> Bound, IRea
         : Obstacles.NotReachable;
 }
 
-/// <summary>A claim whose volume is chosen, or made, for the pod's node.</summary>
+/// <summary>A claim whose volume is chosen, or provisioned, for the pod's node.</summary>
 /// <param name="Claim">It has no volume.</param>
 /// <param name="Candidates">Volumes that would do; none once a new one is being made.</param>
 /// <param name="Class">Says whether a new one can be made, and where.</param>
-/// <param name="Room">Which nodes can reach storage with room for a new one; null where that is not known of this class.</param>
+/// <param name="Room">Which nodes can reach storage with room for a new one; null if that is not known of this class.</param>
 internal sealed record WaitingClaim(
     V1PersistentVolumeClaim Claim,
     CandidateVolumes Candidates,
@@ -76,7 +76,7 @@ internal sealed record WaitingClaim(
 
 /// <summary>What becomes of a pod's waiting claims on one node.</summary>
 /// <param name="Existing">Volumes that exist, with the claims they go to.</param>
-/// <param name="New">Claims for which a volume is made.</param>
+/// <param name="New">Claims for which a volume is provisioned.</param>
 internal sealed record NodeVolumes(
     List<(V1PersistentVolume Volume, V1PersistentVolumeClaim Claim)> Existing,
     List<V1PersistentVolumeClaim> New

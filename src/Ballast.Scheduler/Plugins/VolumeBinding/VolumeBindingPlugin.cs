@@ -9,8 +9,10 @@ using Prometheus;
 
 namespace Ballast.Scheduler.Plugins.VolumeBinding;
 
-/// <summary>A pod's node must reach its volumes. Claims that wait for a pod get their volumes with the node: one that exists, or one that
-/// is made there.</summary>
+/// <summary>
+/// A pod's node must reach its volumes. Claims that wait for a pod get their volumes with the node: one that exists, or one
+/// that is provisioned there.
+/// </summary>
 internal sealed class VolumeBindingPlugin : IPreFilterPlugin, IFilterPlugin, IReservePlugin, IPreBindPlugin, IEnqueueExtensions
 {
     private const string PluginName = "VolumeBinding";
@@ -143,7 +145,7 @@ internal sealed class VolumeBindingPlugin : IPreFilterPlugin, IFilterPlugin, IRe
         }
     }
 
-    /// <summary>Why the pod cannot run anywhere with this claim; null where it may.</summary>
+    /// <summary>Why the pod cannot run anywhere with this claim; null if it may.</summary>
     private static string? Problem(PodInfo pod, PodClaim wanted, V1PersistentVolumeClaim claim) =>
         claim.Status?.Phase == "Lost"
             ? $"persistentvolumeclaim \"{wanted.Name}\" bound to non-existent persistentvolume \"{claim.Spec.VolumeName}\""

@@ -81,7 +81,7 @@ internal sealed class VolumeCatalog
         ];
     }
 
-    /// <summary>Null where the driver does not say.</summary>
+    /// <summary>Null if the driver does not say.</summary>
     public static Quantity? LargestVolume(V1CSIStorageCapacity capacity) =>
         (capacity.MaximumVolumeSize ?? capacity.Capacity) is { } limit ? Quantity.Parse(limit.ToString()) : null;
 }

@@ -52,7 +52,7 @@ internal sealed class VolumeReservations(ApiClient client, SharedInformerFactory
             Claims.Forget(claim);
     }
 
-    /// <exception cref="PluginException">The volumes are not to be had there after all.</exception>
+    /// <exception cref="PluginException">The volumes turned out to be unavailable on that node.</exception>
     public async Task BindAsync(HeldVolumes held, PodInfo pod, string node, CancellationToken cancel)
     {
         // The volume first: once it names the claim, no other can have it.
@@ -70,7 +70,7 @@ internal sealed class VolumeReservations(ApiClient client, SharedInformerFactory
         }
     }
 
-    /// <summary>Whether every claim has its volume. Throws where that will not come to pass.</summary>
+    /// <summary>Whether every claim has its volume. Throws if that can no longer happen.</summary>
     private bool IsComplete(NodeVolumes held, PodInfo pod, string nodeName)
     {
         if (_pods.Get(pod.Key)?.Metadata.Uid != pod.Uid)
@@ -89,7 +89,7 @@ internal sealed class VolumeReservations(ApiClient client, SharedInformerFactory
         foreach (var wanted in held.New)
         {
             var claim = Existing(wanted);
-            // Whoever makes volumes takes the node back off the claim where it cannot make one there.
+            // The provisioner removes the selected node from the claim if it cannot provision there.
             if (claim.SelectedNode != nodeName)
                 throw Failed($"provisioning failed for PVC \"{claim.Metadata.Name}\"");
             if (!string.IsNullOrEmpty(claim.Spec.VolumeName))

@@ -7,8 +7,10 @@ using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.VolumeRestrictions;
 
-/// <summary>Keeps two pods off a disk that only one may have: on one node for the disks of old, in the whole cluster for a claim that is
-/// ReadWriteOncePod.</summary>
+/// <summary>
+/// Keeps two pods off a disk that only one may have: on one node for legacy in-tree disks, in the whole cluster for a claim
+/// that is ReadWriteOncePod.
+/// </summary>
 internal sealed class VolumeRestrictionsPlugin(Store<V1PersistentVolumeClaim> claims)
     : IPreFilterPlugin,
         IPreFilterExtensions,

@@ -1,6 +1,6 @@
 namespace Ballast.Scheduler.Plugins.Volumes;
 
-/// <summary>What pods are told of objects that do not exist.</summary>
+/// <summary>Messages for pods that reference missing objects.</summary>
 internal static class Absent
 {
     public static string Claim(string name) => $"persistentvolumeclaim \"{name}\" not found";

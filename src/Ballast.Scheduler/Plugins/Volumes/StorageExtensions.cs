@@ -21,7 +21,7 @@ internal static class StorageExtensions
         /// <summary>The binding is complete, on both sides.</summary>
         public bool IsBound => !string.IsNullOrEmpty(claim.Spec.VolumeName) && claim.Metadata.Annotation(BindCompleted) is not null;
 
-        /// <summary>The node for which a volume is being made; null where none is.</summary>
+        /// <summary>The node for which a volume is being provisioned; null if none is.</summary>
         public string? SelectedNode => claim.Metadata.Annotation(SelectedNodeAnnotation);
 
         public Quantity Size => Storage(claim.Spec.Resources?.Requests);
@@ -43,7 +43,7 @@ internal static class StorageExtensions
             && owner.NamespaceProperty == claim.Metadata.NamespaceProperty
             && (string.IsNullOrEmpty(owner.Uid) || owner.Uid == claim.Metadata.Uid);
 
-        /// <summary>The only host that can use it, where it says so as disks in a host do; else null.</summary>
+        /// <summary>The only host that can use it, if it says so as disks in a host do; else null.</summary>
         public string? OnlyHost =>
             volume.Spec.NodeAffinity?.Required?.NodeSelectorTerms
                 is [
@@ -73,7 +73,7 @@ internal static class StorageExtensions
                 return volume;
             return volume with
             {
-                // Whoever reserved it by hand keeps the say over it.
+                // Anyone who reserved it by hand keeps the say over it.
                 Metadata = volume.IsFor(claim) ? volume.Metadata : volume.Metadata.With(BoundByController, "yes"),
                 Spec = volume.Spec with
                 {
