@@ -312,7 +312,7 @@ internal sealed class MessageType
     }
 }
 
-/// <summary>One field: what may be assigned, and what it is where nothing was.</summary>
+/// <summary>One field: what may be assigned, and what it is if nothing was.</summary>
 internal sealed class Field
 {
     private readonly Func<CelType> _type;

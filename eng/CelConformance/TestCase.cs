@@ -14,7 +14,7 @@ internal sealed class TestCase(TextMessage test)
         Extensions.Mathematics,
     ]);
 
-    /// <summary>Null where all is as it should be.</summary>
+    /// <summary>Null if all is as it should be.</summary>
     /// <exception cref="NotSupportedException">The test uses a type that Kubernetes has not.</exception>
     public string? Run()
     {

@@ -84,8 +84,9 @@ internal static class MachineryTypes
             ),
         ];
 
-    /// <summary>The schema of a field that the package has as <c>object</c>; empty for one that upstream has as an object without
-    /// fields.</summary>
+    /// <summary>
+    /// The schema of a field that the package has as <c>object</c>; empty for one that upstream has as an object without fields.
+    /// </summary>
     public static string OfUntyped(string model, string field) =>
         (model, field) switch
         {

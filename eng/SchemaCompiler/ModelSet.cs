@@ -7,8 +7,7 @@ namespace Ballast.SchemaCompiler;
 
 /// <summary>
 /// The model classes and their upstream OpenAPI names. The package keeps the version in a class's name and the group only on kinds; a type
-/// that
-/// is part of kinds belongs to their group, and where kinds of several groups share it, to core, which is the group others borrow from.
+/// that is part of kinds belongs to their group, and if kinds of several groups share it, to core, which is the group others borrow from.
 /// </summary>
 internal sealed partial class ModelSet
 {
@@ -84,7 +83,7 @@ internal sealed partial class ModelSet
 
     public Type this[string name] => _types[name];
 
-    /// <summary>The schema name of a model class; null where it is no model.</summary>
+    /// <summary>The schema name of a model class; null if it is not a model.</summary>
     public string? Find(Type type) => _names.GetValueOrDefault(type);
 
     public static KubernetesEntityAttribute? Entity(Type type) => type.GetCustomAttribute<KubernetesEntityAttribute>();

@@ -4,8 +4,9 @@ using k8s.Models;
 
 namespace Ballast.SchemaCompiler;
 
-/// <summary>A schema in the catalog's file: its name, the kinds it stands for, and its OpenAPI schema (references are bare
-/// names).</summary>
+/// <summary>
+/// A schema in the catalog's file: its name, the kinds it stands for, and its OpenAPI schema (references are bare names).
+/// </summary>
 internal sealed record NamedSchema(string Name, JsonObject Document);
 
 /// <summary>Turns model classes into schemas.</summary>
