@@ -40,7 +40,7 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
             $$$"""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"{{{NameOf(index)}}}","namespace":"{{{ns}}}"},"data":{"payload":"{{{_payload}}}"}}"""
         );
 
-    /// <summary>Makes a namespace of this run.</summary>
+    /// <summary>Creates a namespace of this run.</summary>
     public async Task NamespaceAsync(string name, CancellationToken cancel)
     {
         if (_namespaces.Contains(name))
@@ -58,7 +58,7 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
 
     public void Filled() => _filled = true;
 
-    /// <summary>Sees to it that the namespace holds its objects.</summary>
+    /// <summary>Ensures that the namespace holds its objects.</summary>
     public async Task FillAsync(CancellationToken cancel)
     {
         if (_filled)
@@ -83,7 +83,7 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
             connection.Dispose();
     }
 
-    /// <summary>Deletes; what is gone already, or cannot be reached any more, is not this run's to mend.</summary>
+    /// <summary>Deletes an object, ignoring one that is already gone or unreachable.</summary>
     public async Task ForgetAsync(string path, CancellationToken cancel)
     {
         try

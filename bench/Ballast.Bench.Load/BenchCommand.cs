@@ -177,7 +177,7 @@ internal static class BenchCommand
         return [.. all.Where(w => options.Includes(w.Work))];
     }
 
-    /// <summary>With a token that fires on SIGINT and SIGTERM; what the user can mend becomes one sentence.</summary>
+    /// <summary>With a token that fires on SIGINT and SIGTERM; user errors become one-sentence messages.</summary>
     private static async Task<int> GuardedAsync(Func<CancellationToken, Task<int>> run)
     {
         using var stop = new CancellationTokenSource();

@@ -3,7 +3,7 @@ namespace Ballast.Bench.Load;
 /// <summary>What to measure, and how hard.</summary>
 internal sealed record BenchOptions
 {
-    /// <summary>Requests that are under way at once.</summary>
+    /// <summary>Requests that are in progress at once.</summary>
     public int Clients { get; init; } = 32;
 
     /// <summary>HTTP/2 connections that the clients share.</summary>

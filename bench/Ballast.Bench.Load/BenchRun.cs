@@ -6,7 +6,7 @@ using Ballast.Bench.Load.Workloads;
 
 namespace Ballast.Bench.Load;
 
-/// <summary>Does the work that is asked for, one piece after another, and goes on where one fails.</summary>
+/// <summary>Runs the requested workloads in turn, continuing after a failure.</summary>
 internal static class BenchRun
 {
     /// <summary>Against a server that is up.</summary>

@@ -108,7 +108,7 @@ internal sealed class ApiConnection(Uri server, SocketsHttpHandler handler, Auth
         }
         catch (JsonException)
         {
-            // not a Status: the text itself is all there is to tell
+            // Not a Status: report the raw text.
         }
         throw new ApiException(response.StatusCode, message ?? text);
     }

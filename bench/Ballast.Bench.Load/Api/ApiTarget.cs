@@ -9,7 +9,7 @@ namespace Ballast.Bench.Load.Api;
 /// <summary>Where the API is, and how to get in; from a kubeconfig.</summary>
 /// <param name="Server">The address.</param>
 /// <param name="Authorities">CAs to trust; null for the machine's.</param>
-/// <param name="ClientCertificate">Null where a token is used.</param>
+/// <param name="ClientCertificate">Null if a token is used.</param>
 /// <param name="Token">A bearer token.</param>
 internal sealed record ApiTarget(Uri Server, X509Certificate2Collection? Authorities, X509Certificate2? ClientCertificate, string? Token)
 {

@@ -5,8 +5,7 @@ using Ballast.Bench.Load.Workloads;
 
 namespace Ballast.Bench.Load.Measuring;
 
-/// <summary>What the processes of an <c>up</c> cluster hold, a row a component: the mean of its processes, with shared pages counted in
-/// parts.</summary>
+/// <summary>Memory use of an <c>up</c> cluster, one row per component: the mean PSS of its processes.</summary>
 internal static class ComponentMemory
 {
     public static IEnumerable<Result> Of(ClusterDirectory cluster) =>

@@ -19,7 +19,7 @@ internal sealed class Latencies
         Interlocked.Increment(ref _counts[Math.Min(place, _counts.Length - 1)]);
     }
 
-    /// <summary>In milliseconds; null where nothing was recorded.</summary>
+    /// <summary>In milliseconds; null if nothing was recorded.</summary>
     public double? Percentile(double share)
     {
         var rest = Math.Ceiling(Count * share);

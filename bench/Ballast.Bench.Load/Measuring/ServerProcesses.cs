@@ -5,7 +5,7 @@ using Ballast.Admin.Hosts;
 
 namespace Ballast.Bench.Load.Measuring;
 
-/// <summary>The API server's processes on this machine, for what they cost. Empty where the server is elsewhere.</summary>
+/// <summary>The API server's processes on this machine, for what they cost. Empty if the server is elsewhere.</summary>
 internal sealed partial class ServerProcesses(IReadOnlyList<int> ids)
 {
     private const int ClockTicksName = 2; // _SC_CLK_TCK
@@ -14,7 +14,7 @@ internal sealed partial class ServerProcesses(IReadOnlyList<int> ids)
 
     public IReadOnlyList<int> Ids => ids;
 
-    /// <summary>User and system time of all, since they began; null where there are none, or one has ended.</summary>
+    /// <summary>User and system time of all, since they began; null if there are none, or one has ended.</summary>
     public TimeSpan? Cpu => Sum(ReadCpu) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
 
     /// <summary>Resident memory of one of them, on average.</summary>

@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace Ballast.Bench.Load.Reporting;
 
-/// <summary>Tells the results, to people or to programs.</summary>
+/// <summary>Prints the results in human- or machine-readable form.</summary>
 internal static class Report
 {
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
@@ -98,7 +98,7 @@ internal static class Report
 
     private static string WithUnit(double? value, Work work) => value is null ? "-" : $"{Number(value)} {work.Unit}";
 
-    /// <summary>Three digits that count.</summary>
+    /// <summary>Three significant digits.</summary>
     private static string Number(double? value) =>
         value switch
         {

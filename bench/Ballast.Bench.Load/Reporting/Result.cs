@@ -2,9 +2,9 @@ using Ballast.Bench.Load.Workloads;
 
 namespace Ballast.Bench.Load.Reporting;
 
-/// <summary>What came of one piece of work.</summary>
+/// <summary>The result of one workload.</summary>
 /// <param name="Work">Which.</param>
-/// <param name="Figures">Null where it failed.</param>
+/// <param name="Figures">Null if it failed.</param>
 /// <param name="Failure">Why it failed.</param>
 internal sealed record Result(Work Work, Figures? Figures, string? Failure)
 {
@@ -17,7 +17,7 @@ internal sealed record Result(Work Work, Figures? Figures, string? Failure)
     /// <summary>Ours to the reference's.</summary>
     public double? Ratio => Ours / Reference.In(Work.Unit);
 
-    /// <summary>Null where there is nothing to compare.</summary>
+    /// <summary>Null if there is nothing to compare.</summary>
     public bool? IsGoalMet =>
         Ours is null || Work.Goal.In(Work.Unit) is null
             ? null

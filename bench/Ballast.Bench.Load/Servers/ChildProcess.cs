@@ -41,7 +41,7 @@ internal sealed partial class ChildProcess
 
     public string LogTail() => string.Join('\n', File.ReadLines(_logFile).TakeLast(15));
 
-    /// <summary>SIGTERM, and SIGKILL where that does not end it in time.</summary>
+    /// <summary>SIGTERM, and SIGKILL if that does not end it in time.</summary>
     public async Task StopAsync(TimeSpan grace)
     {
         if (!_process.HasExited)

@@ -15,8 +15,7 @@ namespace Ballast.Bench.Load.Servers;
 
 /// <summary>
 /// One API server and one etcd on a loopback address of their own, with the files and flags that a control-plane host has. Disposing ends
-/// them and removes
-/// their folder.
+/// them and removes their folder.
 /// </summary>
 internal sealed class StandaloneServer : IAsyncDisposable
 {
@@ -75,7 +74,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
 
     /// <param name="program">The <c>ballast</c> program.</param>
     /// <param name="kubeApiServer">The API server to measure instead of the program's own; null for that.</param>
-    /// <param name="cancel">Ends the wait; what was started is ended too.</param>
+    /// <param name="cancel">Cancels the wait; what was started is ended too.</param>
     public static async Task<StandaloneServer> StartAsync(string program, string? kubeApiServer, CancellationToken cancel)
     {
         var server = new StandaloneServer(program);
@@ -133,8 +132,9 @@ internal sealed class StandaloneServer : IAsyncDisposable
         };
     }
 
-    /// <param name="program">A file. The program of this project takes the component's name as its first argument; others are that
-    /// component.</param>
+    /// <param name="program">
+    /// A file. The program of this project takes the component's name as its first argument; others are that component.
+    /// </param>
     /// <param name="command">As a static pod has it: the component's name, then its flags.</param>
     private void Start(string program, IReadOnlyList<string> command) =>
         _children.Add(

@@ -38,7 +38,7 @@ internal static class BoundPods
                         See(JsonNode.Parse(line)?["object"]);
                 if (bound.Count == count)
                     return;
-                // The server cuts off who reads too slowly, as this process may on a busy machine: the list has what was missed.
+                // The server cuts off slow readers, which this process may be on a busy machine: the list has what was missed.
                 list = await bench.Connections[0].GetObjectAsync(pods, patience.Token);
                 foreach (var pod in list["items"]!.AsArray())
                     See(pod);

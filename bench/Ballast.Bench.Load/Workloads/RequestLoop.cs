@@ -14,14 +14,14 @@ internal static class RequestLoop
     public static Task<Figures> CountAsync(Bench bench, int count, BenchRequest request, CancellationToken cancel) =>
         MeasureAsync(bench, index => index < count, request, cancel);
 
-    /// <summary>Sends for a while that does not count, then for the time that is asked for.</summary>
+    /// <summary>Warms up, then measures for the requested duration.</summary>
     public static async Task<Figures> ForAWhileAsync(Bench bench, BenchRequest request, CancellationToken cancel)
     {
         await WarmUpAsync(bench, request, cancel);
         return await ForAsync(bench, bench.Options.Duration, request, cancel);
     }
 
-    /// <summary>Sends for a while that does not count.</summary>
+    /// <summary>Sends unmeasured requests for a while.</summary>
     public static Task WarmUpAsync(Bench bench, BenchRequest request, CancellationToken cancel) =>
         ForAsync(bench, bench.Options.WarmUp, request, cancel);
 

@@ -5,9 +5,8 @@ using Ballast.Bench.Load.Api;
 namespace Ballast.Bench.Load.Workloads;
 
 /// <summary>
-/// From the creation of the first of many pods until each has a node, as upstream's <c>scheduler_perf</c> measures it. Needs a
-/// scheduler, and
-/// a controller manager for the nodes.
+/// From the creation of the first of many pods until each has a node, as upstream's <c>scheduler_perf</c> measures it. Needs a scheduler,
+/// and a controller manager for the nodes.
 /// </summary>
 /// <param name="work">What is measured.</param>
 /// <param name="podsANode">How many pods there are for each node.</param>
@@ -101,7 +100,7 @@ internal class SchedulingWorkload(Work work, double podsANode, Func<Bench, int, 
         var pod = new JsonObject
         {
             ["nodeSelector"] = HollowNodes.SelectorOf(bench),
-            // Nobody runs on these nodes who could end a pod.
+            // These nodes have no kubelet to terminate a pod.
             ["terminationGracePeriodSeconds"] = 0,
             ["containers"] = new JsonArray(
                 new JsonObject

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Ballast.Bench.Load.Workloads;
 
-/// <summary>Makes a cluster of three control planes and two workers in a folder of its own, as a user does, and ends it again.</summary>
+/// <summary>Creates a cluster of three control planes and two workers in a folder of its own, as a user does, and ends it again.</summary>
 /// <param name="program">The built program.</param>
 internal sealed class UpWorkload(string program) : IWorkload
 {

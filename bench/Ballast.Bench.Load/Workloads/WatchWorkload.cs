@@ -8,8 +8,7 @@ namespace Ballast.Bench.Load.Workloads;
 
 /// <summary>
 /// Many watchers of one namespace, and writes that carry the time they were sent. An event's latency is from there to the watcher that read
-/// it. The writes are in
-/// the CPU figure too, shared out over the events they made.
+/// it. The writes are in the CPU figure too, shared out over the events they made.
 /// </summary>
 internal sealed class WatchWorkload : IWorkload
 {

@@ -3,7 +3,7 @@ namespace Ballast.Bench.Load.Workloads;
 /// <summary>Figures of one piece of work; what does not apply to it is null.</summary>
 internal sealed record Figures
 {
-    /// <summary>The servers' own processor time an operation, in milliseconds.</summary>
+    /// <summary>Server CPU time per operation, in milliseconds.</summary>
     public double? CpuMilliseconds { get; init; }
 
     public double? PerSecond { get; init; }
@@ -17,7 +17,7 @@ internal sealed record Figures
 
     public double? MebiBytes { get; init; }
 
-    /// <summary>The figure that the goal is about, by its unit: processor time spent, memory held, or time taken.</summary>
+    /// <summary>The figure that the goal is about, by its unit: CPU time spent, memory held, or time taken.</summary>
     public double? In(string unit) =>
         unit switch
         {
@@ -28,7 +28,7 @@ internal sealed record Figures
         };
 }
 
-/// <summary>A piece of work, what the reference implementation needs for it, and what we want to need.</summary>
+/// <summary>A workload, the reference implementation's result, and our target.</summary>
 /// <param name="Key">For <c>--only</c>.</param>
 /// <param name="Title">For people.</param>
 /// <param name="Unit">Of the main figure.</param>

@@ -8,7 +8,7 @@ namespace Ballast.Bench.Micro.Scheduling;
 
 /// <summary>
 /// The API as a scheduler sees it, with a cluster of nodes and pods, at next to no cost: bindings and deletions happen at once, and the
-/// watch of pods tells of them.
+/// watch of pods reports them.
 /// </summary>
 internal sealed class ClusterApi : HttpMessageHandler
 {
@@ -30,7 +30,7 @@ internal sealed class ClusterApi : HttpMessageHandler
             _pods[$"pod-{i}"] = new($"pod-{i}", work.Spec, work.Priority);
     }
 
-    /// <summary>Ends when every pod has a node.</summary>
+    /// <summary>Completes when every pod has a node.</summary>
     public Task AllBound => _bound.Task;
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

@@ -3,7 +3,7 @@ namespace Ballast.Bench.Micro.Scheduling;
 /// <summary>A cluster and the pods to be placed there, after upstream's <c>scheduler_perf</c>.</summary>
 /// <param name="Key">For the command line.</param>
 /// <param name="Title">For people.</param>
-/// <param name="Threshold">Pods a second that upstream wants of itself.</param>
+/// <param name="Threshold">Upstream's own threshold, in pods per second.</param>
 /// <param name="Pods">How many are measured.</param>
 /// <param name="Spec">What their spec has beside their container, as JSON fields.</param>
 internal sealed record SchedulingCase(string Key, string Title, int Threshold, int Pods, string Spec = "")
