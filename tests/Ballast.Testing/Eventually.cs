@@ -3,13 +3,14 @@ using Xunit;
 
 namespace Ballast.Testing;
 
-/// <summary>Waits for what other threads bring about, with a deadline.</summary>
+/// <summary>Polls for a condition, with a deadline.</summary>
 public static class Eventually
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    /// <summary>Ends when <paramref name="holds"/> gives true; fails the test where it does not within 20 s, or
-    /// <paramref name="patience"/>.</summary>
+    /// <summary>
+    /// Completes when <paramref name="holds"/> gives true; fails the test if it does not within 20 s, or <paramref name="patience"/>.
+    /// </summary>
     public static Task TrueAsync(Func<bool> holds, string what = "the condition", TimeSpan? patience = null) =>
         TrueAsync(() => Task.FromResult(holds()), what, patience);
 

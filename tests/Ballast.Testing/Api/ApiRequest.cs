@@ -14,7 +14,7 @@ internal sealed record ApiRequest(
 {
     public bool IsWatch => Query["watch"] is "true" or "1";
 
-    /// <summary>Null where the path is no resource's.</summary>
+    /// <summary>Null if the path is no resource's.</summary>
     public static ApiRequest? Parse(Uri uri)
     {
         var parts = uri.AbsolutePath.Split('/', StringSplitOptions.RemoveEmptyEntries).Select(Uri.UnescapeDataString).ToArray();

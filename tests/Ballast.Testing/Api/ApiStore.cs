@@ -42,8 +42,10 @@ internal sealed class ApiStore(TimeProvider time)
         _changes.Clear();
     }
 
-    /// <returns>Puts back what there is now: objects have the versions they had, the store's goes on beyond all there were, and history is
-    /// forgotten.</returns>
+    /// <returns>
+    /// An action that restores the current state: objects keep their versions, the store's version jumps past all earlier ones,
+    /// and history is dropped.
+    /// </returns>
     public Action Snapshot()
     {
         var saved = _objects.ToDictionary(o => o.Key, o => (JsonObject)o.Value.DeepClone());

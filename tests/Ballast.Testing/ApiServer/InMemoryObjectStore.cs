@@ -7,8 +7,10 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.Testing.ApiServer;
 
-/// <summary>The object store's contract in a dictionary, for tests of what stands on it. Keeps no history: an exact or old version is
-/// refused as compacted.</summary>
+/// <summary>
+/// The object store's contract in a dictionary, for tests of what stands on it. Keeps no history: an exact or old version is
+/// refused as compacted.
+/// </summary>
 public sealed class InMemoryObjectStore : IObjectStore
 {
     private readonly Lock _lock = new();

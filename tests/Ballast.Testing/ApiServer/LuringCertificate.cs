@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Ballast.Testing.ApiServer;
 
 /// <summary>
-/// A certificate by nobody's CA, that says where its issuer and its revocation list can be fetched: from here. Counts who comes.
+/// A certificate from an untrusted CA whose issuer and revocation list URLs point to a local listener, which counts connections.
 /// </summary>
 public sealed class LuringCertificate : IDisposable
 {

@@ -16,8 +16,7 @@ namespace Ballast.Testing.ApiServer;
 
 /// <summary>
 /// An API server in this process, on a free port, in front of a real etcd; with clients for it and a kubeconfig for the real kubectl.
-/// Disposing stops it and removes
-/// its files; etcd is the caller's.
+/// Disposing stops it and removes its files; etcd is the caller's.
 /// </summary>
 public sealed class TestApiServer : IAsyncDisposable
 {

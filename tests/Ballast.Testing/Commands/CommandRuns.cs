@@ -5,7 +5,7 @@ namespace Ballast.Testing.Commands;
 /// <summary>What a command printed, and how it ended.</summary>
 public sealed record CommandResult(int ExitCode, string Output, string Error);
 
-/// <summary>Runs programs to their end.</summary>
+/// <summary>Runs programs to completion.</summary>
 public static class CommandRuns
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -15,7 +15,7 @@ public static class CommandRuns
         /// <param name="input">What it reads; null for nothing.</param>
         /// <param name="patience">How long it may take; null for a minute.</param>
         /// <param name="cancel">Ends it.</param>
-        /// <exception cref="TimeoutException">It took longer, and was ended.</exception>
+        /// <exception cref="TimeoutException">It timed out and was killed.</exception>
         public async Task<CommandResult> RunAsync(string? input = null, TimeSpan? patience = null, CancellationToken cancel = default)
         {
             (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (true, true, true);
@@ -39,7 +39,7 @@ public static class CommandRuns
             }
         }
 
-        /// <summary>Runs it to a good end, and returns what it printed.</summary>
+        /// <summary>Runs it, requires success, and returns its output.</summary>
         public async Task<string> SucceedAsync(string? input = null, TimeSpan? patience = null, CancellationToken cancel = default)
         {
             var result = await start.RunAsync(input, patience, cancel);

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Ballast.Testing.Etcd;
 
-/// <summary>One etcd process that a test may hurt.</summary>
+/// <summary>One etcd process that a test may stop, kill or pause.</summary>
 public sealed class EtcdTestMember
 {
     private const string Executable = "/usr/bin/etcd";

@@ -5,7 +5,10 @@ using System.Text.RegularExpressions;
 
 namespace Ballast.Testing.Etcd;
 
-/// <summary>The network between etcd members. It can lose what one says to another and still carry all else, also the way back.</summary>
+/// <summary>
+/// The network between etcd members. It can drop traffic from one member to another while carrying everything else, including
+/// the reverse direction.
+/// </summary>
 public sealed partial class PeerNetwork : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<(string From, string To), bool> _silent = new();
@@ -17,7 +20,7 @@ public sealed partial class PeerNetwork : IAsyncDisposable
     /// <summary>All hear each other again.</summary>
     public void Mend() => _silent.Clear();
 
-    /// <summary>Puts itself before a member's peer address, and returns the one that the others are to be told.</summary>
+    /// <summary>Proxies a member's peer address, and returns the address to advertise.</summary>
     internal Uri Before(Uri member)
     {
         _gates.Add(new(this, member));

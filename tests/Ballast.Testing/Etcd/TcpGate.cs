@@ -3,15 +3,17 @@ using System.Net.Sockets;
 
 namespace Ballast.Testing.Etcd;
 
-/// <summary>A network path to one address that a test can cut, so that connections through it break and new ones are closed at once, or
-/// hold up in one direction.</summary>
+/// <summary>
+/// A network path to one address that a test can cut, so that connections through it break and new ones are closed at once, or hold
+/// up in one direction.
+/// </summary>
 public class TcpGate : IAsyncDisposable
 {
     private readonly Uri _target;
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _stop = new();
 
-    /// <summary>Cancelled when the path is cut; another one after it was mended.</summary>
+    /// <summary>Cancelled when the path is cut; another one after it was repaired.</summary>
     private volatile CancellationTokenSource _path = new();
     private readonly Task _accepting;
     private volatile bool _holdsRequests;
@@ -30,10 +32,10 @@ public class TcpGate : IAsyncDisposable
 
     public void Cut() => _path.Cancel();
 
-    /// <summary>What clients send does not arrive, until it is mended; what is held when the path is cut never does.</summary>
+    /// <summary>What clients send does not arrive, until it is repaired; what is held when the path is cut never does.</summary>
     public void HoldRequests() => _holdsRequests = true;
 
-    /// <summary>What clients are answered does not arrive, until it is mended; what is held when the path is cut never does.</summary>
+    /// <summary>What clients are answered does not arrive, until it is repaired; what is held when the path is cut never does.</summary>
     public void HoldAnswers() => _holdsAnswers = true;
 
     public void Mend()
@@ -56,7 +58,7 @@ public class TcpGate : IAsyncDisposable
         }
         catch (Exception) when (_stop.IsCancellationRequested)
         {
-            // disposed of
+            // disposed
         }
     }
 

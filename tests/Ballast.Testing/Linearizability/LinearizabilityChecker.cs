@@ -8,7 +8,7 @@ public sealed record Violation(string Reason, IReadOnlyList<Operation> Window)
 }
 
 /// <summary>
-/// Says whether clients saw an object as one server would show it that does one thing at a time, each between its request and its answer.
+/// Checks that an object's history is linearizable: each operation appears to take effect atomically between its request and its response.
 /// </summary>
 public static class LinearizabilityChecker
 {
@@ -16,7 +16,7 @@ public static class LinearizabilityChecker
 
     /// <param name="history">All operations on one object, which did not exist before.</param>
     /// <param name="patience">How many steps the search may remember. A history that it gives up on is a violation, too.</param>
-    /// <returns>Null where an order explains every answer.</returns>
+    /// <returns>Null if an order explains every answer.</returns>
     public static Violation? Check(IEnumerable<Operation> history, int patience = Patience)
     {
         Operation[] operations = [.. history.Where(o => o.TellsSomething).OrderBy(o => o.Start)];
@@ -28,7 +28,9 @@ public static class LinearizabilityChecker
         };
     }
 
-    /// <summary>Ends with the first answer that cannot be, starts as late as shows that, and leaves out what does not matter.</summary>
+    /// <summary>
+    /// Minimizes a violation: ends at the first impossible response, starts as late as possible, and drops irrelevant operations.
+    /// </summary>
     private static IReadOnlyList<Operation> Smallest(Operation[] operations, int patience)
     {
         TimeSpan[] ends = [.. operations.Where(o => o.Answer is not null).Select(o => o.End).Order()];
@@ -41,7 +43,7 @@ public static class LinearizabilityChecker
             var first = First(ends.Length, i => !IsUnexplained(Since(window, ends[i]), start)) - 1;
             window = Since(window, ends[first]);
         }
-        // A read or a refusal changes nothing: where the rest is unexplained without it, it is so with it.
+        // A read or a refusal changes nothing: if the rest is unexplained without it, it is so with it.
         foreach (var idle in window.Where(ChangesNothing).ToArray())
         {
             Operation[] rest = [.. window.Where(o => !ReferenceEquals(o, idle))];
@@ -64,7 +66,7 @@ public static class LinearizabilityChecker
     private static Operation[] Since(Operation[] operations, TimeSpan start) =>
         [.. operations.Where(o => o.Answer is null || o.End >= start)];
 
-    /// <summary>The first number that has a property which all following ones have, too; <paramref name="count"/> where none has.</summary>
+    /// <summary>The first number that has a property which all following ones have, too; <paramref name="count"/> if none has.</summary>
     private static int First(int count, Func<int, bool> has)
     {
         var low = 0;

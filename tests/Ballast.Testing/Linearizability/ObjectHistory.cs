@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Ballast.Testing.Linearizability;
 
-/// <summary>Writes down what clients ask and hear of several objects, each of which is a history of its own.</summary>
+/// <summary>Records client requests and responses, with a separate history for each object.</summary>
 public sealed class ObjectHistory
 {
     private readonly ConcurrentDictionary<string, ConcurrentQueue<Operation>> _objects = new();
@@ -11,7 +11,7 @@ public sealed class ObjectHistory
 
     public int Count => _objects.Values.Sum(o => o.Count);
 
-    /// <summary>Sends a request and notes it, also where <paramref name="send"/> gives no answer.</summary>
+    /// <summary>Sends a request and notes it, even if <paramref name="send"/> gives no answer.</summary>
     public async Task<Answer?> RecordAsync(string name, string client, string server, ObjectRequest request, Func<Task<Answer?>> send)
     {
         var start = Stopwatch.GetElapsedTime(_started);

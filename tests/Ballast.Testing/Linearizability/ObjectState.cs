@@ -16,7 +16,7 @@ internal sealed record ObjectState
 
     public bool IsKnown { get; private init; }
 
-    /// <summary>Null where it does not exist.</summary>
+    /// <summary>Null if it does not exist.</summary>
     public SeenObject? Object { get; private init; }
 
     /// <summary>The highest resourceVersion so far.</summary>
@@ -26,7 +26,7 @@ internal sealed record ObjectState
     private ImmutableHashSet<string> Gone { get; init; } = [];
 
     /// <summary>The state after an operation.</summary>
-    /// <returns>Null where it cannot have had its answer here, or, without an answer, would have changed nothing.</returns>
+    /// <returns>Null if it cannot have had its answer here, or, without an answer, would have changed nothing.</returns>
     public ObjectState? After(Operation operation)
     {
         if (!IsKnown)

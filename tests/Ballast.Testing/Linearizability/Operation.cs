@@ -54,7 +54,7 @@ public sealed record SeenObject(long Version, string Uid, string Value, bool Fin
 }
 
 /// <summary>What a server said.</summary>
-/// <param name="Code">200, 201, 404 or 409; 429 or 503 where nothing was done.</param>
+/// <param name="Code">200, 201, 404 or 409; 429 or 503 if nothing was done.</param>
 /// <param name="Object">The object in the answer, if there was one.</param>
 /// <param name="Uid">Of an object that is gone: all that the answer to its deletion tells of it.</param>
 public sealed record Answer(int Code, SeenObject? Object = null, string Uid = "")
@@ -66,9 +66,9 @@ public sealed record Answer(int Code, SeenObject? Object = null, string Uid = ""
 /// <param name="Client">Who asked.</param>
 /// <param name="Server">Who was asked.</param>
 /// <param name="Request">What for.</param>
-/// <param name="Answer">Null where nobody knows the outcome: it may take effect at any time after the start, or never.</param>
+/// <param name="Answer">Null if nobody knows the outcome: it may take effect at any time after the start, or never.</param>
 /// <param name="Start">When it was sent.</param>
-/// <param name="End">When it was answered; without meaning where it was not.</param>
+/// <param name="End">When it was answered; without meaning if it was not.</param>
 public sealed record Operation(string Client, string Server, ObjectRequest Request, Answer? Answer, TimeSpan Start, TimeSpan End)
 {
     /// <summary>False for what was refused, and for a read without an answer.</summary>

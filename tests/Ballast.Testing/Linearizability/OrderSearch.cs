@@ -14,10 +14,9 @@ internal enum Verdict
 
 /// <summary>
 /// Looks for an order of operations that explains all answers, and in which none comes before one that had ended when it started. It is the
-/// algorithm of Wing and Gong with Lowe's memory: operations are taken out of the history one after another, each from those that no
+/// algorithm of Wing and Gong with Lowe's memoization: operations are taken out of the history one after another, each from those that no
 /// remaining one precedes. A choice that leads nowhere is undone, and no set of operations that leaves the same object is tried twice. What
-/// has no
-/// answer is left for last: most histories need little of it, and each one doubles what there is to try.
+/// has no answer is left for last: most histories need little of it, and each one doubles what there is to try.
 /// </summary>
 internal sealed class OrderSearch
 {

@@ -74,7 +74,7 @@ public sealed partial class S3Server : IAsyncDisposable
         throw new InvalidOperationException($"the S3 server did not start: {await process.StandardError.ReadToEndAsync(limit.Token)}");
     }
 
-    /// <summary>Installs it where it is missing.</summary>
+    /// <summary>Installs it if it is missing.</summary>
     private static async Task<string> ProgramAsync()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
