@@ -10,7 +10,7 @@ public static class KubeApiServerCommand
     public static Command Create() =>
         ComponentCommand.Create(
             "kube-apiserver",
-            "Serves the Kubernetes API: validates and stores the cluster's objects in etcd, and tells clients of their changes.",
+            "Serves the Kubernetes API: validates and stores the cluster's objects in etcd, and notifies clients of changes.",
             flags =>
             {
                 var settings = new ApiServerFlags(flags);

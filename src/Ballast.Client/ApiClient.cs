@@ -89,7 +89,7 @@ public sealed class ApiClient : Kubernetes
         static KindOf()
         {
             var entity = (KubernetesEntityAttribute?)Attribute.GetCustomAttribute(typeof(T), typeof(KubernetesEntityAttribute))
-                ?? throw new InvalidOperationException($"{typeof(T)} is no kind of the Kubernetes API");
+                ?? throw new InvalidOperationException($"{typeof(T)} is not a Kubernetes API kind");
             Kind = new(entity.Group, entity.ApiVersion, entity.Kind);
             // The package does not know the plural of a kind that shares its name with a nested type of another kind (ResourceClaim).
             var plural = string.IsNullOrEmpty(entity.PluralName) ? entity.Kind.ToLowerInvariant() + "s" : entity.PluralName;

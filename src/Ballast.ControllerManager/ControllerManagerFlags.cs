@@ -74,7 +74,7 @@ internal sealed class ControllerManagerFlags
         TlsCertificate = flags.String(
             "tls-cert-file",
             "",
-            "File containing the default x509 Certificate for HTTPS. If not given, a self-signed one is made in memory."
+            "File containing the default x509 Certificate for HTTPS. If not given, a self-signed one is generated in memory."
         );
         TlsKey = flags.String("tls-private-key-file", "", "File containing the default x509 private key matching --tls-cert-file.");
         LeaderElection = new LeaderElectionFlags(flags, "kube-controller-manager");

@@ -9,7 +9,7 @@ public static class KubeControllerManagerCommand
     public static Command Create() =>
         ComponentCommand.Create(
             "kube-controller-manager",
-            "Runs the control loops that bring the cluster's state to the one asked for.",
+            "Runs the control loops that move the cluster towards its desired state.",
             flags =>
             {
                 var declared = new ControllerManagerFlags(flags);

@@ -25,7 +25,7 @@ public static class LoadBalancerCommand
                 "",
                 "The CA that the API servers' certificates are checked against; the kubeconfig's by default."
             );
-            var stateFile = flags.String("state-file", "", "Where the list of API servers is remembered over a restart.");
+            var stateFile = flags.String("state-file", "", "Where the list of API servers is saved across restarts.");
             var statusBindAddress = flags.String(
                 "status-bind-address",
                 "",
@@ -39,7 +39,7 @@ public static class LoadBalancerCommand
             var drainTimeout = flags.Duration(
                 "drain-timeout",
                 TimeSpan.FromSeconds(15),
-                "How long connections may go on at an API server that drains, and here on shutdown."
+                "How long connections stay open when an API server drains or the balancer shuts down."
             );
             return async (context, cancel) =>
             {

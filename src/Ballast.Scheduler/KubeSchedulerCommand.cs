@@ -24,7 +24,7 @@ public static class KubeSchedulerCommand
             var certificate = flags.String(
                 "tls-cert-file",
                 "",
-                "File containing the x509 certificate for HTTPS; a self-signed one is made when it is not given."
+                "File containing the x509 certificate for HTTPS; a self-signed one is generated if not given."
             );
             var key = flags.String("tls-private-key-file", "", "File containing the x509 private key matching --tls-cert-file.");
             var clientCa = flags.String("client-ca-file", "", "Clients with a certificate signed by this CA may read /metrics.");

@@ -103,7 +103,7 @@ internal sealed class ConfigurationNode(string file, string path, YamlMappingNod
             throw Wrong(
                 name,
                 nearest is null
-                    ? $"is not supported; supported are {string.Join(", ", _known.Order(StringComparer.Ordinal))}"
+                    ? $"is not supported; choose from {string.Join(", ", _known.Order(StringComparer.Ordinal))}"
                     : $"is not a field, did you mean {PathOf(nearest)}?",
                 key
             );

@@ -36,7 +36,7 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
         launcher.WaitForExit();
         return launcher.ExitCode == 0
             ? true
-            : throw new InvalidOperationException($"setsid ended with {launcher.ExitCode} while starting {script}");
+            : throw new InvalidOperationException($"setsid exited with {launcher.ExitCode} while starting {script}");
     }
 
     /// <summary>Does it run with this very command?</summary>

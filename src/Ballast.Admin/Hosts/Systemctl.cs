@@ -9,7 +9,7 @@ internal static class Systemctl
     public static void MustRun(params string[] arguments)
     {
         if (Run(arguments) is var code and not 0)
-            throw new IOException($"systemctl {string.Join(' ', arguments)} ended with {code}");
+            throw new IOException($"systemctl {string.Join(' ', arguments)} exited with {code}");
     }
 
     /// <returns>Its exit code.</returns>

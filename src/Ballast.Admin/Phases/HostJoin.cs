@@ -75,7 +75,7 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
             return;
         var sentence =
             $"this host's clock is {ahead.Duration().TotalSeconds:0} s {(ahead > TimeSpan.Zero ? "behind" : "ahead of")} the cluster's: "
-            + "certificates and leases would be judged wrongly";
+            + "certificate and lease checks would be unreliable";
         if (!settings.IgnorePreflightErrors.Any(e => e is "Clock" or "all"))
             throw new ClusterException($"[Clock] {sentence}") { Hint = "set it, and keep it in sync with chrony or systemd-timesyncd" };
         steps.Warn($"[Clock] {sentence}");

@@ -172,7 +172,7 @@ internal sealed class ApiServerFlags
         _minRequestTimeout = flags.Int(
             "min-request-timeout",
             1800,
-            "The minimum number of seconds a watch is kept open that brings no timeout of its own."
+            "The minimum number of seconds to keep a watch open if it sets no timeout of its own."
         );
         _maxInFlight = flags.Int(
             "max-requests-inflight",
@@ -202,7 +202,7 @@ internal sealed class ApiServerFlags
         flags.Accepted("proxy-client-key-file", "there is no aggregation layer that would use it.");
         flags.Accepted("profiling", "there is no profiler on the serving port.");
         flags.Accepted("feature-gates", "no feature is behind a gate.");
-        flags.Accepted("runtime-config", "every version is served that is built in.");
+        flags.Accepted("runtime-config", "every built-in version is served.");
         flags.Accepted("storage-backend", "etcd3 is the only one.");
         flags.Accepted("storage-media-type", "objects are stored as JSON.");
         flags.Accepted("watch-cache", "every resource has one.");
@@ -210,8 +210,8 @@ internal sealed class ApiServerFlags
         flags.Accepted("enable-aggregator-routing", "there is no aggregation layer.");
         flags.Accepted("endpoint-reconciler-type", "it is lease.");
         flags.Accepted("apiserver-count", "leases count the servers.");
-        flags.Accepted("kubelet-https", "kubelets are only spoken to over HTTPS.");
-        flags.Accepted("cert-dir", "without --tls-cert-file a certificate is made in memory.");
+        flags.Accepted("kubelet-https", "kubelet connections always use HTTPS.");
+        flags.Accepted("cert-dir", "without --tls-cert-file a certificate is generated in memory.");
         flags.Accepted("enable-priority-and-fairness", "requests are limited by the in-flight flags.");
     }
 

@@ -64,7 +64,7 @@ internal sealed partial class EtcdDatabaseFile(string path)
     private static long Main(ReadOnlyMemory<byte> revision) =>
         revision.Length >= RevisionBytes
             ? BinaryPrimitives.ReadInt64BigEndian(revision.Span)
-            : throw new InvalidDataException("a key of the database is no revision");
+            : throw new InvalidDataException("a database key is not a revision");
 
     /// <summary>Without a lock, which the runtime would take: a member holds one as long as it runs.</summary>
     private SafeFileHandle OpenToRead()

@@ -105,7 +105,7 @@ public static class BackupControllerCommand
         catch (IOException busy)
         {
             // Its scratch servers are just ending; the next start finds what they leave.
-            logger.LogInformation("Not everything that was left in {Folder} could be removed: {Reason}", scratch, busy.Message);
+            logger.LogInformation("Failed to remove some leftover files in {Folder}: {Reason}", scratch, busy.Message);
         }
     }
 
@@ -143,7 +143,7 @@ public static class BackupControllerCommand
             flags.String(
                 "etcd-prefix",
                 ControlPlaneManifests.DefaultEtcdPrefix,
-                "The prefix of all resource paths in etcd, as the API server has it."
+                "The prefix of all resource paths in etcd, as set on the API server."
             );
 
         public Flag<int> Keep { get; } = flags.Int("keep", 28, "How many backups to keep, besides the last proven one.");

@@ -35,12 +35,12 @@ public static class Parts
             catch (Exception e) when (stop.IsCancellationRequested)
             {
                 if (e is not OperationCanceledException)
-                    logger.LogInformation("{Part} failed while it stopped: {Message}", part.Name, e.ApiMessage);
+                    logger.LogInformation("{Part} failed while stopping: {Message}", part.Name, e.ApiMessage);
             }
             catch (Exception e)
             {
                 if (Interlocked.CompareExchange(ref failure, ExceptionDispatchInfo.Capture(e), null) is null)
-                    logger.LogCritical(e, "{Part} failed, and ends what runs beside it", part.Name);
+                    logger.LogCritical(e, "{Part} failed, stopping the other parts", part.Name);
                 await stop.CancelAsync();
             }
         }

@@ -68,7 +68,7 @@ public sealed class Informer<T> : IInformer
     public void AddHandler(Action<T>? added = null, Action<T, T>? updated = null, Action<T>? deleted = null)
     {
         if (_started)
-            throw new InvalidOperationException($"the {typeof(T).Name} informer runs already: add handlers before it starts");
+            throw new InvalidOperationException($"the {typeof(T).Name} informer is already running: add handlers before it starts");
         _handlers.Add(new(added, updated, deleted));
     }
 

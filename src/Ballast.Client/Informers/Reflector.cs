@@ -63,7 +63,7 @@ internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, Ti
             }
             catch (WatchExpiredException e)
             {
-                logger.LogInformation("Watch of {Resource} cannot go on ({Message}): listing again", client.Resource, e.Message);
+                logger.LogInformation("Watch of {Resource} cannot resume ({Message}): relisting", client.Resource, e.Message);
                 version = null;
                 await Task.Delay(_backoff.Next(), time, cancel);
             }
@@ -79,7 +79,7 @@ internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, Ti
                 )
             {
                 // A JSON error is a line cut short by a dying server; the version reached so far is good.
-                logger.LogInformation("List or watch of {Resource} broke off, trying again: {Message}", client.Resource, e.ApiMessage);
+                logger.LogInformation("List or watch of {Resource} was interrupted, retrying: {Message}", client.Resource, e.ApiMessage);
                 await Task.Delay(_backoff.Next(), time, cancel);
             }
             catch (Exception e) when (!cancel.IsCancellationRequested)

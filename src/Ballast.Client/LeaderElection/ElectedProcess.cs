@@ -90,7 +90,7 @@ public sealed class ElectedProcess : IAsyncDisposable
             case LeadershipEnd.Stopped:
                 return 0;
             case LeadershipEnd.StillActing:
-                _logger.LogCritical("leaderelection lost, and the work goes on: ending the process");
+                _logger.LogCritical("leaderelection lost, and the work has not stopped: exiting");
                 Exit(1);
                 return 1;
             default:

@@ -360,7 +360,7 @@ public sealed class LeaderElector
         }
         catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException or OperationCanceledException)
         {
-            _logger.LogWarning("Failed to release lease {Lease}, it will run out: {Message}", _lock.Description, e.ApiMessage);
+            _logger.LogWarning("Failed to release lease {Lease}, it will expire: {Message}", _lock.Description, e.ApiMessage);
         }
     }
 

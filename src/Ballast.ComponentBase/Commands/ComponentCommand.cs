@@ -34,7 +34,7 @@ public static class ComponentCommand
     {
         var command = new Command(name, description);
         var flags = new FlagSet(command);
-        var verbosity = flags.Int("v", 2, "Log level verbosity; 4 and more shows debugging messages.");
+        var verbosity = flags.Int("v", 2, "Log level verbosity; 4 or higher shows debug messages.");
         var run = define(flags);
         command.SetAction(
             async (result, _) =>

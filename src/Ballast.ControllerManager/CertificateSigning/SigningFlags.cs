@@ -47,7 +47,7 @@ internal sealed class SigningFlags
                     2
                 );
             if (_duration.Value <= TimeSpan.Zero)
-                throw new UsageException("--cluster-signing-duration should be more than nothing", 2);
+                throw new UsageException("--cluster-signing-duration must be greater than 0", 2);
             return (all is null ? each : SigningOptions.With(all)) with { Duration = _duration.Value };
         }
     }

@@ -12,7 +12,7 @@ internal sealed class KubeletFlags(FlagSet flags)
 {
     private const string DefaultRoot = "/var/lib/kubelet";
 
-    private readonly Flag<string> _config = flags.String("config", "", "A KubeletConfiguration file; flags win over it.");
+    private readonly Flag<string> _config = flags.String("config", "", "A KubeletConfiguration file; flags override it.");
     private readonly Flag<string> _kubeconfig = flags.String(
         "kubeconfig",
         "",
@@ -21,22 +21,22 @@ internal sealed class KubeletFlags(FlagSet flags)
     private readonly Flag<string> _bootstrapKubeconfig = flags.String(
         "bootstrap-kubeconfig",
         "",
-        "Used to get a client certificate where --kubeconfig does not exist yet."
+        "Used to get a client certificate if --kubeconfig does not exist yet."
     );
     private readonly Flag<string> _hostname = flags.String("hostname-override", "", "The Node's name instead of the host's.");
     private readonly Flag<string> _nodeIP = flags.String("node-ip", "", "The Node's address.");
     private readonly Flag<string> _root = flags.String("root-dir", DefaultRoot, "Where the kubelet keeps its own files.");
-    private readonly Flag<string> _logs = flags.String("log-dir", "/var/log", "The folder below which, in pods, the containers' logs are.");
+    private readonly Flag<string> _logs = flags.String("log-dir", "/var/log", "Container logs are written to pods/ below this folder.");
     private readonly Flag<string> _manifests = flags.String("pod-manifest-path", "", "The folder of static pods' manifests.");
     private readonly Flag<TimeSpan> _fileCheck = flags.Duration(
         "file-check-frequency",
         TimeSpan.FromSeconds(20),
-        "How often the manifests are read without a sign of change."
+        "How often to reread the manifests if no change is detected."
     );
     private readonly Flag<bool> _rotate = flags.Bool(
         "rotate-certificates",
         false,
-        "Ask the API server for the next client certificate as the present one nears its end."
+        "Request a new client certificate from the API server before the current one expires."
     );
     private readonly Flag<bool> _register = flags.Bool("register-node", true, "Register the Node with the API server.");
     private readonly Flag<IReadOnlyList<string>> _taints = flags.StringSlice(
@@ -47,39 +47,35 @@ internal sealed class KubeletFlags(FlagSet flags)
     private readonly Flag<IReadOnlyDictionary<string, string>> _labels = flags.Map("node-labels", "Labels to register with.");
     private readonly Flag<IReadOnlyDictionary<string, string>> _capacity = flags.Map(
         "node-capacity",
-        "What the Node claims to have instead of what the machine has: cpu=4,memory=8Gi."
+        "The capacity to report instead of the machine's real capacity: cpu=4,memory=8Gi."
     );
-    private readonly Flag<int> _maxPods = flags.Int("max-pods", 110, "How many pods the Node takes.");
+    private readonly Flag<int> _maxPods = flags.Int("max-pods", 110, "The maximum number of pods.");
     private readonly Flag<string> _podCidr = flags.String("pod-cidr", "", "The range of this Node's pod addresses.");
     private readonly Flag<IReadOnlyList<string>> _clusterDns = flags.StringSlice(
         "cluster-dns",
         [],
         "The DNS servers of pods; without any, they use the machine's."
     );
-    private readonly Flag<string> _clusterDomain = flags.String("cluster-domain", "", "The domain of the cluster's names.");
-    private readonly Flag<string> _address = flags.String("address", "0.0.0.0", "Where the kubelet serves.");
+    private readonly Flag<string> _clusterDomain = flags.String("cluster-domain", "", "The cluster's DNS domain.");
+    private readonly Flag<string> _address = flags.String("address", "0.0.0.0", "The address to listen on.");
     private readonly Flag<int> _port = flags.Int("port", 10250, "The port of the kubelet's server.");
     private readonly Flag<int> _readOnlyPort = flags.Int(
         "read-only-port",
         0,
         "Must be 0: the kubelet answers authenticated requests only."
     );
-    private readonly Flag<string> _certificate = flags.String(
-        "tls-cert-file",
-        "",
-        "The serving certificate; one is made where none is given."
-    );
+    private readonly Flag<string> _certificate = flags.String("tls-cert-file", "", "The serving certificate; generated if none is given.");
     private readonly Flag<string> _key = flags.String("tls-private-key-file", "", "The serving certificate's key.");
-    private readonly Flag<string> _clientCA = flags.String("client-ca-file", "", "The CA of those who may ask the kubelet.");
+    private readonly Flag<string> _clientCA = flags.String("client-ca-file", "", "The CA to verify client certificates with.");
     private readonly Flag<string> _runtime = flags.String(
         "container-runtime-endpoint",
         "unix:///run/containerd/containerd.sock",
-        "What runs pods: a CRI socket, process:// or hollow://."
+        "The pod runtime: a CRI socket, process:// or hollow://."
     );
     private readonly Flag<string> _staticRuntime = flags.String(
         "static-pod-runtime-endpoint",
         "",
-        "What runs static pods, where it is another."
+        "The runtime for static pods, if different."
     );
     private readonly Flag<TimeSpan> _statusUpdate = flags.Duration(
         "node-status-update-frequency",

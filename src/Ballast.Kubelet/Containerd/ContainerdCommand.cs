@@ -13,7 +13,7 @@ public static partial class ContainerdCommand
         ComponentCommand.Create("containerd", "Runs Debian's containerd for a kubelet, with a configuration that pulls nothing.", flags =>
         {
             var root = flags.String("root", "/var/lib/containerd", "Where images and containers are kept.");
-            var state = flags.String("state", "/run/containerd", "Where running containers are kept track of.");
+            var state = flags.String("state", "/run/containerd", "Where the state of running containers is kept.");
             var address = flags.String("address", "/run/containerd/containerd.sock", "The path of its socket.");
             var network = flags.String("cni-conf-dir", "/etc/cni/net.d", "Where CNI configurations are.");
             var bridge = flags.String("bridge", "cni0", "The network bridge of this host's pods.");

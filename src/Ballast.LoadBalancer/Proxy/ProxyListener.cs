@@ -43,7 +43,7 @@ internal sealed class ProxyListener : IDisposable
     {
         await AcceptAsync(cancel);
         _socket.Dispose();
-        _log.LogInformation("Not accepting any more; {Connections} connections have {Drain} to end", Connections, drain);
+        _log.LogInformation("Stopped accepting; draining {Connections} connections for up to {Drain}", Connections, drain);
         Leave();
         _ = await Task.WhenAny(_idle.Task, Task.Delay(drain, _time, CancellationToken.None));
         await _cut.CancelAsync();

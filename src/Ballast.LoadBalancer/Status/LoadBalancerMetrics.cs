@@ -20,17 +20,17 @@ internal sealed class LoadBalancerMetrics
         _connections = metrics.CreateCounter("loadbalancer_connections_total", "Client connections served, by server.", "backend");
         _retries = metrics.CreateCounter(
             "loadbalancer_connection_retries_total",
-            "Attempts that failed at a server and were made again at another, by the server that failed.",
+            "Attempts that failed at a server and were retried at another, by the server that failed.",
             "backend"
         );
-        _rejected = metrics.CreateCounter("loadbalancer_rejected_connections_total", "Client connections that no server took.");
+        _rejected = metrics.CreateCounter("loadbalancer_rejected_connections_total", "Client connections that no server accepted.");
         _evictions = metrics.CreateCounter(
             "loadbalancer_backend_evictions_total",
             "Times a server's connections were closed because it hung, drained too long or left the list.",
             "backend"
         );
         _checks = metrics.CreateCounter("loadbalancer_health_checks_total", "Health checks, by server and outcome.", "backend", "result");
-        _bytes = metrics.CreateCounter("loadbalancer_bytes_total", "Bytes passed on: in is from clients, out is to clients.", "direction");
+        _bytes = metrics.CreateCounter("loadbalancer_bytes_total", "Bytes forwarded: in is from clients, out is to clients.", "direction");
         _opening = metrics.CreateHistogram(
             "loadbalancer_connection_open_duration_seconds",
             "From a client's connection until a server answered.",

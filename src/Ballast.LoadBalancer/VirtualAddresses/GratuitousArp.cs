@@ -92,7 +92,7 @@ internal sealed partial class GratuitousArp : IAnnouncements
             ? VirtualAddresses.Claim.Of(frame[21] == 1, frame[22..28])
             : null;
 
-    private static UsageException Failure() => new($"the neighbours cannot be told: {Marshal.GetLastPInvokeErrorMessage()}");
+    private static UsageException Failure() => new($"cannot announce the address: {Marshal.GetLastPInvokeErrorMessage()}");
 
     [LibraryImport("libc", EntryPoint = "socket", SetLastError = true)]
     private static partial int Socket(int family, int type, int protocol);

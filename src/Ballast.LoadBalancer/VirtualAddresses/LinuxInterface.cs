@@ -30,7 +30,7 @@ internal sealed class LinuxInterface : IInterface
         var hardware = link.GetPhysicalAddress().GetAddressBytes();
         if (hardware.Length != 6 || link.NetworkInterfaceType == NetworkInterfaceType.Loopback)
             throw new UsageException(
-                $"--interface={vip.Interface} is no Ethernet interface: nobody could be told that the address is there",
+                $"--interface={vip.Interface} is not an Ethernet interface, so the address cannot be announced on it",
                 2
             );
         (_vip, _hardware) = (vip, hardware);
@@ -109,7 +109,7 @@ internal sealed class LinuxInterface : IInterface
             ip.Kill();
             await ip.WaitForExitAsync(CancellationToken.None);
             cancel.ThrowIfCancellationRequested();
-            throw new TimeoutException($"ip did not end within {Patience.TotalSeconds:0} s");
+            throw new TimeoutException($"ip did not exit within {Patience.TotalSeconds:0} s");
         }
     }
 }

@@ -88,5 +88,5 @@ internal sealed class NeighborAdvertisement : IAnnouncements
             ? Claim.Of(packet[7] == 0, packet[26..])
             : null;
 
-    private static UsageException Failure(SocketException refused) => new($"the neighbours cannot be told: {refused.Message}");
+    private static UsageException Failure(SocketException refused) => new($"cannot announce the address: {refused.Message}");
 }

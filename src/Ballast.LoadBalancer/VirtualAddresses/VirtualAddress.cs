@@ -25,7 +25,7 @@ internal sealed record VirtualAddress(IPAddress Address, int PrefixLength, strin
             throw new UsageException($"--vip=\"{text}\" is not an address with its prefix, like 192.0.2.10/24 or 2001:db8::10/64", 2);
         if (address.IsIPv6LinkLocal || address.IsIPv6Multicast || address.IsIPv4MappedToIPv6)
             throw new UsageException(
-                $"--vip={text} is no address that clients elsewhere could use: give a global or a unique local one, like 2001:db8::10/64",
+                $"--vip={text} is not an address that remote clients can use: give a global or a unique local one, like 2001:db8::10/64",
                 2
             );
         return length > 32 && address.AddressFamily == AddressFamily.InterNetwork

@@ -17,11 +17,11 @@ public static class VirtualAddressCommand
             flags =>
             {
                 var vip = flags.String("vip", "", "The address that clients use, with its prefix: 192.0.2.10/24, or 2001:db8::10/64.");
-                var link = flags.String("interface", "", "The interface it is put on.");
+                var link = flags.String("interface", "", "The interface to add it to.");
                 var status = flags.String(
                     "load-balancer-status",
                     "127.0.0.1:8404",
-                    "ADDRESS:PORT where the load balancer on this host tells its status: only one that leads to an API server holds the "
+                    "ADDRESS:PORT where the load balancer on this host serves its status: only one that reaches an API server holds the "
                         + "address while there is one."
                 );
                 return async (context, cancel) =>

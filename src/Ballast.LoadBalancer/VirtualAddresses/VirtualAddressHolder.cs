@@ -97,7 +97,7 @@ internal sealed class VirtualAddressHolder(
             }
             catch (TimeoutException slow)
             {
-                log.LogWarning("{Address} could not be kept: {Reason}", vip, slow.Message);
+                log.LogWarning("{Address} could not be renewed: {Reason}", vip, slow.Message);
                 return;
             }
             if (_keptAt is null)
@@ -127,7 +127,7 @@ internal sealed class VirtualAddressHolder(
             }
             catch (TimeoutException slow)
             {
-                log.LogWarning("{Address} could not be taken away, trying again: {Reason}", vip, slow.Message);
+                log.LogWarning("{Address} could not be removed, retrying: {Reason}", vip, slow.Message);
             }
         }
     }

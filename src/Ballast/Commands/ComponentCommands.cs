@@ -11,12 +11,12 @@ internal static class ComponentCommands
     {
         var command = new Command(
             "component",
-            "Stop, kill, pause or resume one component. Its kubelet restarts one that has ended."
+            "Stop, kill, pause or resume one component. Its kubelet restarts it if it exits."
         ).WithExamples("ballast component kill kube-scheduler@control-plane-1");
         command.Subcommands.Add(Verb("stop", "Stop it gracefully (SIGTERM).", "is asked to stop", ComponentSignal.Stop));
         command.Subcommands.Add(Verb("kill", "Kill it (SIGKILL).", "is killed", ComponentSignal.Kill));
         command.Subcommands.Add(Verb("pause", "Freeze it (SIGSTOP).", "is frozen", ComponentSignal.Pause));
-        command.Subcommands.Add(Verb("resume", "Resume it (SIGCONT).", "goes on", ComponentSignal.Resume));
+        command.Subcommands.Add(Verb("resume", "Resume it (SIGCONT).", "is resumed", ComponentSignal.Resume));
         return command;
     }
 

@@ -55,10 +55,10 @@ internal static class ImageCommand
 
     private static Command Remove()
     {
-        var command = new Command("remove", "Remove an image. Containers that run go on.").WithExamples(
+        var command = new Command("remove", "Remove an image. Running containers are not affected.").WithExamples(
             "ballast image remove docker.io/library/app:1"
         );
-        var image = new Argument<string>("IMAGE") { Description = "Its whole name, as `ballast image list` prints it." };
+        var image = new Argument<string>("IMAGE") { Description = "Its full name, as `ballast image list` prints it." };
         var address = Address();
         command.Add(image);
         command.Add(address);

@@ -184,7 +184,7 @@ internal static class LbCommand
                 var paths = new HostPaths(Path.GetFullPath(result.GetValue(root)!));
                 if (!File.Exists(paths.Pki("ca.key")))
                     throw new ClusterException(
-                        $"{paths.Pki("ca.key")} is not there: only a host with the key of the cluster's CA can make credentials"
+                        $"{paths.Pki("ca.key")} is missing: only a host with the cluster's CA key can create credentials"
                     )
                     {
                         Hint = "run it on a control plane, and copy the file to the load balancer",

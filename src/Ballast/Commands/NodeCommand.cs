@@ -40,7 +40,7 @@ internal static class NodeCommand
             )
         );
         command.Subcommands.Add(
-            Verb("resume", "Resume a frozen host (SIGCONT).", "goes on", (hosts, host, _) => Do(() => hosts.Resume(host)))
+            Verb("resume", "Resume a frozen host (SIGCONT).", "is resumed", (hosts, host, _) => Do(() => hosts.Resume(host)))
         );
         command.Subcommands.Add(Partition());
         command.Subcommands.Add(Heal());

@@ -41,7 +41,7 @@ internal static class TokenCommand
         };
         var ttl = new Option<string>("--ttl")
         {
-            Description = "How long the token is valid; 0 for ever.",
+            Description = "How long the token is valid; 0 for no expiry.",
             DefaultValueFactory = _ => "24h",
             HelpName = "DURATION",
         };
@@ -75,7 +75,7 @@ internal static class TokenCommand
         OnCluster(command, async (client, result, cancel) =>
         {
             if (!GoDuration.TryParse(result.GetValue(ttl)!, out var lifetime) || lifetime < TimeSpan.Zero)
-                throw new ClusterException($"--ttl {result.GetValue(ttl)} is not a duration: write 24h, or 0 for ever", 2);
+                throw new ClusterException($"--ttl {result.GetValue(ttl)} is not a duration: write 24h, or 0 for no expiry", 2);
             var token = (result.GetValue(text) is { } given ? BootstrapToken.Parse(given) : BootstrapToken.Generate()) with
             {
                 Lifetime = lifetime,

@@ -46,7 +46,7 @@ internal static class UpCommand
         var network = new Option<string?>("--network")
         {
             Description =
-                "Whether each host is a network namespace of this machine, or a loopback address; namespaces where root may make them.",
+                "Whether each host is a network namespace of this machine, or a loopback address; namespaces if root can create them.",
         };
         network.AcceptOnlyFromAmong("namespaces", "loopback");
         var allowEven = new Option<bool>("--allow-even-etcd")

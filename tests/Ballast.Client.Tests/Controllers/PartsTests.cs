@@ -20,7 +20,7 @@ public sealed class PartsTests
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => run.WaitAsync(TimeSpan.FromSeconds(30), Cancel));
         Assert.Equal("a fault", failure.Message);
         Assert.True(_ended.Task.IsCompleted);
-        Assert.Equal(["Critical: broken failed, and ends what runs beside it"], _journal.Lines);
+        Assert.Equal(["Critical: broken failed, stopping the other parts"], _journal.Lines);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class PartsTests
                 })], _journal, stop.Token);
         await stop.CancelAsync();
         await run.WaitAsync(TimeSpan.FromSeconds(30), Cancel);
-        Assert.Equal(["Information: cut off failed while it stopped: not sent"], _journal.Lines);
+        Assert.Equal(["Information: cut off failed while stopping: not sent"], _journal.Lines);
     }
 
     [Fact]

@@ -112,7 +112,7 @@ public sealed class VirtualAddressHolderTests
     [Theory]
     [InlineData("192.0.2.10", "eth0", "with its prefix")]
     [InlineData("192.0.2.10/33", "eth0", "at most 32")]
-    [InlineData("fe80::1/64", "eth0", "no address that clients elsewhere could use")]
+    [InlineData("fe80::1/64", "eth0", "not an address that remote clients can use")]
     [InlineData("2001:db8::1/129", "eth0", "with its prefix")]
     [InlineData("192.0.2.10/24", "", "--interface is missing")]
     public void What_cannot_be_held_is_refused(string vip, string link, string words) =>

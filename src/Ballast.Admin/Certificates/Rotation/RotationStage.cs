@@ -40,7 +40,7 @@ public static class RotationStages
 
         /// <summary>As above, as a short sentence.</summary>
         public string RestartTitle =>
-            stage == RotationStage.Reissue ? "Restart what reads its keys only at startup" : "Restart what reads its CA only at startup";
+            stage == RotationStage.Reissue ? "Restart components to load the keys" : "Restart components to load the CA";
     }
 
     /// <summary>Null if no stage has that name.</summary>

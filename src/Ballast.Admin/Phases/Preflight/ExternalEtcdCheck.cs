@@ -24,7 +24,7 @@ internal sealed class ExternalEtcdCheck : IPreflightCheck
                     new(
                         "ExternalEtcdClientCertificates",
                         true,
-                        $"{string.Join(", ", missing)} {(missing.Count == 1 ? "is" : "are")} missing: etcd accepts nobody without it"
+                        $"{string.Join(", ", missing)} {(missing.Count == 1 ? "is" : "are")} missing: required to connect to etcd"
                     ),
                 ];
         using var etcd = ClusterEtcd.Connect([.. external.Endpoints.Select(e => new Uri(e))], tls, context.Time);

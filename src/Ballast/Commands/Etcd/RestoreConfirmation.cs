@@ -37,7 +37,7 @@ internal sealed class RestoreConfirmation
         if (plan.Leaving.Count > 0)
             yield return $"Leaving    {string.Join(", ", plan.Leaving)}: give each a new member afterwards, with ballast etcd replace "
                 + "on it";
-        yield return "Everything written since the snapshot will be lost. The API is away meanwhile. resourceVersions continue from "
+        yield return "Everything written since the snapshot will be lost. The API will be unavailable. resourceVersions continue from "
             + $"{plan.Begins}, so every client lists again.";
     }
 }
