@@ -9,8 +9,10 @@ using k8s.Models;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Makes this machine a host of a cluster of which it knows an endpoint and a token: finds out about the cluster, then runs the
-/// phases of its role.</summary>
+/// <summary>
+/// Makes this machine a host of a cluster of which it knows an endpoint and a token: finds out about the cluster, then runs
+/// the phases of its role.
+/// </summary>
 public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvider time)
 {
     /// <summary>A certificate is valid from five minutes before it is signed: a clock further behind would not take it.</summary>
@@ -19,7 +21,7 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
     /// <param name="join">What was asked for; the endpoint and the token are given.</param>
     /// <param name="dryRun">Lists what would be written, and writes nothing.</param>
     /// <param name="patience">How long each wait may take.</param>
-    /// <param name="cancel">Stops where it is; a later join goes on from there.</param>
+    /// <param name="cancel">Cancels the operation; a later join resumes.</param>
     public async Task RunAsync(JoinConfiguration join, bool dryRun, TimeSpan patience, CancellationToken cancel)
     {
         var token = BootstrapToken.Parse(join.Token);
@@ -74,7 +76,7 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
             return;
         var sentence =
             $"this host's clock is {ahead.Duration().TotalSeconds:0} s {(ahead > TimeSpan.Zero ? "behind" : "ahead of")} the cluster's: "
-            + "certificates and leases would be judged wrongly";
+            + "certificate and lease checks would be unreliable";
         if (!settings.IgnorePreflightErrors.Any(e => e is "Clock" or "all"))
             throw new ClusterException($"[Clock] {sentence}") { Hint = "set it, and keep it in sync with chrony or systemd-timesyncd" };
         steps.Warn($"[Clock] {sentence}");

@@ -12,8 +12,7 @@ namespace Ballast.ApiServer.Admission;
 
 /// <summary>
 /// The admission plugins in upstream's order, which is the order they run in whatever the flags' order. The built-in ones come before
-/// webhooks, which see what
-/// they made of the object, and quotas come last, when the object is final.
+/// webhooks, which see what they made of the object, and quotas come last, when the object is final.
 /// </summary>
 public static class AdmissionPlugins
 {

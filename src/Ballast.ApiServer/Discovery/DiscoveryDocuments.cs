@@ -49,7 +49,7 @@ internal sealed class DiscoveryDocuments
     public static DiscoveryDocuments Of(IReadOnlyList<ResourceDefinition> definitions, params IReadOnlyList<ExtensionApi> extensions) =>
         new(definitions, extensions);
 
-    /// <summary><c>/api/v1</c>, <c>/apis/GROUP/VERSION</c>; null where nothing is served there.</summary>
+    /// <summary><c>/api/v1</c>, <c>/apis/GROUP/VERSION</c>; null if nothing is served there.</summary>
     public JsonObject? Resources(GroupVersion version) => _resources.GetValueOrDefault(version);
 
     /// <summary><c>/apis/GROUP</c>.</summary>

@@ -190,7 +190,7 @@ internal sealed class ApiServerFlags
         _minRequestTimeout = flags.Int(
             "min-request-timeout",
             1800,
-            "The minimum number of seconds a watch is kept open that brings no timeout of its own."
+            "The minimum number of seconds to keep a watch open if it sets no timeout of its own."
         );
         _maxInFlight = flags.Int(
             "max-requests-inflight",
@@ -231,7 +231,7 @@ internal sealed class ApiServerFlags
 
         flags.Accepted("profiling", "there is no profiler on the serving port.");
         flags.Accepted("feature-gates", "no feature is behind a gate.");
-        flags.Accepted("runtime-config", "every version is served that is built in.");
+        flags.Accepted("runtime-config", "every built-in version is served.");
         flags.Accepted("storage-backend", "etcd3 is the only one.");
         flags.Accepted("watch-cache", "every resource has one.");
         flags.Accepted("default-watch-cache-size", "caches size themselves.");

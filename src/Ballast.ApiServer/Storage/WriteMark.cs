@@ -32,6 +32,6 @@ internal static class WriteMark
         return marked;
     }
 
-    /// <summary>The JSON without what stands behind it.</summary>
+    /// <summary>The JSON without its trailing mark.</summary>
     public static ReadOnlySpan<byte> Trim(ReadOnlySpan<byte> stored) => stored.TrimEnd(Characters);
 }

@@ -55,7 +55,7 @@ public static class TypedDocument
                 break;
             default:
                 var fields = (JsonObject)node;
-                // A null is as good as nothing: the default counts.
+                // A null counts as absent, so the default applies.
                 foreach (var name in fields.Where(f => f.Value is null).Select(f => f.Key).ToArray())
                     fields.Remove(name);
                 foreach (var (name, value) in fields)
@@ -74,7 +74,7 @@ public static class TypedDocument
         }
     }
 
-    /// <summary>What a single value should have been, empty where it is that; null for types that are not single values.</summary>
+    /// <summary>What a single value should have been, empty if it is that; null for types that are not single values.</summary>
     private static string? ExpectedValue(JsonNode node, Type type)
     {
         var kind = node.GetValueKind();

@@ -28,7 +28,7 @@ internal sealed class SigningFlags
         );
     }
 
-    /// <exception cref="UsageException">Half a pair, or one for all beside one for some.</exception>
+    /// <exception cref="UsageException">A pair is incomplete, or the common CA is combined with per-signer CAs.</exception>
     public SigningOptions Options
     {
         get
@@ -47,7 +47,7 @@ internal sealed class SigningFlags
                     2
                 );
             if (_duration.Value <= TimeSpan.Zero)
-                throw new UsageException("--cluster-signing-duration should be more than nothing", 2);
+                throw new UsageException("--cluster-signing-duration must be greater than 0", 2);
             return (all is null ? each : SigningOptions.With(all)) with { Duration = _duration.Value };
         }
     }

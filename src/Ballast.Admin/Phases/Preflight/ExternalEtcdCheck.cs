@@ -4,8 +4,10 @@ using Grpc.Core;
 
 namespace Ballast.Admin.Phases.Preflight;
 
-/// <summary>The files for an external etcd are there, and with them each of its members answers, and is new enough. A control plane that
-/// joins gets the files a little later.</summary>
+/// <summary>
+/// The files for an external etcd are there, and with them each of its members answers, and is new enough. A control plane that joins gets
+/// the files a little later.
+/// </summary>
 internal sealed class ExternalEtcdCheck : IPreflightCheck
 {
     public async Task<IReadOnlyList<PreflightFinding>> RunAsync(PhaseContext context, CancellationToken cancel)
@@ -22,7 +24,7 @@ internal sealed class ExternalEtcdCheck : IPreflightCheck
                     new(
                         "ExternalEtcdClientCertificates",
                         true,
-                        $"{string.Join(", ", missing)} {(missing.Count == 1 ? "is" : "are")} missing: etcd accepts nobody without it"
+                        $"{string.Join(", ", missing)} {(missing.Count == 1 ? "is" : "are")} missing: required to connect to etcd"
                     ),
                 ];
         using var etcd = ClusterEtcd.Connect([.. external.Endpoints.Select(e => new Uri(e))], tls, context.Time);

@@ -6,9 +6,8 @@ namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
 /// The one etcd watch of a server. It watches every key, not only those below <c>/registry/</c>: each revision of etcd then shows up here,
-/// so that the
-/// revision of the last event is the revision every cache has reached, also those of resources that nobody changes. (etcd's progress
-/// notifications are not used for that: before 3.4.25 and 3.5.8 they can overtake events.)
+/// so that the revision of the last event is the revision every cache has reached, also those of resources that nobody changes. (etcd's
+/// progress notifications are not used for that: before 3.4.25 and 3.5.8 they can overtake events.)
 /// </summary>
 internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, TimeProvider time, ILogger<WatchFeed> log)
 {
@@ -53,8 +52,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
 
     /// <summary>
     /// etcd was found at <paramref name="revision"/>, though it had been seen at <paramref name="seen"/> before: its data was replaced by
-    /// older data, and
-    /// everything here is wrong. No read is answered from it any more; the watch begins anew and has the caches filled.
+    /// older data, and everything here is wrong. No read is answered from it any more; the watch restarts and the caches are refilled.
     /// </summary>
     public void ReportReplacedData(long revision, long seen)
     {
@@ -92,7 +90,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
             }
             catch (Exception e) when (!stop.IsCancellationRequested)
             {
-                // Nothing that a member or its connection does may leave the caches standing still.
+                // No member or connection failure may stall the caches.
                 NotReadyBecause = e.Message;
                 LogFailed(e);
                 await Task.Delay(Pause, time, stop);
@@ -105,7 +103,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         }
     }
 
-    /// <summary>Goes on from the last revision seen, until the watch tells nothing though etcd goes on.</summary>
+    /// <summary>Resumes from the last revision seen and runs until the watch stalls while etcd advances.</summary>
     private async Task FollowAsync(CancellationToken restart)
     {
         using var stalled = CancellationTokenSource.CreateLinkedTokenSource(restart);
@@ -130,9 +128,8 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
     }
 
     /// <summary>
-    /// A member that answers can still keep a watch waiting (3.4 does, where large reads fill the connection). Stalled is a watch that did
-    /// not move for a whole
-    /// interval, though etcd was ahead of it at the interval's start.
+    /// A member that answers can still keep a watch waiting (3.4 does, when large reads fill the connection). A watch is stalled if it did
+    /// not advance for a whole interval, though etcd was ahead of it at the interval's start.
     /// </summary>
     private async Task CancelWhenStalledAsync(CancellationTokenSource stalled)
     {
@@ -240,8 +237,9 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         }
     }
 
-    /// <summary>The cache with the longest root that the key starts with: <c>/registry/services/specs/</c> before
-    /// <c>/registry/services/</c>.</summary>
+    /// <summary>
+    /// The cache with the longest root that the key starts with: <c>/registry/services/specs/</c> before <c>/registry/services/</c>.
+    /// </summary>
     private static ResourceCache? CacheOf(EtcdEvent e, Dictionary<string, ResourceCache> caches)
     {
         var key = e.KeyValue.Key.AsSpan();
