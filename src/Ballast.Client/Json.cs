@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Protobuf;
 using k8s;
-using k8s.Models;
 
 namespace Ballast.Client;
 
