@@ -174,6 +174,9 @@ internal static class BenchCommand
         // Only a cluster on this machine has a supervisor that can be watched at its work.
         if (cluster && directory is not null)
             all.Add(new FailoverWorkload(directory));
+        // These need real containers, so they run only when they are named.
+        if (options.Only.Count > 0)
+            all.AddRange(PodStartWorkload.All);
         return [.. all.Where(w => options.Includes(w.Work))];
     }
 

@@ -4,6 +4,7 @@ using Ballast.ComponentBase.Commands;
 using Ballast.Kubelet.Api;
 using Ballast.Kubelet.Certificates;
 using Ballast.Kubelet.Configuration;
+using Ballast.Kubelet.Eviction;
 using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Probes;
@@ -25,8 +26,10 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
 {
     private readonly TimeProvider _time = context.Time;
     private readonly ILoggerFactory _logs = context.Logs;
+    private readonly NodeState _node = new();
+    private readonly TaskCompletionSource _shutDown = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Runs until cancelled, or until a part of it fails for good.</summary>
+    /// <summary>Runs until cancelled, until the node has shut down, or until a part of it fails for good.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -47,6 +50,10 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         {
             Objects = objects ?? (IClusterObjects)new NoClusterObjects(),
             Folders = new PodFolders(options.RootFolder),
+            ClusterDomain = options.ClusterDomain,
+            Admission = runtimes.Ordinary.Isolates
+                ? new(new NodeResources(options).Allocatable, options.Resources.AllowedUnsafeSysctls, _node)
+                : null,
         };
         var workers = new PodWorkers(runtimes, prober, environment, statuses, stop.Token);
         KubeletMetrics.Expose(options.NodeName, runtimes);
@@ -67,6 +74,18 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         }
         if (runtimes.All.OfType<ProcessRuntime>().FirstOrDefault() is { } processes)
             parts.Add(new ReapedLeader(processes, _time, _logs.CreateLogger<ReapedLeader>()).RunAsync(stop.Token));
+        if (api is not null)
+            parts.Add(
+                new EvictionManager(
+                    options,
+                    runtimes.Ordinary,
+                    workers,
+                    stats,
+                    _node,
+                    _time,
+                    _logs.CreateLogger<EvictionManager>()
+                ).RunAsync(stop.Token)
+            );
         if (objects is not null)
             parts.Add(objects.RunAsync(stop.Token));
         if (api is not null && recorder is not null)
@@ -74,7 +93,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
 
         try
         {
-            await await Task.WhenAny(parts);
+            await await Task.WhenAny([.. parts, _shutDown.Task]);
         }
         finally
         {
@@ -103,7 +122,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         using var reporter = new PodStatusReporter(statuses, source.Informer, client, _time, _logs.CreateLogger<PodStatusReporter>());
         var node = new NodeReporter(
             client,
-            new NodeStatusBuilder(options, runtimes.Ordinary, _time),
+            new NodeStatusBuilder(options, runtimes.Ordinary, _node, _time),
             runtimes.Ordinary,
             options,
             recorder,
@@ -120,7 +139,9 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             _logs.CreateLogger<NodeLease>()
         );
         node.Registered += mirrors.Wake;
+        var shutdown = new NodeShutdown(options.Resources, workers, _node, _time, _logs.CreateLogger<NodeShutdown>());
         await Task.WhenAll(
+            ShutDownAsync(),
             RotateCertificateAsync(client, cancel),
             node.RunAsync(cancel),
             lease.RunAsync(cancel),
@@ -128,6 +149,12 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             reporter.RunAsync(cancel),
             mirrors.RunAsync(cancel)
         );
+
+        async Task ShutDownAsync()
+        {
+            await shutdown.RunAsync(() => reporter.HasReportedPhases && !node.IsReportedReady, cancel);
+            _shutDown.SetResult();
+        }
     }
 
     private Task RotateCertificateAsync(ApiClient client, CancellationToken cancel) =>

@@ -98,7 +98,6 @@ internal sealed class StandaloneServer : IAsyncDisposable
             _program,
             _manifests
                 .KubeControllerManager(_spec.Name, ClusterConfiguration.DefaultServiceSubnet, ClusterConfiguration.DefaultPodSubnet)
-                .With([new("allocate-node-cidrs", "false")])
                 .Command
         );
         Start(_program, _manifests.KubeScheduler().Command);

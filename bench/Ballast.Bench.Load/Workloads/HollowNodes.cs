@@ -75,6 +75,8 @@ internal sealed class HollowNodes : IAsyncDisposable
             new JsonObject
             {
                 ["metadata"] = new JsonObject { ["name"] = name, ["labels"] = labels },
+                // Thousands of them would use up the cluster's ranges. This one is for documentation (RFC 5737).
+                ["spec"] = new JsonObject { ["podCIDR"] = "192.0.2.0/24", ["podCIDRs"] = new JsonArray("192.0.2.0/24") },
             },
             Bench.Json,
             _stop.Token

@@ -90,6 +90,12 @@ internal static class Works
     public static Work SchedulePreemption { get; } =
         Scheduling("schedule-preemption", "1,000 pods, each in another's place", 1000, 120, 240);
 
+    public static Work PodStart { get; } = Starting("pod-start", "one at a time");
+
+    public static Work PodStart50 { get; } = Starting("pod-start-50", "50 at once");
+
+    public static Work PodStart100 { get; } = Starting("pod-start-100", "100 at once");
+
     public static Work Up { get; } = new("up", "up of 3 control planes and 2 workers", "s", new(), new() { Seconds = 20 });
 
     /// <summary>No goal and no reference: to be seen, and compared with other days.</summary>
@@ -114,7 +120,14 @@ internal static class Works
         ScheduleVolumes,
         SchedulePreemption,
         Failover,
+        PodStart,
+        PodStart50,
+        PodStart100,
     ];
+
+    /// <summary>The reference is upstream's SLO for the 99th percentile.</summary>
+    private static Work Starting(string key, string how) =>
+        new(key, $"pod created to Ready, p99, {how}", "s", new() { Seconds = 5 }, new());
 
     /// <summary>With 5,000 nodes. The reference is what upstream's scheduler_perf must reach.</summary>
     private static Work Scheduling(string key, string title, int pods, double threshold, double goal) =>

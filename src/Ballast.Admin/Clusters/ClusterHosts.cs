@@ -24,8 +24,16 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
 
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
 
-    /// <summary>SIGTERM to everything on the host, in the order that loses nothing.</summary>
-    public Task StopAsync(string host, CancellationToken cancel) => Processes(host).StopAsync(Grace, time, cancel);
+    /// <summary>As long as systemd waits for a unit.</summary>
+    private static readonly TimeSpan PodsGrace = TimeSpan.FromSeconds(90);
+
+    /// <summary>Has the kubelet end its containers, then sends SIGTERM to the rest, in the order that loses nothing.</summary>
+    public async Task StopAsync(string host, CancellationToken cancel)
+    {
+        if (KubeletDaemon.RunsContainers(directory.Paths(Find(host).Host)))
+            await Processes(host).ShutDownPodsAsync(PodsGrace, time, cancel);
+        await Processes(host).StopAsync(Grace, time, cancel);
+    }
 
     /// <summary>SIGKILL to everything on the host at once, as when its power goes: nobody hears that its connections are closed.</summary>
     public Task KillAsync(string host, CancellationToken cancel)

@@ -90,9 +90,16 @@ public sealed record ClusterSpec
             [
                 KeyValuePair.Create("pod-cidr", $"10.244.{host.IPAddress.GetAddressBytes()[^1]}.0/24"),
                 KeyValuePair.Create("node-labels", $"topology.kubernetes.io/zone={host.Zone}"),
-                .. RunsContainers ? new[] { KeyValuePair.Create("image-pull-netns", new ClusterNetwork(this).MachineNamespace) } : [],
+                .. RunsContainers ? ContainerArguments : [],
             ],
         };
+
+    private KeyValuePair<string, string>[] ContainerArguments =>
+        [
+            new("image-pull-netns", new ClusterNetwork(this).MachineNamespace),
+            // The disk is mostly full of other things, so the defaults' percentages would evict pods for nothing.
+            new("eviction-hard", "memory.available<100Mi,nodefs.available<1Gi"),
+        ];
 
     /// <summary>Those that are to be taken out: numbers beyond what was asked for.</summary>
     [JsonIgnore]

@@ -9,15 +9,17 @@ public sealed class ContainerSupport(ISteps steps)
     private static readonly string[] Packages = ["containerd", "runc", "containernetworking-plugins", "iptables", "nftables"];
 
     private const string MountAnOverlay = """
-        cd "$(mktemp -d -p "$1")"
-        trap 'rm -rf "$PWD"' EXIT
+        probe=$(mktemp -d -p "$1")
+        trap 'rm -rf "$probe"' EXIT
+        cd "$probe"
         mkdir lower upper work merged
         unshare --mount sh -c 'mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay merged && touch merged/file'
         """;
 
     private const string RunAContainer = """
-        cd "$(mktemp -d)"
-        trap 'rmdir rootfs && rm -rf "$PWD"' EXIT
+        probe=$(mktemp -d)
+        trap 'rmdir "$probe/rootfs" && rm -rf "$probe"' EXIT
+        cd "$probe"
         mkdir rootfs
         runc spec
         sed -i 's/"terminal": true/"terminal": false/; s/"sh"/"true"/; s|"linux": {|&"cgroupsPath": "/ballast-probe-'$$'",|' config.json

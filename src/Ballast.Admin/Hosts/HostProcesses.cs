@@ -18,6 +18,7 @@ public sealed partial class HostProcesses(HostPaths paths)
 
     private const int Sigcont = 18;
     private const int Sigkill = 9;
+    private const int Sigpwr = 30;
     private const int Sigstop = 19;
     private const int Sigterm = 15;
     private const int Sigusr2 = 12;
@@ -83,6 +84,15 @@ public sealed partial class HostProcesses(HostPaths paths)
             await GoneAsync(p => components.Contains(p.Component), grace, time, cancel);
         }
         await KillAsync(time, cancel);
+    }
+
+    /// <summary>Tells the kubelet that the machine is going down, and waits until it has ended its pods and itself.</summary>
+    public async Task ShutDownPodsAsync(TimeSpan within, TimeProvider time, CancellationToken cancel)
+    {
+        Resume();
+        SignalAll(Sigkill, p => p.Supervises("kubelet"));
+        SignalAll(Sigpwr, p => p.Component == "kubelet");
+        await GoneAsync(p => p.Component == "kubelet", within, time, cancel);
     }
 
     /// <summary>SIGTERM to a daemon and to what keeps it running, SIGKILL after <paramref name="grace"/>. What the daemon started goes

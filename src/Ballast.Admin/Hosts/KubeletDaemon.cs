@@ -65,12 +65,12 @@ public static partial class KubeletDaemon
 
     /// <summary>The path of the CRI socket of a host that has been set up; null where pods are hollow, or there is no kubelet.</summary>
     public static string? CriSocket(HostPaths paths) =>
-        File.Exists(paths.KubeletFlags)
-            ? Kept(paths, "ballast").Command.LastOrDefault(f => f.StartsWith(SocketFlag, StringComparison.Ordinal))?[SocketFlag.Length..]
-            : null;
+        File.Exists(paths.KubeletFlags) ? Kept(paths, "ballast").Command.LastOrDefault(NamesCriSocket)?[SocketFlag.Length..] : null;
 
     /// <summary>Whether a host that has been set up runs real containers.</summary>
     public static bool RunsContainers(HostPaths paths) => CriSocket(paths) is not null;
+
+    internal static bool NamesCriSocket(string flag) => flag.StartsWith(SocketFlag, StringComparison.Ordinal);
 
     private static Daemon With(HostPaths paths, string program, IReadOnlyList<string> flags)
     {

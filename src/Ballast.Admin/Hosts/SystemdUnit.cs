@@ -11,6 +11,9 @@ internal sealed class SystemdUnit(Daemon daemon)
     /// <summary>The unit <c>containerd</c> is Debian's or Docker's.</summary>
     private const string Containerd = "ballast-containerd";
 
+    private const string ShutDownPods =
+        "[ $(systemctl is-system-running) = stopping ] && kill -PWR $MAINPID && tail --pid=$MAINPID -f /dev/null";
+
     public string File => FileOf(Name);
 
     private string Name => daemon.Name == HostContainerd.Component ? Containerd : daemon.Name;
@@ -77,7 +80,7 @@ internal sealed class SystemdUnit(Daemon daemon)
 
             [Service]
             Environment={HostProcesses.Marker}=/
-            ExecStart={string.Join(' ', daemon.Command.Select(Quote))}
+            ExecStart={string.Join(' ', daemon.Command.Select(Quote))}{Stopping}
             Restart=always
             RestartSec=1
             KillMode=process
@@ -89,6 +92,9 @@ internal sealed class SystemdUnit(Daemon daemon)
             WantedBy=multi-user.target
 
             """;
+
+    /// <summary>Pods are ended when the machine goes down, and not when only the kubelet does.</summary>
+    private string Stopping => daemon.Command.Any(KubeletDaemon.NamesCriSocket) ? $"\nExecStop=-/bin/sh -c {Quote(ShutDownPods)}" : "";
 
     internal static string Quote(string word) =>
         word.Any(c => c is ' ' or '"' or '\\' or '$' or '%' or ';') ? $"\"{string.Concat(word.Select(Escape))}\"" : word;

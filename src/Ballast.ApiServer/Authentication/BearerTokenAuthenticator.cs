@@ -50,11 +50,15 @@ public sealed class BearerTokenAuthenticator(ITokenAuthenticator tokens, IReadOn
     private static string? TakeWebSocketToken(IHeaderDictionary headers)
     {
         const string Prefix = "base64url.bearer.authorization.k8s.io.";
-        var isToken = headers.GetCommaSeparatedValues("Sec-WebSocket-Protocol").ToLookup(p => p.StartsWith(Prefix, StringComparison.Ordinal));
+        var isToken = headers
+            .GetCommaSeparatedValues("Sec-WebSocket-Protocol")
+            .ToLookup(p => p.StartsWith(Prefix, StringComparison.Ordinal));
         if (isToken[true].FirstOrDefault()?[Prefix.Length..] is not { } encoded)
             return null;
         headers.SecWebSocketProtocol = string.Join(", ", isToken[false]);
-        return Base64Url.IsValid(encoded) ? Encoding.UTF8.GetString(Base64Url.DecodeFromChars(encoded)) : throw StatusException.Unauthorized();
+        return Base64Url.IsValid(encoded)
+            ? Encoding.UTF8.GetString(Base64Url.DecodeFromChars(encoded))
+            : throw StatusException.Unauthorized();
     }
 }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace Ballast.ComponentBase.Linux;
 
@@ -13,6 +14,35 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
 
     /// <summary>The folder with the files of a controller, such as <c>memory</c>.</summary>
     public string FolderOf(string controller) => Path.Join(Mount, IsV2 ? "" : controller, Name);
+
+    /// <summary>The memory in use that the kernel cannot simply drop, in bytes; 0 if the group does not exist.</summary>
+    public long WorkingSet()
+    {
+        var inactive = IsV2 ? "inactive_file " : "total_inactive_file ";
+        var droppable = Read("memory.stat").FirstOrDefault(line => line.StartsWith(inactive, StringComparison.Ordinal))?[inactive.Length..];
+        return Math.Max(0, Number(Read(IsV2 ? "memory.current" : "memory.usage_in_bytes").FirstOrDefault()) - Number(droppable));
+
+        string[] Read(string file) => UnlessRemoved(() => File.ReadAllLines(Path.Combine(FolderOf("memory"), file)));
+        static long Number(string? text) => long.Parse(text ?? "0", CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Creates the group if need be, and sets its limits.</summary>
+    /// <exception cref="IOException">The kernel refuses.</exception>
+    public void Limit(CgroupLimits limits)
+    {
+        Create();
+        if (IsV2)
+        {
+            // From 2..262144 to 1..10000, as KEP-2254 has it.
+            Write("cpu.weight", $"{1 + (limits.CpuShares - 2) * 9999 / 262142}");
+            Write("cpu.max", $"{(object?)limits.CpuQuota ?? "max"} {CgroupLimits.CpuPeriod}");
+            Write("memory.max", $"{(object?)limits.Memory ?? "max"}");
+            return;
+        }
+        Write("cpu.shares", $"{limits.CpuShares}");
+        Write("cpu.cfs_quota_us", $"{limits.CpuQuota ?? -1}");
+        Write("memory.limit_in_bytes", $"{limits.Memory ?? -1}");
+    }
 
     /// <summary>The ids of the processes in this group and in all below it.</summary>
     public IReadOnlyList<int> Processes() =>
@@ -30,6 +60,30 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
         var hierarchies = IsV2 || !Directory.Exists(Mount) ? [Mount] : Directory.GetDirectories(Mount);
         foreach (var folder in hierarchies.SelectMany(hierarchy => InnermostFirst(Path.Join(hierarchy, Name))))
             Directory.Delete(folder);
+    }
+
+    private void Create()
+    {
+        if (IsV2 && Path.GetDirectoryName(Name) is { } above)
+        {
+            var parent = this with { Name = above };
+            parent.Create();
+            parent.Write("cgroup.subtree_control", $"+cpu +memory");
+        }
+        Directory.CreateDirectory(FolderOf("cpu"));
+        Directory.CreateDirectory(FolderOf("memory"));
+    }
+
+    private void Write(string file, FormattableString value)
+    {
+        using var stream = new FileStream(
+            Path.Combine(FolderOf(file.Split('.')[0]), file),
+            FileMode.OpenOrCreate,
+            FileAccess.Write,
+            FileShare.ReadWrite,
+            bufferSize: 0
+        );
+        stream.Write(Encoding.ASCII.GetBytes(FormattableString.Invariant(value)));
     }
 
     private static IEnumerable<string> InnermostFirst(string folder) =>

@@ -13,7 +13,9 @@ public static class HttpUpgrade
 
     /// <summary>An upgrade to HTTP/2 does not count: it would carry further requests past authorization.</summary>
     public static bool IsRequested(HttpContext context) =>
-        context.Features.Get<IHttpUpgradeFeature>()?.IsUpgradableRequest == true && context.Request.Headers.Upgrade.ToString() is { Length: > 0 } protocol && !protocol.Contains("h2c", StringComparison.OrdinalIgnoreCase);
+        context.Features.Get<IHttpUpgradeFeature>()?.IsUpgradableRequest == true
+        && context.Request.Headers.Upgrade.ToString() is { Length: > 0 } protocol
+        && !protocol.Contains("h2c", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Makes <paramref name="request"/> ask for an upgrade to <paramref name="protocol"/>.</summary>
     public static void Request(HttpRequestMessage request, string protocol)
@@ -23,8 +25,7 @@ public static class HttpUpgrade
     }
 
     /// <summary>Keeps the connection open if the client stops reading for a while, as it does when its output goes to a pager.</summary>
-    public static void AllowSlowReader(HttpContext context) =>
-        context.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = null;
+    public static void AllowSlowReader(HttpContext context) => context.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = null;
 
     /// <summary>Passes a backend's 101 answer to the client, then relays bytes until either side closes.</summary>
     public static async Task RelayAsync(HttpContext context, HttpResponseMessage switched, CancellationToken cancel)

@@ -61,6 +61,13 @@ internal sealed class ClusterObjects(ApiClient api, TimeProvider time, ILoggerFa
         return answer.Status;
     }
 
+    public async Task<string> RuntimeHandlerAsync(string runtimeClass, CancellationToken cancel)
+    {
+        var what = $"RuntimeClass \"{runtimeClass}\"";
+        var found = await AskAsync(what, api.Resources<V1RuntimeClass>().FindAsync(null, runtimeClass, cancel), cancel);
+        return found?.Handler ?? throw new RuntimeException($"{what} not found");
+    }
+
     public async Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel)
     {
         await _services.WaitForSyncAsync(cancel);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.Kubelet.Pods;
 using k8s;
 using k8s.Models;
 
@@ -11,7 +12,6 @@ internal static class PodStatusPatch
     [
         "phase",
         "observedGeneration",
-        "conditions",
         "message",
         "reason",
         "hostIP",
@@ -21,6 +21,7 @@ internal static class PodStatusPatch
         "startTime",
         "initContainerStatuses",
         "containerStatuses",
+        "ephemeralContainerStatuses",
         "qosClass",
     ];
 
@@ -32,13 +33,18 @@ internal static class PodStatusPatch
         var status = new JsonObject();
         foreach (var field in Owned)
         {
-            if (
-                field == "conditions"
-                    ? !SameConditions(seen.Status?.Conditions, known.Conditions)
-                    : !JsonNode.DeepEquals(before[field], after[field])
-            )
+            if (!JsonNode.DeepEquals(before[field], after[field]))
                 status[field] = after[field]?.DeepClone();
         }
+        var over = PodConditions
+            .Transient.Intersect((seen.Status?.Conditions ?? []).Select(c => c.Type))
+            .Except((known.Conditions ?? []).Select(c => c.Type))
+            .ToList();
+        if (over.Count > 0 || !SameConditions(seen.Status?.Conditions, known.Conditions ?? []))
+            status["conditions"] = new JsonArray([
+                .. (after["conditions"]?.AsArray() ?? []).Select(Replacing),
+                .. over.Select(type => new JsonObject { ["type"] = type, ["$patch"] = "delete" }),
+            ]);
         // The uid makes the patch fail where another pod has taken the name.
         return status.Count == 0
             ? null
@@ -47,6 +53,15 @@ internal static class PodStatusPatch
                 ["metadata"] = new JsonObject { ["uid"] = seen.Metadata.Uid },
                 ["status"] = status,
             };
+    }
+
+    /// <summary>Conditions are merged, so a reason that no longer holds has to be cleared.</summary>
+    private static JsonNode Replacing(JsonNode? condition)
+    {
+        var fields = condition!.DeepClone().AsObject();
+        fields.TryAdd("reason", null);
+        fields.TryAdd("message", null);
+        return fields;
     }
 
     private static JsonObject Fields(V1PodStatus status) => JsonNode.Parse(KubernetesJson.Serialize(status))!.AsObject();

@@ -41,6 +41,9 @@ internal sealed class PodStatusReporter : IDisposable
         pods.Listed += ForgetWritten;
     }
 
+    /// <summary>Whether the API has the phase of every pod.</summary>
+    public bool HasReportedPhases => _statuses.All.All(e => Find(e.Pod) is not { } seen || seen.Status?.Phase == e.Status.Phase);
+
     public void Dispose()
     {
         _pods.Listed -= ForgetWritten;

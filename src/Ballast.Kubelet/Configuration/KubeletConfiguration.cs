@@ -23,6 +23,15 @@ internal sealed class KubeletConfiguration
     public string? NodeStatusUpdateFrequency { get; set; }
     public string? NodeStatusReportFrequency { get; set; }
     public int? NodeLeaseDurationSeconds { get; set; }
+    public Dictionary<string, string>? SystemReserved { get; set; }
+    public Dictionary<string, string>? KubeReserved { get; set; }
+    public Dictionary<string, string>? EvictionHard { get; set; }
+    public string? EvictionPressureTransitionPeriod { get; set; }
+    public int? ImageGCHighThresholdPercent { get; set; }
+    public int? ImageGCLowThresholdPercent { get; set; }
+    public List<string>? AllowedUnsafeSysctls { get; set; }
+    public string? ShutdownGracePeriod { get; set; }
+    public string? ShutdownGracePeriodCriticalPods { get; set; }
     public string? CgroupRoot { get; set; }
     public int? MaxPods { get; set; }
 

@@ -81,6 +81,7 @@ internal sealed class KubeletFlags(FlagSet flags)
         "",
         "What runs static pods, where it is another."
     );
+    private readonly ResourceFlags _resources = new(flags);
     private readonly Flag<string> _cgroupRoot = flags.String("cgroup-root", "/", "The cgroup below which pods run.");
     private readonly Flag<string> _pullNetns = flags.String(
         "image-pull-netns",
@@ -140,6 +141,7 @@ internal sealed class KubeletFlags(FlagSet flags)
             Network(Choose(_podCidr, file.PodCidr))
         )
         {
+            Resources = _resources.Read(file),
             CgroupRoot = Path.GetFullPath(Choose(_cgroupRoot, file.CgroupRoot), "/"),
             ImagePullNetns = NullIfEmpty(_pullNetns.Value),
             RotateCertificates = Choose(_rotate, file.RotateCertificates),
@@ -163,12 +165,12 @@ internal sealed class KubeletFlags(FlagSet flags)
 
     private static string Choose(Flag<string> flag, string? file) => flag.IsSet ? flag.Value : file ?? flag.Value;
 
-    private static T Choose<T>(Flag<T> flag, T? file)
+    public static T Choose<T>(Flag<T> flag, T? file)
         where T : struct => flag.IsSet ? flag.Value : file ?? flag.Value;
 
-    private static TimeSpan Choose(Flag<TimeSpan> flag, string? file, string field) => Choose(flag, Duration(file, field));
+    public static TimeSpan Choose(Flag<TimeSpan> flag, string? file, string field) => Choose(flag, Duration(file, field));
 
-    private static TimeSpan? Duration(string? text, string field) =>
+    public static TimeSpan? Duration(string? text, string field) =>
         text is null ? null
         : GoDuration.TryParse(text, out var duration) ? duration
         : throw new UsageException($"--config: {field}: \"{text}\" is not a duration like 15s or 1h30m");

@@ -27,6 +27,8 @@ internal sealed record KubeletOptions(
     IPNetwork? PodCidr
 )
 {
+    public ResourceOptions Resources { get; init; } = new();
+
     /// <summary>The cgroup that <c>kubepods</c> is made in.</summary>
     public string CgroupRoot { get; init; } = "/";
 

@@ -1,5 +1,6 @@
 using Ballast.ComponentBase.Commands;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Runtimes.Cri;
 
 namespace Ballast.Kubelet.Containerd;
 
@@ -52,8 +53,21 @@ public sealed class ContainerdImages(string socket)
             throw new UsageException($"{image} cannot be removed: every pod needs it");
         if (!(await ListAsync(cancel)).Contains(image))
             return [];
-        await RunAsync($"cannot remove {image}", ["images", "remove", "--sync", image], cancel);
-        return [image];
+        using var connection = new CriConnection(socket);
+        try
+        {
+            // With its last tag go the names that containerd gave it itself, and so its layers.
+            var found = await connection
+                .Images.ImageStatusAsync(new() { Image = new() { Image = image } }, cancellationToken: cancel)
+                .Answer(cancel);
+            string[] names = found.Image is { } known && known.RepoTags.All(tag => tag == image) ? [known.Id, .. known.RepoDigests] : [];
+            await new Ctr(socket).RunAsync(["images", "remove", "--sync", .. names.Union([image])], cancel);
+            return [image];
+        }
+        catch (RuntimeException e)
+        {
+            throw new UsageException($"cannot remove {image}: {Explain(e.Message)}");
+        }
     }
 
     private async Task<string[]> RunAsync(string failure, string[] arguments, CancellationToken cancel)

@@ -11,10 +11,6 @@ internal static class Machine
     private const long KiB = 1024;
     private const string KubeletVersion = "v1.36.2";
 
-    // Upstream's hard eviction thresholds.
-    private const long ReservedMemory = 100 * KiB * KiB;
-    private const double ReservedDisk = 0.1;
-
     public static Dictionary<string, ResourceQuantity> Capacity(string rootFolder, int maxPods, IReadOnlyDictionary<string, string> claimed)
     {
         var capacity = new Dictionary<string, ResourceQuantity>
@@ -31,32 +27,14 @@ internal static class Machine
         return capacity;
     }
 
-    /// <summary>The capacity without what is kept from pods.</summary>
-    public static Dictionary<string, ResourceQuantity> Allocatable(IReadOnlyDictionary<string, ResourceQuantity> capacity) =>
-        new(capacity)
-        {
-            ["ephemeral-storage"] = new(
-                ((long)((double)capacity["ephemeral-storage"].ToDecimal() * (1 - ReservedDisk))).ToString(CultureInfo.InvariantCulture)
-            ),
-            ["memory"] = new($"{((long)capacity["memory"].ToDecimal() - ReservedMemory) / KiB}Ki"),
-        };
-
-    public static bool IsShortOfMemory => Memory("MemAvailable") < ReservedMemory;
-
-    public static bool IsShortOfDisk(string rootFolder)
-    {
-        var drive = new DriveInfo(rootFolder);
-        return drive.AvailableFreeSpace < drive.TotalSize * ReservedDisk;
-    }
-
-    public static bool IsShortOfPids
+    public static (long Available, long Capacity) Pids
     {
         get
         {
             // The last but one field of loadavg is running/all.
             var all = long.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[3].Split('/')[1], CultureInfo.InvariantCulture);
             var limit = long.Parse(File.ReadAllText("/proc/sys/kernel/pid_max").Trim(), CultureInfo.InvariantCulture);
-            return all >= limit;
+            return (limit - all, limit);
         }
     }
 

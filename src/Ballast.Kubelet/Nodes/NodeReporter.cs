@@ -34,6 +34,8 @@ internal sealed class NodeReporter(
     /// <summary>The Node as last seen; null until it is registered.</summary>
     public V1Node? Node => _node;
 
+    public bool IsReportedReady => _node?.Status?.Conditions?.Any(c => c is { Type: "Ready", Status: "True" }) == true;
+
     /// <summary>Raised after the Node was registered.</summary>
     public event Action? Registered;
 
@@ -42,6 +44,7 @@ internal sealed class NodeReporter(
         Tell("Starting", "Starting kubelet.");
         while (true)
         {
+            var changed = builder.Changed;
             var wait = options.Node.StatusUpdateFrequency;
             try
             {
@@ -64,7 +67,7 @@ internal sealed class NodeReporter(
                 logger.LogInformation("Error updating node status, will retry {Node}: {Error}", options.NodeName, e.ApiMessage);
                 wait = RetryInterval;
             }
-            await Task.Delay(wait, time, cancel);
+            await await Task.WhenAny(Task.Delay(wait, time, cancel), changed);
         }
     }
 

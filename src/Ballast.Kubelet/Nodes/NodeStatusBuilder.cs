@@ -5,8 +5,11 @@ using k8s.Models;
 namespace Ballast.Kubelet.Nodes;
 
 /// <summary>Makes the Node and its status from what the machine and the options say.</summary>
-internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime, TimeProvider time)
+internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime, NodeState state, TimeProvider time)
 {
+    /// <summary>Completes when the status has news that should not wait for the next round.</summary>
+    public Task Changed => state.Changed;
+
     public V1Node Node() =>
         new()
         {
@@ -45,7 +48,7 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
     /// <param name="previous">The last status, for the times of what did not change.</param>
     public V1NodeStatus Status(V1NodeStatus? previous)
     {
-        var capacity = Machine.Capacity(options.RootFolder, options.Node.MaxPods, options.Node.Capacity);
+        var resources = new NodeResources(options);
         return new V1NodeStatus
         {
             Addresses =
@@ -53,8 +56,8 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
                 new V1NodeAddress { Type = "InternalIP", Address = options.NodeIP.ToString() },
                 new V1NodeAddress { Type = "Hostname", Address = options.NodeName },
             ],
-            Capacity = capacity,
-            Allocatable = Machine.Allocatable(capacity),
+            Capacity = resources.Capacity,
+            Allocatable = resources.Allocatable,
             Conditions = Conditions(previous),
             DaemonEndpoints = new V1NodeDaemonEndpoints { KubeletEndpoint = new V1DaemonEndpoint { Port = options.Port } },
             NodeInfo = Machine.Info($"{runtime.Name}://{runtime.Version}"),
@@ -65,26 +68,23 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
         [
             Pressure(
                 previous,
-                "MemoryPressure",
-                Machine.IsShortOfMemory,
+                NodeState.MemoryPressure,
                 ("KubeletHasInsufficientMemory", "kubelet has insufficient memory available"),
                 ("KubeletHasSufficientMemory", "kubelet has sufficient memory available")
             ),
             Pressure(
                 previous,
-                "DiskPressure",
-                Machine.IsShortOfDisk(options.RootFolder),
+                NodeState.DiskPressure,
                 ("KubeletHasDiskPressure", "kubelet has disk pressure"),
                 ("KubeletHasNoDiskPressure", "kubelet has no disk pressure")
             ),
             Pressure(
                 previous,
-                "PIDPressure",
-                Machine.IsShortOfPids,
+                NodeState.PidPressure,
                 ("KubeletHasInsufficientPID", "kubelet has insufficient PID available"),
                 ("KubeletHasSufficientPID", "kubelet has sufficient PID available")
             ),
-            runtime.Trouble is { } trouble
+            (state.IsShuttingDown ? "node is shutting down" : runtime.Trouble) is { } trouble
                 ? Condition(previous, "Ready", false, "KubeletNotReady", trouble)
                 : Condition(previous, "Ready", true, "KubeletReady", "kubelet is posting ready status"),
         ];
@@ -92,11 +92,10 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
     private V1NodeCondition Pressure(
         V1NodeStatus? previous,
         string type,
-        bool holds,
         (string Reason, string Message) isShort,
         (string Reason, string Message) isFine
     ) =>
-        holds
+        state.Pressures.Contains(type)
             ? Condition(previous, type, true, isShort.Reason, isShort.Message)
             : Condition(previous, type, false, isFine.Reason, isFine.Message);
 

@@ -52,11 +52,17 @@ internal sealed class PodProbes(
 
     private void Begin(V1Pod pod, Container container, V1Container spec, ProbeTarget target)
     {
+        // A restart of the kubelet must not take a pod out of its Services.
+        var reported =
+            pod.ReportedStatus(spec.Name) is { } status && status.ContainerID == $"{runtime.Name}://{container.Id}" ? status : null;
         foreach (var (kind, _) in ProbesOf(spec))
-            _verdicts[(container.Id, kind)] = kind == ProbeKind.Liveness ? ProbeVerdict.Success : ProbeVerdict.Unknown;
+        {
+            var passed = kind == ProbeKind.Liveness || (kind == ProbeKind.Startup ? reported?.Started : reported?.Ready) == true;
+            _verdicts[(container.Id, kind)] = passed ? ProbeVerdict.Success : ProbeVerdict.Unknown;
+        }
         var stop = new CancellationTokenSource();
         _probed[container.Id] = stop;
-        foreach (var (kind, probe) in ProbesOf(spec))
+        foreach (var (kind, probe) in ProbesOf(spec).Where(p => p.Kind != ProbeKind.Startup || reported?.Started != true))
             _ = Task.Run(() => RunAsync(kind, probe, pod, container, target, stop.Token), CancellationToken.None);
     }
 

@@ -7,6 +7,11 @@ internal interface IImageService
     /// <exception cref="RuntimeException">The runtime cannot tell.</exception>
     Task<Image?> FindAsync(string reference, CancellationToken cancel);
 
+    /// <summary>The images that could be pulled again: not the pinned ones, nor those loaded from an archive.</summary>
+    Task<IReadOnlyList<StoredImage>> ListReplaceableAsync(CancellationToken cancel);
+
+    Task RemoveAsync(string id, CancellationToken cancel);
+
     /// <param name="credentials">Tried one after the other; without any, the image is asked for anonymously.</param>
     /// <exception cref="RuntimeException">It cannot be pulled; the message is for the pod's status.</exception>
     Task PullAsync(string reference, IReadOnlyList<RegistryCredentials> credentials, CancellationToken cancel);
@@ -15,5 +20,8 @@ internal interface IImageService
 /// <param name="Id">What containers are made from.</param>
 /// <param name="User">The id of the user that it runs as; null where it names one instead, or says nothing.</param>
 internal sealed record Image(string Id, long Size, long? User = null, string UserName = "");
+
+/// <param name="Names">Its tags and digests.</param>
+internal sealed record StoredImage(string Id, long Size, IReadOnlyList<string> Names);
 
 internal sealed record RegistryCredentials(string UserName, string Password);

@@ -59,6 +59,9 @@ internal interface IRuntime : IAsyncDisposable
 
     Task RemovePodSandboxAsync(string sandboxId, CancellationToken cancel);
 
+    /// <summary>Removes what was made for a pod besides its sandboxes, even if none of them ever ran.</summary>
+    void ForgetPod(string podUid) { }
+
     /// <returns>The new container's id.</returns>
     Task<string> CreateContainerAsync(string sandboxId, ContainerConfig config, CancellationToken cancel);
 
@@ -70,6 +73,10 @@ internal interface IRuntime : IAsyncDisposable
     /// leaves the first request standing; a second call may then have a shorter grace.
     /// </summary>
     Task StopContainerAsync(string containerId, TimeSpan grace, CancellationToken cancel);
+
+    /// <summary>Gives the pod as a whole, and these running containers, the CPU and memory that their specs say.</summary>
+    /// <exception cref="RuntimeException">It cannot be done now; a part of it may be.</exception>
+    Task ResizeAsync(V1Pod pod, IReadOnlyList<(string Id, V1Container Spec)> containers, CancellationToken cancel) => Task.CompletedTask;
 
     Task RemoveContainerAsync(string containerId, CancellationToken cancel);
 
@@ -105,6 +112,14 @@ internal sealed record PodSandboxConfig(
     /// <summary>The pod that it is made for; what a runtime lists has none.</summary>
     [JsonIgnore]
     public V1Pod? Pod { get; init; }
+
+    /// <summary>Of the pod's RuntimeClass; empty for the runtime's default.</summary>
+    [JsonIgnore]
+    public string RuntimeHandler { get; init; } = "";
+
+    /// <summary>0 for a pod's first sandbox. A runtime that counts them sets it.</summary>
+    [JsonIgnore]
+    public int Attempt { get; init; }
 }
 
 internal sealed record PodSandbox(string Id, PodSandboxConfig Config, string PodIP, DateTimeOffset CreatedAt, bool Ready);
@@ -133,7 +148,8 @@ internal sealed record ContainerConfig(
 
 /// <param name="Spec">The container of <paramref name="Pod"/>.</param>
 /// <param name="Image">The image that was found or pulled for it.</param>
-internal sealed record ContainerSource(V1Pod Pod, V1Container Spec, Image Image);
+/// <param name="TargetId">The container whose processes it sees; null for none.</param>
+internal sealed record ContainerSource(V1Pod Pod, V1Container Spec, Image Image, string? TargetId = null);
 
 /// <param name="Propagation">As the API names it; null for none.</param>
 internal sealed record VolumeMount(string HostPath, string ContainerPath, bool ReadOnly = false, string? Propagation = null);

@@ -1,6 +1,7 @@
 using Ballast.ComponentBase.Commands;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Containerd;
+using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Runtimes.Hollow;
 using Ballast.Kubelet.Runtimes.Processes;
@@ -59,7 +60,7 @@ internal static class RuntimeEndpoint
                 new PodDns(options.ClusterDns, options.ClusterDomain)
             )
             {
-                Cgroups = new(new(options.CgroupRoot)),
+                Cgroups = new(new(options.CgroupRoot), new NodeResources(options).AllPods),
                 Pull = options.ImagePullNetns is { } netns ? new NamespacedPulls(socket, netns).PullAsync : null,
             },
             cancel => PauseImage.EnsureAsync(connection, socket, cancel),

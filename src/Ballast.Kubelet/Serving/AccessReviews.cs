@@ -16,11 +16,23 @@ namespace Ballast.Kubelet.Serving;
 internal sealed class AccessReviews(ApiClient api, string nodeName, TimeProvider time, ILogger logger)
 {
     private readonly Cache<V1TokenReview> _tokens = new(api, _ => TimeSpan.FromMinutes(2), time, logger);
-    private readonly Cache<V1SubjectAccessReview> _decisions = new(api, r => r.Status?.Allowed == true ? TimeSpan.FromMinutes(5) : TimeSpan.FromSeconds(30), time, logger);
+    private readonly Cache<V1SubjectAccessReview> _decisions = new(
+        api,
+        r => r.Status?.Allowed == true ? TimeSpan.FromMinutes(5) : TimeSpan.FromSeconds(30),
+        time,
+        logger
+    );
 
     /// <summary>Null if the token is not valid.</summary>
     public async Task<V1UserInfo?> AuthenticateAsync(string token) =>
-        await _tokens.AskAsync(new() { Metadata = new(), Spec = new() { Token = token } }, keep: r => r with { Spec = new() })
+        await _tokens.AskAsync(
+            new()
+            {
+                Metadata = new(),
+                Spec = new() { Token = token },
+            },
+            keep: r => r with { Spec = new() }
+        )
             is { Status: { Authenticated: true } status }
             ? status.User
             : null;
@@ -33,7 +45,14 @@ internal sealed class AccessReviews(ApiClient api, string nodeName, TimeProvider
             Uid = user.Uid,
             Groups = user.Groups,
             Extra = user.Extra,
-            ResourceAttributes = new() { Verb = verb, Version = "v1", Resource = "nodes", Subresource = subresource, Name = nodeName },
+            ResourceAttributes = new()
+            {
+                Verb = verb,
+                Version = "v1",
+                Resource = "nodes",
+                Subresource = subresource,
+                Name = nodeName,
+            },
         };
         return await _decisions.AskAsync(new() { Metadata = new(), Spec = spec }, keep: r => r) is { Status.Allowed: true };
     }

@@ -12,7 +12,13 @@ namespace Ballast.Kubelet.Serving;
 /// </summary>
 internal sealed class ContainerStreams(PodStatuses statuses, RuntimeSet runtimes)
 {
-    private static readonly string[] HandshakeHeaders = ["X-Stream-Protocol-Version", "Sec-WebSocket-Key", "Sec-WebSocket-Version", "Sec-WebSocket-Protocol"];
+    private static readonly string[] HandshakeHeaders =
+    [
+        "X-Stream-Protocol-Version",
+        "Sec-WebSocket-Key",
+        "Sec-WebSocket-Version",
+        "Sec-WebSocket-Protocol",
+    ];
 
     public async Task ExecAsync(HttpContext http, string ns, string pod, string container)
     {
@@ -56,7 +62,9 @@ internal sealed class ContainerStreams(PodStatuses statuses, RuntimeSet runtimes
     {
         // A terminal has only one output.
         var options = new StreamOptions(IsSet("input"), IsSet("output"), IsSet("error") && !IsSet("tty"), IsSet("tty"));
-        return options.Stdin || options.Stdout || options.Stderr ? options : throw BadRequest("you must specify at least 1 of stdin, stdout, stderr");
+        return options.Stdin || options.Stdout || options.Stderr
+            ? options
+            : throw BadRequest("you must specify at least 1 of stdin, stdout, stderr");
 
         bool IsSet(string name) => http.Request.Query[name] == "1";
     }
@@ -70,7 +78,12 @@ internal sealed class ContainerStreams(PodStatuses statuses, RuntimeSet runtimes
     {
         // An upgraded connection is never reused, so there is no pool to keep.
         using var client = new HttpMessageInvoker(
-            new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, SslOptions = { CertificateChainPolicy = OfflineTrust.Policy() } }
+            new SocketsHttpHandler
+            {
+                UseProxy = false,
+                AllowAutoRedirect = false,
+                SslOptions = { CertificateChainPolicy = OfflineTrust.Policy() },
+            }
         );
         using var request = new HttpRequestMessage(new HttpMethod(http.Request.Method), session);
         HttpUpgrade.Request(request, http.Request.Headers.Upgrade.ToString());

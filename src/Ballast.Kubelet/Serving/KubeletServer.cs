@@ -25,7 +25,11 @@ internal sealed class KubeletServer(
     ComponentContext context
 )
 {
-    private readonly Callers _callers = new(options.ClientCAFile, api is null ? null : new(api, options.NodeName, context.Time, context.Logs.CreateLogger<AccessReviews>()), context);
+    private readonly Callers _callers = new(
+        options.ClientCAFile,
+        api is null ? null : new(api, options.NodeName, context.Time, context.Logs.CreateLogger<AccessReviews>()),
+        context
+    );
     private readonly ContainerLogs _logs = new(statuses, runtimes, context.Time);
     private readonly ContainerStreams _streams = new(statuses, runtimes);
     private readonly StatsEndpoints _stats = new(stats);

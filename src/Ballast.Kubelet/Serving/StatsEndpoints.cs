@@ -8,7 +8,10 @@ namespace Ballast.Kubelet.Serving;
 /// <summary>Serves <c>/stats/summary</c>, <c>/metrics/resource</c> and <c>/metrics/cadvisor</c>.</summary>
 internal sealed class StatsEndpoints(StatsProvider stats)
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    };
 
     public async Task SummaryAsync(HttpContext http)
     {

@@ -65,7 +65,13 @@ internal static partial class MachineUsage
     }
 
     private static long[] KernelCounters(string name) =>
-        [.. File.ReadLines("/proc/stat").Select(l => l.Split(' ', StringSplitOptions.RemoveEmptyEntries)).First(l => l[0] == name).Skip(1).Select(Number)];
+        [
+            .. File.ReadLines("/proc/stat")
+                .Select(l => l.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+                .First(l => l[0] == name)
+                .Skip(1)
+                .Select(Number),
+        ];
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 

@@ -38,7 +38,15 @@ internal sealed class StatsProvider(RuntimeSet runtimes, PodStatuses statuses, P
         {
             var layers = node.Runtime?.ImageFs ?? node.Fs;
             var volumes = EmptyDirs(pod).Select(v => new VolumeStats(v.Name, SizeOf(v.Folder))).ToList();
-            var containers = stats.Containers.Select(c => c with { Rootfs = layers with { UsedBytes = usage[c.Id].WritableLayerBytes }, Logs = SizeOf(LogFolder(pod, c)) }).ToList();
+            var containers = stats
+                .Containers.Select(c =>
+                    c with
+                    {
+                        Rootfs = layers with { UsedBytes = usage[c.Id].WritableLayerBytes },
+                        Logs = SizeOf(LogFolder(pod, c)),
+                    }
+                )
+                .ToList();
             var total = volumes.Sum(v => v.UsedBytes) + containers.Sum(c => c.Rootfs!.UsedBytes + c.Logs!.UsedBytes);
             return stats with { Containers = containers, Volume = volumes, EphemeralStorage = node.Fs with { UsedBytes = total } };
         }
@@ -62,7 +70,13 @@ internal sealed class StatsProvider(RuntimeSet runtimes, PodStatuses statuses, P
     {
         var now = environment.Time.GetUtcNow().UtcDateTime;
         var cpu = _rates.Add(NodeId, MachineUsage.BootTime, MachineUsage.Cpu(now));
-        return new(environment.NodeName, MachineUsage.BootTime, cpu, MachineUsage.Memory(now), MachineUsage.FileSystem(environment.Folders.Root, now));
+        return new(
+            environment.NodeName,
+            MachineUsage.BootTime,
+            cpu,
+            MachineUsage.Memory(now),
+            MachineUsage.FileSystem(environment.Folders.Root, now)
+        );
     }
 
     private PodStats Measure(PodStatusEntry entry, Dictionary<string, ContainerUsage> usage)
@@ -79,7 +93,11 @@ internal sealed class StatsProvider(RuntimeSet runtimes, PodStatuses statuses, P
                 Id = container.Id,
                 Image = container.Config.Image,
             };
-        return new(new(pod.Name, pod.NamespaceProperty, pod.Uid), (entry.Status.StartTime ?? DateTime.UnixEpoch).ToUniversalTime(), [.. containers]);
+        return new(
+            new(pod.Name, pod.NamespaceProperty, pod.Uid),
+            (entry.Status.StartTime ?? DateTime.UnixEpoch).ToUniversalTime(),
+            [.. containers]
+        );
     }
 
     private string LogFolder(V1Pod pod, ContainerStats container) => Path.Combine(environment.LogDirectory(pod), container.Name);

@@ -22,7 +22,12 @@ internal sealed record PodStats(PodReference PodRef, DateTime StartTime, IReadOn
         new(Containers[0].Cpu.Time, Containers.Sum(c => c.Cpu.UsageCoreNanoSeconds), Containers.Sum(c => c.Cpu.UsageNanoCores));
 
     public MemoryStats Memory =>
-        new(Containers[0].Memory.Time, Containers.Sum(c => c.Memory.WorkingSetBytes), Containers.Sum(c => c.Memory.UsageBytes), Containers.Sum(c => c.Memory.RssBytes));
+        new(
+            Containers[0].Memory.Time,
+            Containers.Sum(c => c.Memory.WorkingSetBytes),
+            Containers.Sum(c => c.Memory.UsageBytes),
+            Containers.Sum(c => c.Memory.RssBytes)
+        );
 
     public NetworkStats? Network { get; init; }
 

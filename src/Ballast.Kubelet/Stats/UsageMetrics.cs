@@ -76,7 +76,8 @@ internal sealed class UsageMetrics
         return "{" + string.Join(',', labels.Select(l => $"{l.Name}=\"{Escape(l.Value)}\"")) + "}";
     }
 
-    private static StringBuilder Escape(string value) => new StringBuilder(value).Replace(@"\", @"\\").Replace("\"", "\\\"").Replace("\n", @"\n");
+    private static StringBuilder Escape(string value) =>
+        new StringBuilder(value).Replace(@"\", @"\\").Replace("\"", "\\\"").Replace("\n", @"\n");
 
     private static double UnixSeconds(DateTime time) => (time - DateTime.UnixEpoch).TotalSeconds;
 }

@@ -6,15 +6,24 @@ internal sealed class PodFolders(string root)
     public string Root => root;
 
     /// <summary>A volume's place in its pod's folder.</summary>
-    public static string Volume(string podFolder, string kind, string name) => Path.Combine(podFolder, "volumes", "kubernetes.io~" + kind, name);
+    public static string Volume(string podFolder, string kind, string name) =>
+        Path.Combine(podFolder, "volumes", "kubernetes.io~" + kind, name);
 
     public string Of(string podUid) => Path.Combine(root, "pods", podUid);
 
     /// <summary>Takes the mounts away, then the files. What is mounted from elsewhere is never touched.</summary>
     /// <exception cref="Runtimes.RuntimeException">A mount cannot be taken away; all files are left.</exception>
-    public void Remove(string podUid)
+    public void Remove(string podUid) => Delete(Of(podUid));
+
+    /// <summary>As <see cref="Remove"/>, for its <c>emptyDir</c> volumes alone.</summary>
+    public void RemoveEmptyDirs(string podUid)
     {
-        var folder = Of(podUid);
+        Delete(Path.Combine(Of(podUid), "volume-subpaths"));
+        Delete(Volume(Of(podUid), "empty-dir", ""));
+    }
+
+    private static void Delete(string folder)
+    {
         if (!Directory.Exists(folder))
             return;
         Mounts.RemoveBelow(folder);

@@ -39,6 +39,23 @@ public abstract class ApplicationTest(ContainerCluster fixture) : IAsyncLifetime
 
     protected Task ApplyAsync(string yaml) => Cluster.KubectlWithAsync(yaml, "-n", Namespace, "apply", "--validate=false", "-f", "-");
 
+    /// <summary>Creates a pod that runs a shell script on a node.</summary>
+    /// <param name="name">The pod's; its container is <c>app</c>.</param>
+    /// <param name="node">Where it runs.</param>
+    /// <param name="script">Without single quotes.</param>
+    /// <param name="container">Further fields of the container, separated by commas.</param>
+    /// <param name="spec">Further fields of the pod, likewise.</param>
+    protected Task CreatePodAsync(string name, string node, string script, string container = "", string spec = "") =>
+        ApplyAsync(
+            $$"""
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: {{name}} }
+            spec: {nodeName: {{node}}, terminationGracePeriodSeconds: 1,
+              containers: [{name: app, image: "{{ContainerCluster.Image}}", command: [sh, -c, '{{script}}'], {{container}} }], {{spec}} }
+            """
+        );
+
     /// <summary>Lets the namespace's pods use <c>hostPath</c>, host ports and the like.</summary>
     protected Task AllowPrivilegedAsync() => KubectlAsync("label", "namespace", Namespace, "pod-security.kubernetes.io/enforce=privileged");
 

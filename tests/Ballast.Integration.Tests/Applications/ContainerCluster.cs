@@ -67,6 +67,7 @@ public sealed class ContainerCluster : IAsyncLifetime
 }
 
 [CollectionDefinition(Name)]
+[Trait("Shares", nameof(ContainerCluster))]
 public sealed class OneContainerCluster : ICollectionFixture<ContainerCluster>
 {
     public const string Name = "one cluster with containers";

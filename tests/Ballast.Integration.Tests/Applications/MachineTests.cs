@@ -14,19 +14,16 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
     [Fact]
     public async Task Containers_hang_with_their_host_die_with_it_and_come_back_when_it_starts()
     {
-        await ApplyAsync(
-            $$"""
-            apiVersion: v1
-            kind: Pod
-            metadata: {name: app}
-            spec:
-              nodeName: {{Worker}}
-              terminationGracePeriodSeconds: 0
-              containers: [{name: app, image: "{{ContainerCluster.Image}}", command: [sleep, "4321"]}]
-            """
+        await CreatePodAsync(
+            "app",
+            Worker,
+            "exec sleep 4321",
+            spec: $$"""initContainers: [{name: init, image: "{{ContainerCluster.Image}}", command: [echo]}]"""
         );
+        await CreatePodAsync("replaced", Worker, "exec sleep 4322");
+        await ReadyAsync("replaced");
         await ReadyAsync("app");
-        var process = Containerd.Processes().Single(id => new HostProcess(id, "", 0, false).Command() is ["sleep", "4321"]);
+        var process = Sleeping("4321").Single();
         var state = Path.GetDirectoryName(new Uri(Containerd.Endpoint).AbsolutePath)!;
         Assert.Contains(MountTable.All, IsOfHost);
         try
@@ -43,6 +40,7 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
             Assert.DoesNotContain(MountTable.All, IsOfHost);
             Assert.False(Directory.Exists(state));
             Assert.False(Directory.Exists(new Cgroup(Containerd.CgroupRoot).FolderOf("memory")));
+            await KubectlAsync("delete", "pod/replaced", "--wait=false");
         }
         finally
         {
@@ -51,10 +49,70 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         }
         await SeenAsync("pod/app", "{.status.containerStatuses[0].restartCount}", "1");
         await ReadyAsync("app");
+        Assert.Equal("1", await FieldAsync("pod/app", "{.status.initContainerStatuses[0].restartCount}"));
+        await SeenAsync("pods", "{.items[*].metadata.name}", "app");
+        var starts = await KubectlAsync("get", "events", "--field-selector=involvedObject.name=replaced,reason=Started", "-o", "name");
+        Assert.Single(starts.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
         bool IsOfHost(string mount) =>
             mount.StartsWith(state, StringComparison.Ordinal) || mount.StartsWith(Cluster.HostFolder(Worker), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_worker_that_was_cut_off_ends_what_was_deleted_meanwhile()
+    {
+        await CreatePodAsync("app", Worker, "exec sleep 4323");
+        await ReadyAsync("app");
+        await NodeAsync("partition");
+        try
+        {
+            await KubectlAsync("delete", "pod/app", "--force", "--grace-period=0");
+            Assert.Single(Sleeping("4323"));
+        }
+        finally
+        {
+            await NodeAsync("heal");
+        }
+        await TestCluster.EventuallyAsync(() => Task.FromResult(!Sleeping("4323").Any()), Patience, "the container ends");
+    }
+
+    [Fact]
+    public async Task A_node_that_shuts_down_ends_its_pods_in_order_and_says_so()
+    {
+        const string Ready = """{.status.conditions[?(@.type=="Ready")].message}""";
+        await CreatePodAsync("app", Worker, """trap "exit 7" TERM; sleep 1000 & wait""");
+        await ReadyAsync("app");
+        await NodeAsync("stop");
+        try
+        {
+            Assert.Equal("node is shutting down", await FieldAsync($"node/{Worker}", Ready));
+            Assert.Equal(
+                "Failed Terminated 7",
+                await FieldAsync("pod/app", "{.status.phase} {.status.reason} {.status.containerStatuses[0].state.terminated.exitCode}")
+            );
+        }
+        finally
+        {
+            await NodeAsync("start");
+            await SeenAsync($"node/{Worker}", Ready + "{.spec.taints}", "kubelet is posting ready status");
+        }
+    }
+
+    [Fact]
+    public async Task Containers_outlive_their_kubelet_and_their_containerd()
+    {
+        await CreatePodAsync("app", Worker, "exec sleep 4324");
+        await ReadyAsync("app");
+        var process = Sleeping("4324").Single();
+        foreach (var component in new[] { "containerd", "kubelet" })
+            (await Cluster.BallastAsync("component", "kill", $"{component}@{Worker}")).MustSucceed();
+        await CreatePodAsync("later", Worker, "exec sleep 1000");
+        await ReadyAsync("later");
+        Assert.Equal([process], Sleeping("4324"));
+    }
+
+    private IEnumerable<int> Sleeping(string seconds) =>
+        Containerd.Processes().Where(id => new HostProcess(id, "", 0, false).Command().SequenceEqual(["sleep", seconds]));
 
     private async Task NodeAsync(string verb) => (await Cluster.BallastAsync("node", verb, Worker)).MustSucceed();
 }

@@ -39,9 +39,9 @@ public abstract class WholeKubelet : IAsyncLifetime
 
     protected ResourceClient<V1Pod> Pods => Client.Resources<V1Pod>();
 
-    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
+    public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async ValueTask DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
         await StopAsync();
@@ -65,7 +65,8 @@ public abstract class WholeKubelet : IAsyncLifetime
     }
 
     /// <param name="ordinary">What runs the API server's pods; the hollow runtime where it is null.</param>
-    private protected void Run(IRuntime? ordinary = null)
+    /// <param name="change">Makes other options of the usual ones.</param>
+    private protected void Run(IRuntime? ordinary = null, Func<KubeletOptions, KubeletOptions>? change = null)
     {
         var options = new KubeletOptions(
             "node-1",
@@ -101,6 +102,9 @@ public abstract class WholeKubelet : IAsyncLifetime
             "process://",
             IPNetwork.Parse("10.244.7.0/24")
         );
+        // However full this machine's disk is.
+        options = options with { Resources = new() { EvictionHard = [] } };
+        options = change?.Invoke(options) ?? options;
         var runtimes = new RuntimeSet(Processes, ordinary ?? Hollow);
         _running = new Kubelet(options, runtimes, Client, new ComponentContext(NullLoggerFactory.Instance, TimeProvider.System)).RunAsync(
             _stop.Token

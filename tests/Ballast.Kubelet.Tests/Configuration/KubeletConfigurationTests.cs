@@ -47,4 +47,25 @@ public sealed class KubeletConfigurationTests
             Assert.Throws<UsageException>(() => KubeletConfiguration.Parse("apiVersion: v1\nkind: Pod", "pod.yaml")).Message,
             StringComparison.Ordinal
         );
+
+    [Fact]
+    public void Reservations_add_up_and_thresholds_replace_the_defaults()
+    {
+        var options = Resources(
+            "systemReserved: {cpu: 1}\nkubeReserved: {cpu: 250m}\nevictionHard: {nodefs.available: 5%}\nimageGCHighThresholdPercent: 90"
+        );
+        Assert.Equal((1250, 50, 90), (options.Reserved["cpu"], Assert.Single(options.EvictionHard).Of(1000), options.ImageGCHighPercent));
+    }
+
+    [Theory]
+    [InlineData("evictionHard: {memory.free: 1Gi}", "the signals are memory.available")]
+    [InlineData("evictionHard: {memory.available: much}", "\"much\" is not a quantity")]
+    [InlineData("evictionHard: {memory.available: 120%}", "not a percentage")]
+    [InlineData("systemReserved: {gpu: 1}", "\"gpu\" cannot be reserved")]
+    [InlineData("imageGCLowThresholdPercent: 90", "must be below")]
+    [InlineData("shutdownGracePeriodCriticalPods: 1m", "from 0s to shutdownGracePeriod")]
+    public void A_wrong_limit_is_named(string text, string words) =>
+        Assert.Contains(words, Assert.Throws<UsageException>(() => Resources(text)).Message, StringComparison.Ordinal);
+
+    private static ResourceOptions Resources(string text) => new ResourceFlags(new(new("kubelet"))).Read(Parse(text));
 }

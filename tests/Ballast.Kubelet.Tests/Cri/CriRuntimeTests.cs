@@ -1,77 +1,36 @@
 using Ballast.Kubelet.Runtimes.Cri;
-using Ballast.Kubelet.Tests.Api;
 using Ballast.Testing;
 using k8s.Models;
-using Microsoft.Extensions.Logging.Abstractions;
 using Wire = global::Cri.V1;
 
 namespace Ballast.Kubelet.Tests.Cri;
 
-/// <summary>A whole kubelet on a CRI runtime that a test controls.</summary>
-public sealed class CriRuntimeTests : WholeKubelet, IAsyncLifetime
+public sealed class CriRuntimeTests : KubeletOnFakeCri
 {
-    private FakeCri _fake = null!;
-    private CriRuntime _runtime = null!;
-
-    async ValueTask IAsyncLifetime.InitializeAsync()
-    {
-        _fake = await FakeCri.StartAsync(Folder["cri.sock"]);
-        _fake.Images["image"] = new() { Id = "sha256:image", Size = 1000 };
-        _runtime = Connect();
-    }
-
-    async ValueTask IAsyncDisposable.DisposeAsync()
-    {
-        await StopAsync();
-        await _runtime.DisposeAsync();
-        await _fake.DisposeAsync();
-        await base.DisposeAsync();
-    }
-
-    private CriRuntime Connect() =>
-        new(
-            new CriConnection(_fake.Socket),
-            new CriSettings("127.0.0.1", Folder["logs"], Folder["seccomp"], new PodDns([], "")),
-            _ => Task.CompletedTask,
-            TimeProvider.System,
-            NullLogger<CriRuntime>.Instance
-        );
-
-    private async Task<V1Pod> CreateAsync(Action<V1Pod>? change = null)
-    {
-        var pod = Build.Pod(isStatic: false);
-        pod.Metadata.Uid = null;
-        change?.Invoke(pod);
-        return await Pods.CreateAsync(pod, Cancel);
-    }
-
-    private Task<V1Pod?> UntilApp(Func<V1ContainerStatus, bool> holds, string what) =>
-        Until("default", "pod", p => p?.Status?.ContainerStatuses is [var app] && holds(app), what);
-
     [Fact]
     public async Task A_pod_runs_until_it_is_deleted()
     {
-        Run(_runtime);
+        Run(Runtime);
         await CreateAsync();
         var pod = await Until("default", "pod", IsReady, "readiness");
-        var container = Assert.Single(_fake.Containers).Value.Status;
+        var container = Assert.Single(Fake.Containers).Value.Status;
         Assert.Equal(
             ("10.1.2.3", $"fake://{container.Id}", "sha256:image"),
             (pod!.Status.PodIP, pod.Status.ContainerStatuses[0].ContainerID, pod.Status.ContainerStatuses[0].ImageID)
         );
         await Pods.DeleteAsync("default", "pod", null, Cancel);
         await Until("default", "pod", p => p is null, "the end");
-        await Eventually.TrueAsync(() => _fake.Sandboxes.IsEmpty && _fake.Containers.IsEmpty, "nothing is left");
+        await Eventually.TrueAsync(() => Fake.Sandboxes.IsEmpty && Fake.Containers.IsEmpty, "nothing is left");
         await Eventually.TrueAsync(() => !Directory.Exists(Folder["pods/" + pod.Metadata.Uid]), "nor are its files");
     }
 
     [Fact]
     public async Task A_container_that_ends_is_seen_and_started_again()
     {
-        Run(_runtime);
+        Run(Runtime);
         await CreateAsync();
         await Until("default", "pod", IsReady, "readiness");
-        _fake.End(_fake.Containers.Keys.Single(), 137, "OOMKilled");
+        Fake.End(Fake.Containers.Keys.Single(), 137, "OOMKilled");
         var pod = await UntilApp(c => c is { Ready: true, RestartCount: 1 }, "the restart");
         Assert.Equal(
             (137, "OOMKilled"),
@@ -82,45 +41,45 @@ public sealed class CriRuntimeTests : WholeKubelet, IAsyncLifetime
     [Fact]
     public async Task Another_kubelet_finds_what_runs_and_ends_what_nobody_wants()
     {
-        Run(_runtime);
+        Run(Runtime);
         await CreateAsync();
         await CreateAsync(p => p.Metadata.Name = "unwanted");
         await Until("default", "pod", IsReady, "readiness");
         await Until("default", "unwanted", IsReady, "readiness of the other");
         await StopAsync();
-        await _runtime.DisposeAsync();
+        await Runtime.DisposeAsync();
         await Pods.DeleteAsync("default", "unwanted", new V1DeleteOptions { GracePeriodSeconds = 0 }, Cancel);
-        var kept = _fake.Containers.Values.Single(c => c.Config.Labels[CriLabels.PodName] == "pod").Status;
+        var kept = Fake.Containers.Values.Single(c => c.Config.Labels[CriLabels.PodName] == "pod").Status;
 
-        _runtime = Connect();
-        Run(_runtime);
-        await Eventually.TrueAsync(() => _fake.Sandboxes.Count == 1, "the end of the unwanted pod");
-        Assert.Equal((kept.Id, Wire.ContainerState.ContainerRunning), (_fake.Containers.Single().Key, kept.State));
+        Runtime = Connect();
+        Run(Runtime);
+        await Eventually.TrueAsync(() => Fake.Sandboxes.Count == 1, "the end of the unwanted pod");
+        Assert.Equal((kept.Id, Wire.ContainerState.ContainerRunning), (Fake.Containers.Single().Key, kept.State));
     }
 
     /// <summary>What a kubelet writes on a sandbox decides after a restart who may end it.</summary>
     [Fact]
     public async Task A_pod_of_the_API_cannot_pass_for_a_static_one()
     {
-        Run(_runtime);
+        Run(Runtime);
         await CreateAsync(p => p.Metadata.Annotations = new Dictionary<string, string> { [CriLabels.Source] = CriLabels.SourceFile });
         await Until("default", "pod", IsReady, "readiness");
-        Assert.False(Assert.Single(_runtime.ListPodSandboxes()).Config.Static);
+        Assert.False(Assert.Single(Runtime.ListPodSandboxes()).Config.Static);
     }
 
     [Fact]
     public async Task The_node_is_ready_when_its_network_is()
     {
-        _fake.Network.Status = false;
-        (_fake.Network.Reason, _fake.Network.Message) = ("NetworkPluginNotReady", "cni plugin not initialized");
-        Run(_runtime);
+        Fake.Network.Status = false;
+        (Fake.Network.Reason, Fake.Network.Message) = ("NetworkPluginNotReady", "cni plugin not initialized");
+        Run(Runtime);
         Task<V1NodeCondition> Ready(string status) => ReadyConditionAsync(status);
         Assert.Equal(
             "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady message:cni plugin not initialized",
             (await Ready("False")).Message
         );
-        await Eventually.TrueAsync(() => _fake.PodCidr == "10.244.7.0/24", "the range of pod addresses");
-        _fake.Network.Status = true;
+        await Eventually.TrueAsync(() => Fake.PodCidr == "10.244.7.0/24", "the range of pod addresses");
+        Fake.Network.Status = true;
         await Ready("True");
     }
 
@@ -156,13 +115,13 @@ public sealed class CriRuntimeTests : WholeKubelet, IAsyncLifetime
         string message
     )
     {
-        _fake.PullRefusal = "no such image";
-        Run(_runtime);
+        Fake.PullRefusal = "no such image";
+        Run(Runtime);
         await CreateAsync(p => (p.Spec.Containers[0].ImagePullPolicy, p.Spec.Containers[0].Image) = (policy, image));
         var pod = await UntilApp(c => c.State?.Waiting?.Reason == reason, reason);
         var waiting = pod!.Status.ContainerStatuses[0].State.Waiting;
         Assert.Equal((reason, message), (waiting.Reason, waiting.Message));
-        Assert.Empty(_fake.Containers);
+        Assert.Empty(Fake.Containers);
     }
 
     [Fact]
@@ -188,7 +147,7 @@ public sealed class CriRuntimeTests : WholeKubelet, IAsyncLifetime
                 },
                 Cancel
             );
-        Run(_runtime);
+        Run(Runtime);
         await CreateAsync(p =>
         {
             var app = p.Spec.Containers[0];
@@ -225,7 +184,7 @@ public sealed class CriRuntimeTests : WholeKubelet, IAsyncLifetime
             p.Spec.SecurityContext = new() { FsGroup = 2000 };
         });
         await Until("default", "pod", IsReady, "readiness");
-        var config = _fake.Containers.Values.Single().Config;
+        var config = Fake.Containers.Values.Single().Config;
         var environment = config.Envs.ToDictionary(e => e.Key, e => e.Value);
         Assert.Empty(config.Command);
         Assert.Equal(["--color=blue", "$(UNKNOWN)"], config.Args);
@@ -252,7 +211,7 @@ public sealed class CriRuntimeTests : WholeKubelet, IAsyncLifetime
     [Fact]
     public async Task A_container_that_must_not_be_root_is_held_back_where_it_would_be()
     {
-        Run(_runtime);
+        Run(Runtime);
         await CreateAsync(p => p.Spec.SecurityContext = new() { RunAsNonRoot = true });
         var pod = await UntilApp(c => c.State?.Waiting?.Reason == "CreateContainerConfigError", "the refusal");
         Assert.StartsWith(

@@ -42,6 +42,8 @@ internal sealed class FakeCri : IAsyncDisposable
 
     public Wire.RuntimeCondition Network { get; } = new() { Type = "NetworkReady", Status = true };
 
+    public Wire.RunPodSandboxRequest? LastSandbox { get; private set; }
+
     public string? PodCidr { get; private set; }
 
     public static async Task<FakeCri> StartAsync(string socket)
@@ -90,7 +92,11 @@ internal sealed class FakeCri : IAsyncDisposable
             "Version" => new Wire.VersionResponse { RuntimeName = "fake", RuntimeVersion = "v1.2.3" },
             "Status" => new Wire.StatusResponse { Status = new() { Conditions = { Network } } },
             "UpdateRuntimeConfig" => Use(Wire.UpdateRuntimeConfigRequest.Parser.ParseFrom(request)),
-            "RunPodSandbox" => Run(Wire.RunPodSandboxRequest.Parser.ParseFrom(request).Config),
+            "RunPodSandbox" => Run(Wire.RunPodSandboxRequest.Parser.ParseFrom(request)),
+            "UpdateContainerResources" => Resize(Wire.UpdateContainerResourcesRequest.Parser.ParseFrom(request)),
+            "ListContainerStats" or "ImageFsInfo" => new Wire.Nothing(),
+            "ListImages" => new Wire.ListImagesResponse { Images = { Images.Values } },
+            "RemoveImage" => RemoveImage(Wire.ImageRequest.Parser.ParseFrom(request).Image.Image),
             "StopPodSandbox" => Stop(Wire.PodSandboxRequest.Parser.ParseFrom(request).PodSandboxId),
             "RemovePodSandbox" => Remove(Wire.PodSandboxRequest.Parser.ParseFrom(request).PodSandboxId),
             "PodSandboxStatus" => new Wire.PodSandboxStatusResponse
@@ -151,8 +157,22 @@ internal sealed class FakeCri : IAsyncDisposable
         return new();
     }
 
-    private Wire.RunPodSandboxResponse Run(Wire.PodSandboxConfig config)
+    private Wire.Nothing Resize(Wire.UpdateContainerResourcesRequest request)
     {
+        Find(Containers, request.ContainerId).Config.Linux.Resources = request.Linux;
+        return new();
+    }
+
+    private Wire.Nothing RemoveImage(string id)
+    {
+        Images.TryRemove(Images.Single(i => i.Value.Id == id));
+        return new();
+    }
+
+    private Wire.RunPodSandboxResponse Run(Wire.RunPodSandboxRequest request)
+    {
+        LastSandbox = request;
+        var config = request.Config;
         var id = NextId();
         Sandboxes[id] = new()
         {

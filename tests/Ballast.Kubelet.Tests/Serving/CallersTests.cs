@@ -1,14 +1,14 @@
 using System.Net;
 using System.Net.Http.Json;
-using System.Text.Json.Nodes;
-using Ballast.Testing.Api;
-using Microsoft.Extensions.Time.Testing;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
 using Ballast.ComponentBase.Commands;
 using Ballast.Kubelet.Serving;
+using Ballast.Testing.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.Kubelet.Tests.Serving;
 
@@ -69,7 +69,13 @@ public sealed class CallersTests : IDisposable
         using var api = server.CreateClient();
         var callers = new Callers(null, new(api, "node-1", time, NullLogger.Instance), Context);
         Task<int> Ask(string token, string verb, params string[] subresources) =>
-            StatusAsync(callers.AuthorizeAsync(new DefaultHttpContext { Request = { Headers = { Authorization = "Bearer " + token } } }, verb, subresources));
+            StatusAsync(
+                callers.AuthorizeAsync(
+                    new DefaultHttpContext { Request = { Headers = { Authorization = "Bearer " + token } } },
+                    verb,
+                    subresources
+                )
+            );
 
         Assert.Equal(200, await Ask("good", "get", "pods", "metrics"));
         Assert.Equal(403, await Ask("good", "get", "proxy"));

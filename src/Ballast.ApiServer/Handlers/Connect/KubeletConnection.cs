@@ -79,7 +79,8 @@ public sealed class KubeletConnection : IDisposable
     ) => await HttpForwarding.ForwardAsync(_http, context, await LocateAsync(node, path, query, cancel), refusal, cancel);
 
     /// <summary>Sends a request of this server's own to a URL from <see cref="LocateAsync"/>.</summary>
-    internal Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel) => HttpForwarding.SendAsync(_http, request, cancel);
+    internal Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel) =>
+        HttpForwarding.SendAsync(_http, request, cancel);
 
     /// <summary>The URL of a path at the kubelet of <paramref name="node"/>.</summary>
     internal async Task<Uri> LocateAsync(string node, string path, QueryString query, CancellationToken cancel)

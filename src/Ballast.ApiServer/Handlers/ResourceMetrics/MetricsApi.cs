@@ -31,11 +31,18 @@ internal static class MetricsApi
         Column.Text("Window", "The time over which CPU usage was measured.", d => d.Text("window")),
     ];
 
-    public static IEnumerable<ResourceDefinition> Definitions(IResourceCatalog catalog, KubeletConnection kubelets, ComponentContext context)
+    public static IEnumerable<ResourceDefinition> Definitions(
+        IResourceCatalog catalog,
+        KubeletConnection kubelets,
+        ComponentContext context
+    )
     {
         var scraper = new NodeScraper(kubelets, context.Time, context.Logs.CreateLogger<NodeScraper>());
         yield return Definition("nodes", "NodeMetrics", UsageField, new NodeUsage(catalog, scraper));
-        yield return Definition("pods", "PodMetrics", ContainersField, new PodUsage(catalog, scraper)) with { Namespaced = true };
+        yield return Definition("pods", "PodMetrics", ContainersField, new PodUsage(catalog, scraper)) with
+        {
+            Namespaced = true,
+        };
     }
 
     private static ResourceDefinition Definition(string resource, string kind, string field, IComputedResource handler)

@@ -41,7 +41,12 @@ internal sealed record Counters(string? Name, DateTimeOffset StartTime, Counters
         if (Cpu is null || Memory is null || Cpu.Time <= from.Time || Cpu.UsageCoreNanoSeconds < from.UsageCoreNanoSeconds)
             return null;
         var window = Cpu.Time - from.Time;
-        return new(Cpu.Time, window, (long)((Cpu.UsageCoreNanoSeconds - from.UsageCoreNanoSeconds) / window.TotalSeconds), Memory.WorkingSetBytes);
+        return new(
+            Cpu.Time,
+            window,
+            (long)((Cpu.UsageCoreNanoSeconds - from.UsageCoreNanoSeconds) / window.TotalSeconds),
+            Memory.WorkingSetBytes
+        );
     }
 }
 

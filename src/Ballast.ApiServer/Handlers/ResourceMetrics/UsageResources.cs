@@ -52,7 +52,8 @@ internal abstract class UsageResource(string resource, IResourceCatalog catalog,
 internal sealed class NodeUsage(IResourceCatalog catalog, NodeScraper scraper) : UsageResource("nodes", catalog, scraper)
 {
     // A node that has stopped reporting would only make everyone wait for the timeout.
-    protected override string NodeOf(JsonObject subject) => subject.Condition("Ready").Text("status") is "True" or "False" ? subject.Name : "";
+    protected override string NodeOf(JsonObject subject) =>
+        subject.Condition("Ready").Text("status") is "True" or "False" ? subject.Name : "";
 
     protected override JsonObject? Measure(JsonObject subject, Scrape scrape)
     {
@@ -78,7 +79,9 @@ internal sealed class PodUsage(IResourceCatalog catalog, NodeScraper scraper) : 
         if (containers.Count == 0 || containers.Any(c => c.Usage is null))
             return null;
         var metrics = containers[0].Usage!.ToDocument("PodMetrics", subject);
-        metrics["containers"] = new JsonArray([.. containers.Select(c => new JsonObject { ["name"] = c.Name, ["usage"] = c.Usage!.ToResourceList() })]);
+        metrics["containers"] = new JsonArray([
+            .. containers.Select(c => new JsonObject { ["name"] = c.Name, ["usage"] = c.Usage!.ToResourceList() }),
+        ]);
         return metrics;
     }
 }

@@ -16,6 +16,7 @@ internal sealed class CriConnection : IDisposable
     /// <param name="socket">The socket's path.</param>
     public CriConnection(string socket)
     {
+        SocketPath = socket;
         _channel = GrpcChannel.ForAddress(
             "http://localhost",
             new GrpcChannelOptions
@@ -46,6 +47,8 @@ internal sealed class CriConnection : IDisposable
         Runtime = new Wire.RuntimeService.RuntimeServiceClient(_channel);
         Images = new Wire.ImageService.ImageServiceClient(_channel);
     }
+
+    public string SocketPath { get; }
 
     public Wire.RuntimeService.RuntimeServiceClient Runtime { get; }
 

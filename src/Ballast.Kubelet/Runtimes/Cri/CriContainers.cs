@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Pods;
 using k8s.Models;
 using Wire = global::Cri.V1;
@@ -8,10 +9,6 @@ namespace Ballast.Kubelet.Runtimes.Cri;
 /// <summary>Makes a container's configuration out of what the pod's spec says of it, with upstream's defaults.</summary>
 internal sealed class CriContainers(CriSettings settings)
 {
-    private const long CpuPeriod = 100_000; // Microseconds.
-    private const long LeastCpuQuota = 1000;
-    private const long LeastCpuShares = 2;
-
     private static readonly string[] MaskedPaths =
     [
         "/proc/asound",
@@ -32,7 +29,7 @@ internal sealed class CriContainers(CriSettings settings)
 
     public Wire.ContainerConfig Describe(ContainerConfig config)
     {
-        var (pod, spec, image) = config.Source!;
+        var (pod, spec, image, target) = config.Source!;
         // What the spec says as command replaces the image's entrypoint; with arguments alone, the entrypoint gets them.
         var words = spec.Command?.Count ?? 0;
         var result = new Wire.ContainerConfig
@@ -46,6 +43,8 @@ internal sealed class CriContainers(CriSettings settings)
             Tty = spec.Tty == true,
             Linux = new() { Resources = Resources(pod, spec), SecurityContext = Security(pod, spec, image) },
         };
+        if (target is not null && result.Linux.SecurityContext.NamespaceOptions is { Pid: Wire.NamespaceMode.Container } namespaces)
+            (namespaces.Pid, namespaces.TargetId) = (Wire.NamespaceMode.Target, target);
         result.Command.AddRange(config.Command.Take(words));
         result.Args.AddRange(config.Command.Skip(words));
         result.Envs.AddRange(config.Environment.Select(e => new Wire.KeyValue { Key = e.Key, Value = e.Value }));
@@ -78,17 +77,16 @@ internal sealed class CriContainers(CriSettings settings)
             },
         };
 
-    private Wire.LinuxContainerResources Resources(V1Pod pod, V1Container spec)
+    public Wire.LinuxContainerResources Resources(V1Pod pod, V1Container spec)
     {
-        var cpuLimit = Milli(spec.Resources?.Limits);
-        var cpuRequest = Milli(spec.Resources?.Requests) ?? cpuLimit ?? 0;
+        var limits = PodResources.Cgroup(spec.Resources);
         return new()
         {
-            CpuShares = Math.Max(LeastCpuShares, cpuRequest * 1024 / 1000),
-            CpuPeriod = CpuPeriod,
-            CpuQuota = cpuLimit is > 0 and var limit ? Math.Max(LeastCpuQuota, limit * CpuPeriod / 1000) : 0,
-            MemoryLimitInBytes = Bytes(spec.Resources?.Limits) ?? 0,
-            OomScoreAdj = OomScore(pod, Bytes(spec.Resources?.Requests) ?? Bytes(spec.Resources?.Limits) ?? 0),
+            CpuShares = limits.CpuShares,
+            CpuPeriod = CgroupLimits.CpuPeriod,
+            CpuQuota = limits.CpuQuota ?? 0,
+            MemoryLimitInBytes = limits.Memory ?? 0,
+            OomScoreAdj = OomScore(pod, PodResources.Request(spec.Resources, PodResources.Memory) ?? 0),
         };
     }
 
@@ -100,12 +98,6 @@ internal sealed class CriContainers(CriSettings settings)
             "BestEffort" => 1000,
             _ => Math.Clamp(1000 - (1000 * requested / settings.Memory), 3, 999),
         };
-
-    private static long? Milli(IDictionary<string, ResourceQuantity>? amounts) =>
-        amounts is not null && amounts.TryGetValue("cpu", out var cpu) ? (long)Math.Ceiling(cpu.ToDecimal() * 1000) : null;
-
-    private static long? Bytes(IDictionary<string, ResourceQuantity>? amounts) =>
-        amounts is not null && amounts.TryGetValue("memory", out var memory) ? (long)Math.Ceiling(memory.ToDecimal()) : null;
 
     private Wire.LinuxContainerSecurityContext Security(V1Pod pod, V1Container spec, Image image)
     {

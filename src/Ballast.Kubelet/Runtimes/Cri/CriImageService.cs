@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Containerd;
 using Wire = global::Cri.V1;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
@@ -20,6 +21,22 @@ internal sealed class CriImageService(CriConnection connection, ImagePull? pull 
         var user = image.Uid?.Value ?? (image.Username.Length == 0 ? 0 : null);
         return new Image(image.Id, (long)image.Size, user, image.Username);
     }
+
+    public async Task<IReadOnlyList<StoredImage>> ListReplaceableAsync(CancellationToken cancel)
+    {
+        var all = await connection.Images.ListImagesAsync(new(), cancellationToken: cancel).Answer(cancel);
+        var version = await connection.Runtime.VersionAsync(new(), cancellationToken: cancel).Answer(cancel);
+        var loaded = version.RuntimeName == "containerd" ? await new ContainerdImages(connection.SocketPath).ListLoadedAsync(cancel) : [];
+        return
+        [
+            .. all
+                .Images.Where(i => !i.Pinned && !i.RepoTags.Intersect([PauseImage.Reference, .. loaded]).Any())
+                .Select(i => new StoredImage(i.Id, (long)i.Size, [.. i.RepoTags, .. i.RepoDigests])),
+        ];
+    }
+
+    public Task RemoveAsync(string id, CancellationToken cancel) =>
+        connection.Images.RemoveImageAsync(new() { Image = new() { Image = id } }, cancellationToken: cancel).Answer(cancel);
 
     public async Task PullAsync(string reference, IReadOnlyList<RegistryCredentials> credentials, CancellationToken cancel)
     {

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Ballast.Kubelet.Pods;
+using k8s.Models;
 using Wire = global::Cri.V1;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
@@ -10,6 +12,7 @@ namespace Ballast.Kubelet.Runtimes.Cri;
 /// </summary>
 internal sealed class CriRuntime : IRuntime
 {
+    private static readonly TimeSpan RelistPatience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RelistInterval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, PodSandbox> _sandboxes = new();
@@ -71,10 +74,17 @@ internal sealed class CriRuntime : IRuntime
     public async Task<PodSandbox> RunPodSandboxAsync(PodSandboxConfig config, CancellationToken cancel)
     {
         // The name of a sandbox is taken until it is removed, so the next one has the next number.
-        var attempt = _sandboxes.Values.Count(s => s.Config.Uid == config.Uid);
+        var earlier = FindPodSandbox(config.Uid);
+        var attempt = earlier is null ? 0 : earlier.Config.Attempt + 1;
+        foreach (var unused in _sandboxes.Values.Where(s => s.Config.Uid == config.Uid && s.Id != earlier?.Id && !InSandbox(s.Id).Any()))
+            await RemovePodSandboxAsync(unused.Id, cancel);
+        _settings.Cgroups.Limit(config.Pod!, PodResources.Cgroup(config.Pod!));
         Directory.CreateDirectory(config.LogDirectory);
         var answer = await _connection
-            .Runtime.RunPodSandboxAsync(new() { Config = _describeSandbox.Describe(config.Pod!, attempt) }, cancellationToken: cancel)
+            .Runtime.RunPodSandboxAsync(
+                new() { Config = _describeSandbox.Describe(config.Pod!, attempt), RuntimeHandler = config.RuntimeHandler },
+                cancellationToken: cancel
+            )
             .Answer(cancel);
         return await ReadSandboxAsync(answer.PodSandboxId, cancel)
             ?? throw new RuntimeException($"sandbox {answer.PodSandboxId} was removed as soon as it ran");
@@ -101,14 +111,14 @@ internal sealed class CriRuntime : IRuntime
             _containers.TryRemove(container.Id, out _);
         if (!_sandboxes.TryRemove(sandboxId, out var sandbox) || FindPodSandbox(sandbox.Config.Uid) is not null)
             return;
-        _settings.Cgroups.Remove(sandbox.Config.Uid);
+        ForgetPod(sandbox.Config.Uid);
         if (Directory.Exists(sandbox.Config.LogDirectory))
             Directory.Delete(sandbox.Config.LogDirectory, recursive: true);
     }
 
     public async Task<string> CreateContainerAsync(string sandboxId, ContainerConfig config, CancellationToken cancel)
     {
-        var attempt = _sandboxes.Values.Count(s => s.Config.Uid == config.Source!.Pod.Metadata.Uid) - 1;
+        var attempt = _sandboxes.GetValueOrDefault(sandboxId)?.Config.Attempt ?? 0;
         Directory.CreateDirectory(Path.Combine(LogDirectoryOf(sandboxId), config.Name));
         var request = new Wire.CreateContainerRequest
         {
@@ -140,6 +150,11 @@ internal sealed class CriRuntime : IRuntime
         await ReadContainerAsync(containerId, cancel);
     }
 
+    public Task ResizeAsync(V1Pod pod, IReadOnlyList<(string Id, V1Container Spec)> containers, CancellationToken cancel) =>
+        new CriResizer(_connection, _describeContainer, _settings.Cgroups).ResizeAsync(pod, containers, cancel);
+
+    public void ForgetPod(string podUid) => _settings.Cgroups.Remove(podUid);
+
     public async Task RemoveContainerAsync(string containerId, CancellationToken cancel)
     {
         await IgnoreGoneAsync(
@@ -151,7 +166,7 @@ internal sealed class CriRuntime : IRuntime
 
     public IReadOnlyList<PodSandbox> ListPodSandboxes() => [.. _sandboxes.Values];
 
-    public PodSandbox? FindPodSandbox(string podUid) => _sandboxes.Values.Where(s => s.Config.Uid == podUid).MaxBy(s => s.CreatedAt);
+    public PodSandbox? FindPodSandbox(string podUid) => _sandboxes.Values.Where(s => s.Config.Uid == podUid).MaxBy(s => s.Config.Attempt);
 
     public IReadOnlyList<Container> ListContainers(string podUid) => [.. _containers.Values.Where(c => c.PodUid == podUid)];
 
@@ -215,18 +230,20 @@ internal sealed class CriRuntime : IRuntime
         {
             do
             {
+                using var deadline = new CancellationTokenSource(RelistPatience, _time);
+                using var round = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, deadline.Token);
                 try
                 {
                     if (!prepared)
-                        await PrepareAsync(_stopping.Token);
+                        await PrepareAsync(round.Token);
                     prepared = true;
-                    await RelistAsync(_stopping.Token);
-                    await _rotation.CheckAsync(RunningLogs(), ReopenAsync, _stopping.Token);
-                    Judge(await _connection.Runtime.StatusAsync(new(), cancellationToken: _stopping.Token).Answer(_stopping.Token));
+                    await RelistAsync(round.Token);
+                    await _rotation.CheckAsync(RunningLogs(), ReopenAsync, round.Token);
+                    Judge(await _connection.Runtime.StatusAsync(new(), cancellationToken: round.Token).Answer(round.Token));
                 }
                 catch (Exception e) when (!_stopping.IsCancellationRequested)
                 {
-                    Complain($"container runtime is down: {e.Message}");
+                    Complain($"container runtime is down: {(deadline.IsCancellationRequested ? "it does not answer" : e.Message)}");
                 }
             } while (await timer.WaitForNextTickAsync(_stopping.Token));
         }
@@ -329,7 +346,10 @@ internal sealed class CriRuntime : IRuntime
                 status.Annotations.TryGetValue(CriLabels.Source, out var source) && source == CriLabels.SourceFile,
                 usesNodeNetwork,
                 PreferredIP: null
-            ),
+            )
+            {
+                Attempt = (int)status.Metadata.Attempt,
+            },
             usesNodeNetwork ? _settings.NodeIP : status.Network?.Ip ?? "",
             Time(status.CreatedAt),
             status.State == Wire.PodSandboxState.SandboxReady

@@ -24,7 +24,10 @@ internal sealed class CriSandboxes(CriSettings settings)
                 Attempt = (uint)attempt,
             },
             // The node's own, where its network is used.
-            Hostname = spec.HostNetwork == true ? "" : pod.Hostname,
+            Hostname =
+                spec.HostNetwork == true
+                    ? ""
+                    : (spec.SetHostnameAsFQDN == true ? pod.FullHostname(settings.Dns.Domain) : null) ?? pod.Hostname,
             LogDirectory = settings.LogDirectory(pod.Metadata.NamespaceProperty, pod.Metadata.Name, pod.Metadata.Uid),
             DnsConfig = settings.Dns.For(pod),
             Linux = new() { CgroupParent = settings.Cgroups.Of(pod).Name, SecurityContext = Security(pod) },

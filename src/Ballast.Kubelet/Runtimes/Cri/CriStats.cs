@@ -14,7 +14,9 @@ internal sealed class CriStats(CriConnection connection) : IRuntimeStats
     {
         try
         {
-            var answer = await connection.Runtime.PodSandboxStatsAsync(new() { PodSandboxId = sandboxId }, cancellationToken: cancel).Answer(cancel);
+            var answer = await connection
+                .Runtime.PodSandboxStatsAsync(new() { PodSandboxId = sandboxId }, cancellationToken: cancel)
+                .Answer(cancel);
             return answer.Stats?.Linux?.Network?.DefaultInterface is { } link
                 ? new(link.Name, Number(link.RxBytes), Number(link.RxErrors), Number(link.TxBytes), Number(link.TxErrors))
                 : null;
@@ -27,7 +29,8 @@ internal sealed class CriStats(CriConnection connection) : IRuntimeStats
     }
 
     public async Task<(string Path, long UsedBytes)?> ImageFsAsync(CancellationToken cancel) =>
-        (await connection.Images.ImageFsInfoAsync(new(), cancellationToken: cancel).Answer(cancel)).ImageFilesystems is [{ FsId: { } id } images, ..]
+        (await connection.Images.ImageFsInfoAsync(new(), cancellationToken: cancel).Answer(cancel)).ImageFilesystems
+            is [{ FsId: { } id } images, ..]
             ? (id.Mountpoint, Number(images.UsedBytes))
             : null;
 

@@ -1,23 +1,58 @@
+using System.Collections.Concurrent;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Pods;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
 
-/// <summary>The cgroups of a node's pods: each is below <c>kubepods</c>, with those of the same QoS class.</summary>
+/// <summary>The cgroups of a node's pods: each is below <c>kubepods</c>, with those of its QoS class. Safe for concurrent use.</summary>
 /// <param name="root"><c>--cgroup-root</c>.</param>
-internal sealed class PodCgroups(Cgroup root)
+/// <param name="allPods">What all pods may use together; null to set no limits above those of containers.</param>
+internal sealed class PodCgroups(Cgroup root, CgroupLimits? allPods = null)
 {
     private static readonly string[] Classes = ["Guaranteed", "Burstable", "BestEffort"];
 
-    public Cgroup Of(V1Pod pod) => OfClass(pod.Status?.QosClass ?? QualityOfService.ClassOf(pod)).Child("pod" + pod.Metadata.Uid);
+    private readonly ConcurrentDictionary<string, long> _burstable = new(); // CPU requests by pod.
+
+    public Cgroup All => root.Child("kubepods");
+
+    public Cgroup Of(V1Pod pod) => OfClass(QualityOfService.ClassOf(pod)).Child("pod" + pod.Metadata.Uid);
+
+    /// <summary>Creates or changes the pod's, and those above it.</summary>
+    /// <exception cref="RuntimeException">The kernel refuses.</exception>
+    public void Limit(V1Pod pod, CgroupLimits limits)
+    {
+        if (allPods is null)
+            return;
+        if (QualityOfService.ClassOf(pod) == "Burstable")
+            _burstable[pod.Metadata.Uid] = limits.CpuRequest;
+        try
+        {
+            All.Limit(allPods);
+            WeighClasses();
+            Of(pod).Limit(limits);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new RuntimeException($"cannot set the limits of the pod's cgroup: {e.Message}", e);
+        }
+    }
 
     /// <summary>Removes what is left of a pod's once its containers are gone.</summary>
     public void Remove(string podUid)
     {
         foreach (var quality in Classes)
             OfClass(quality).Child("pod" + podUid).Remove();
+        if (_burstable.TryRemove(podUid, out _))
+            WeighClasses();
     }
 
-    private Cgroup OfClass(string quality) => root.Child("kubepods").Child(quality == "Guaranteed" ? "" : quality.ToLowerInvariant());
+    /// <summary>A class gets as much of a busy CPU as its pods have requested.</summary>
+    private void WeighClasses()
+    {
+        OfClass("BestEffort").Limit(new(CpuRequest: 0));
+        OfClass("Burstable").Limit(new(_burstable.Values.Sum()));
+    }
+
+    private Cgroup OfClass(string quality) => quality == "Guaranteed" ? All : All.Child(quality.ToLowerInvariant());
 }

@@ -15,7 +15,11 @@ internal sealed class ProcessStats(IEnumerable<ContainerRecord> records, TimePro
             {
                 using var process = Process.GetProcessById(record.Process!.Pid);
                 var (now, resident) = (time.GetUtcNow().UtcDateTime, process.WorkingSet64);
-                usage[record.Container.Id] = new(new(now, (long)process.TotalProcessorTime.TotalNanoseconds), new(now, resident, resident, resident), 0);
+                usage[record.Container.Id] = new(
+                    new(now, (long)process.TotalProcessorTime.TotalNanoseconds),
+                    new(now, resident, resident, resident),
+                    0
+                );
             }
             catch (Exception e) when (e is ArgumentException or InvalidOperationException or Win32Exception)
             {

@@ -33,7 +33,10 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
             Assert.Equal((HttpStatusCode.SwitchingProtocols, "SPDY/3.1"), (answer.StatusCode, answer.Headers.Upgrade.ToString()));
             Assert.Equal("/exec/default/web/c?command=ls&command=a%26tty%3D1&output=1", asked);
             stopped = server.Server.StopAsync();
-            await Eventually.TrueAsync(async () => await Record.ExceptionAsync(() => server.Admin.GetAsync("/livez", Cancel)) is not null, "the listener closes");
+            await Eventually.TrueAsync(
+                async () => await Record.ExceptionAsync(() => server.Admin.GetAsync("/livez", Cancel)) is not null,
+                "the listener closes"
+            );
             await AssertEchoAsync(await answer.Content.ReadAsStreamAsync(Cancel));
             Assert.False(stopped.IsCompleted);
         }
@@ -83,7 +86,10 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
         node.Kubelet = _ => Task.CompletedTask;
         await AllowAsync("reader", "get");
         var reader = node.Server.ClientFor("reader");
-        await Eventually.TrueAsync(async () => (await reader.GetAsync("/api/v1/nodes/n1/proxy/pods", Cancel)).IsSuccessStatusCode, "the role");
+        await Eventually.TrueAsync(
+            async () => (await reader.GetAsync("/api/v1/nodes/n1/proxy/pods", Cancel)).IsSuccessStatusCode,
+            "the role"
+        );
         foreach (var path in new[] { Web + "/exec", Web + "/attach", Web + "/portforward", "/api/v1/nodes/n1/proxy/exec/default/web/c" })
         {
             using var answer = await UpgradeAsync(reader, path);
@@ -97,11 +103,18 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
         string? offered = null;
         node.Kubelet = http => Task.FromResult(offered = http.Request.Headers.SecWebSocketProtocol);
         await AllowAsync("system:serviceaccount:default:default", "*");
-        var (_, issued) = await node.Server.SendAsync(HttpMethod.Post, "/api/v1/namespaces/default/serviceaccounts/default/token", """{"spec":{}}""");
+        var (_, issued) = await node.Server.SendAsync(
+            HttpMethod.Post,
+            "/api/v1/namespaces/default/serviceaccounts/default/token",
+            """{"spec":{}}"""
+        );
         var token = Base64Url.EncodeToString(Encoding.UTF8.GetBytes((string)issued["status"]!["token"]!));
         var browser = node.Server.ClientFor(null);
         browser.DefaultRequestHeaders.Add("Sec-WebSocket-Protocol", $"v4.channel.k8s.io, base64url.bearer.authorization.k8s.io.{token}");
-        await Eventually.TrueAsync(async () => (await UpgradeAsync(browser, Web + "/attach")).StatusCode != HttpStatusCode.Forbidden, "the role");
+        await Eventually.TrueAsync(
+            async () => (await UpgradeAsync(browser, Web + "/attach")).StatusCode != HttpStatusCode.Forbidden,
+            "the role"
+        );
         Assert.Equal("v4.channel.k8s.io", offered);
     }
 
@@ -112,10 +125,11 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
         node.Kubelet = http =>
         {
             var n = Interlocked.Increment(ref samples);
-            string Counters(long milliCores) => $$"""
-                {"name":"c", "startTime":"2026-01-01T00:00:00Z", "memory":{"workingSetBytes":268435456},
-                 "cpu":{"time":"2026-01-02T00:00:{{n}}0Z","usageCoreNanoSeconds":{{n * milliCores * 10_000_000}} } }
-                """;
+            string Counters(long milliCores) =>
+                $$"""
+                    {"name":"c", "startTime":"2026-01-01T00:00:00Z", "memory":{"workingSetBytes":268435456},
+                     "cpu":{"time":"2026-01-02T00:00:{{n}}0Z","usageCoreNanoSeconds":{{n * milliCores * 10_000_000}} } }
+                    """;
             string Pod(string name) => $$"""{"podRef":{"namespace":"default","name":"{{name}}"},"containers":[{{Counters(250)}}]}""";
             return http.Response.WriteAsync($$"""{"node":{{Counters(1000)}},"pods":[{{Pod("web")}},{{Pod("elsewhere")}},null]}""");
         };
@@ -135,12 +149,22 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     private async Task AllowAsync(string user, string verb)
     {
         var metadata = $$"""{"name":"{{user}}"}""";
-        await node.CreateAsync(Rbac + "/clusterroles", $$"""{"metadata":{{metadata}},"rules":[{"apiGroups":[""],"resources":["*"],"verbs":["{{verb}}"]}]}""");
-        await node.CreateAsync(Rbac + "/clusterrolebindings", $$"""{"metadata":{{metadata}},"roleRef":{"kind":"ClusterRole","name":"{{user}}"},"subjects":[{"kind":"User","name":"{{user}}"}]}""");
+        await node.CreateAsync(
+            Rbac + "/clusterroles",
+            $$"""{"metadata":{{metadata}},"rules":[{"apiGroups":[""],"resources":["*"],"verbs":["{{verb}}"]}]}"""
+        );
+        await node.CreateAsync(
+            Rbac + "/clusterrolebindings",
+            $$"""{"metadata":{{metadata}},"roleRef":{"kind":"ClusterRole","name":"{{user}}"},"subjects":[{"kind":"User","name":"{{user}}"}]}"""
+        );
     }
 
     private static Task<HttpResponseMessage> UpgradeAsync(HttpClient client, string path) =>
-        client.SendAsync(new(HttpMethod.Get, path) { Headers = { { "Connection", "Upgrade" }, { "Upgrade", "SPDY/3.1" } } }, HttpCompletionOption.ResponseHeadersRead, Cancel);
+        client.SendAsync(
+            new(HttpMethod.Get, path) { Headers = { { "Connection", "Upgrade" }, { "Upgrade", "SPDY/3.1" } } },
+            HttpCompletionOption.ResponseHeadersRead,
+            Cancel
+        );
 
     private static Task<Stream> AcceptAsync(HttpContext http)
     {
@@ -158,7 +182,8 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     {
         var (sent, received) = (new byte[300_000], new byte[300_000]);
         Random.Shared.NextBytes(sent);
-        await Task.WhenAll(stream.WriteAsync(sent, Cancel).AsTask(), stream.ReadExactlyAsync(received, Cancel).AsTask()).WaitAsync(TimeSpan.FromSeconds(30), Cancel);
+        await Task.WhenAll(stream.WriteAsync(sent, Cancel).AsTask(), stream.ReadExactlyAsync(received, Cancel).AsTask())
+            .WaitAsync(TimeSpan.FromSeconds(30), Cancel);
         Assert.Equal(sent, received);
     }
 }

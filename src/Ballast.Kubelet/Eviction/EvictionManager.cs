@@ -1,0 +1,150 @@
+using Ballast.Kubelet.Configuration;
+using Ballast.Kubelet.Nodes;
+using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Stats;
+using Ballast.Kubelet.Volumes;
+using k8s.Models;
+
+namespace Ballast.Kubelet.Eviction;
+
+/// <summary>
+/// Keeps the node from running out of memory, disk or process ids: it reports the pressure, removes unused images, and then evicts one pod
+/// at a time. A hollow node only reports.
+/// </summary>
+internal sealed class EvictionManager(
+    KubeletOptions options,
+    IRuntime runtime,
+    PodWorkers workers,
+    StatsProvider stats,
+    NodeState node,
+    TimeProvider time,
+    ILogger<EvictionManager> logger
+)
+{
+    private static readonly TimeSpan SignalsInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LimitsInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ImagesInterval = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly NodeSignals _signals = new(options, runtime);
+    private readonly ImageCollector _images = new(runtime, options.Resources, time, logger);
+    private readonly Dictionary<string, long> _lastPressure = []; // Timestamps, by condition.
+    private long _collected = time.GetTimestamp();
+
+    public Task RunAsync(CancellationToken cancel) =>
+        runtime.Isolates
+            ? Task.WhenAll(EveryAsync(SignalsInterval, RelieveAsync, cancel), EveryAsync(LimitsInterval, EnforceLimitsAsync, cancel))
+            : EveryAsync(LimitsInterval, _ => Task.FromResult(Observe()), cancel);
+
+    /// <summary>The lowest goes first: pods above their request, then by priority, then by how far they are above it.</summary>
+    public static (bool WithinRequest, int Priority, long Headroom) Rank(V1Pod pod, string resource, long usage)
+    {
+        var headroom = PodResources.Request(pod, resource) - usage;
+        return (headroom >= 0, pod.Spec.Priority ?? 0, headroom);
+    }
+
+    private async Task RelieveAsync(CancellationToken cancel)
+    {
+        var shortage = Observe();
+        if (shortage?.Threshold.Condition == NodeState.DiskPressure)
+        {
+            await TryAsync(token => _images.FreeAsync(long.MaxValue, token), cancel);
+            shortage = Observe();
+        }
+        if (shortage is not null)
+            await EvictOneAsync(shortage, cancel);
+        await _signals.LocateImagesAsync(cancel);
+        if (time.GetElapsedTime(_collected) >= ImagesInterval)
+        {
+            _collected = time.GetTimestamp();
+            await _images.CollectAsync(_signals.Read(Threshold.ImageFs), cancel);
+        }
+    }
+
+    /// <summary>Updates the node's conditions, and returns the most urgent shortage.</summary>
+    private Shortage? Observe()
+    {
+        List<Shortage> shortages =
+        [
+            .. from threshold in options.Resources.EvictionHard
+            let signal = _signals.Read(threshold.Signal)
+            where signal.Capacity > 0 && signal.Available < threshold.Of(signal.Capacity)
+            orderby threshold.Signal != Threshold.Memory
+            select new Shortage(threshold, threshold.Of(signal.Capacity), signal.Available),
+        ];
+        foreach (
+            var (condition, _) in _lastPressure
+                .Where(p => time.GetElapsedTime(p.Value) >= options.Resources.PressureTransitionPeriod)
+                .ToList()
+        )
+            _lastPressure.Remove(condition);
+        foreach (var shortage in shortages)
+            _lastPressure[shortage.Threshold.Condition] = time.GetTimestamp();
+        node.SetPressures([.. _lastPressure.Keys.Order(StringComparer.Ordinal)]);
+        return shortages.FirstOrDefault();
+    }
+
+    private async Task EvictOneAsync(Shortage shortage, CancellationToken cancel)
+    {
+        var resource = shortage.Threshold.Resource;
+        var candidates = workers.Active.Where(w => !w.Pod.IsCritical).ToList();
+        if (candidates.Count == 0)
+            return;
+        var onDisk = resource == PodResources.Storage ? (await stats.SummaryAsync(withStorage: true, cancel)).Pods : [];
+        var victim = candidates.MinBy(w => Rank(w.Pod, resource, UsageOf(w.Pod)))!;
+        var message =
+            $"The node was low on resource: {resource}. " + $"Threshold quantity: {Show(shortage.Wanted)}, available: {Show(shortage.Available)}. ";
+        await EvictAsync(victim, new(PodFailure.Evicted, message, IsDisruption: true), cancel);
+
+        long UsageOf(V1Pod pod) =>
+            resource == PodResources.Memory
+                ? _signals.MemoryOf(pod)
+                : onDisk.FirstOrDefault(p => p.PodRef.Uid == pod.Metadata.Uid)?.EphemeralStorage?.UsedBytes ?? 0;
+        static string Show(long amount) => new ResourceQuantity(amount, 0, ResourceQuantity.SuffixFormat.BinarySI).ToString();
+    }
+
+    private async Task EnforceLimitsAsync(CancellationToken cancel)
+    {
+        var limited = workers.Active.Where(w => !w.Pod.IsCritical && StorageLimits.Has(w.Pod)).ToDictionary(w => w.Pod.Metadata.Uid);
+        if (limited.Count == 0)
+            return;
+        foreach (var used in (await stats.SummaryAsync(withStorage: true, cancel)).Pods)
+        {
+            if (limited.TryGetValue(used.PodRef.Uid, out var worker) && StorageLimits.Exceeded(worker.Pod, used) is { } message)
+                await EvictAsync(worker, new(PodFailure.Evicted, message), cancel);
+        }
+    }
+
+    private Task EvictAsync(PodWorker worker, PodFailure failure, CancellationToken cancel)
+    {
+        logger.LogWarning("Evicting pod {Pod}: {Message}", worker.Pod.Described, failure.Message);
+        worker.Fail(failure, TimeSpan.Zero);
+        return worker.Stopped.WaitAsync(cancel);
+    }
+
+    private async Task EveryAsync(TimeSpan interval, Func<CancellationToken, Task> round, CancellationToken cancel)
+    {
+        while (true)
+        {
+            await TryAsync(round, cancel);
+            await Task.Delay(interval, time, cancel);
+        }
+    }
+
+    private async Task TryAsync(Func<CancellationToken, Task> work, CancellationToken cancel)
+    {
+        using var deadline = new CancellationTokenSource(Patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
+        try
+        {
+            await work(either.Token);
+        }
+        catch (Exception e) when (!cancel.IsCancellationRequested)
+        {
+            logger.LogWarning("Eviction manager: failed to synchronize: {Error}", e.Message);
+        }
+    }
+
+    private sealed record Shortage(Threshold Threshold, long Wanted, long Available);
+}

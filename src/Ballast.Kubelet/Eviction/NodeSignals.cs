@@ -1,0 +1,42 @@
+using Ballast.Kubelet.Configuration;
+using Ballast.Kubelet.Nodes;
+using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Runtimes.Cri;
+using Ballast.Kubelet.Stats;
+using k8s.Models;
+
+namespace Ballast.Kubelet.Eviction;
+
+/// <summary>Reads the eviction signals from the kernel, which is cheap and works while the runtime does not.</summary>
+internal sealed class NodeSignals(KubeletOptions options, IRuntime runtime)
+{
+    private readonly PodCgroups _cgroups = new(new(options.CgroupRoot));
+    private readonly long _podMemory = new NodeResources(options).AllPods.Memory ?? long.MaxValue;
+    private string? _imageFolder;
+
+    /// <summary>Asks the runtime where it keeps images, unless that is known.</summary>
+    public async Task LocateImagesAsync(CancellationToken cancel)
+    {
+        if (_imageFolder is null && runtime is { Trouble: null, Stats: { } stats } && await stats.ImageFsAsync(cancel) is var (path, _))
+            _imageFolder = path;
+    }
+
+    /// <summary>In bytes, with its volumes in memory.</summary>
+    public long MemoryOf(V1Pod pod) => _cgroups.Of(pod).WorkingSet();
+
+    /// <summary>A capacity of 0 means that it is not known, or has no end.</summary>
+    public (long Available, long Capacity) Read(string signal)
+    {
+        if (signal == Threshold.Pids)
+            return Machine.Pids;
+        if (signal == Threshold.Memory)
+        {
+            var forPods = runtime.Isolates ? _podMemory - _cgroups.All.WorkingSet() : long.MaxValue;
+            return (Math.Min(Machine.Memory("MemAvailable"), forPods), Machine.TotalMemory);
+        }
+        if ((signal is Threshold.NodeFs or Threshold.NodeInodes ? options.RootFolder : _imageFolder) is not { } folder)
+            return default;
+        var disk = MachineUsage.FileSystem(folder, default);
+        return signal is Threshold.NodeFs or Threshold.ImageFs ? (disk.AvailableBytes, disk.CapacityBytes) : (disk.InodesFree, disk.Inodes);
+    }
+}

@@ -1,0 +1,86 @@
+using Ballast.Admin.Hosts;
+using Ballast.Integration.Tests.Clusters;
+using Ballast.Kubelet.Runtimes.Cri;
+
+namespace Ballast.Integration.Tests.Applications;
+
+public sealed class ImageTests(ContainerCluster fixture) : ApplicationTest(fixture)
+{
+    private string Archive => Path.Combine(Cluster.DataDirectory, Namespace + ".tar");
+
+    [Fact]
+    public async Task Nodes_pull_through_the_machines_network()
+    {
+        await ContainerCluster.WriteBusyboxAsync(Archive, "localhost/pulled:1");
+        await using var registry = await LoopbackRegistry.StartAsync(Archive);
+        var server = $"localhost:{new Uri(registry.Urls.Single()).Port}";
+        await KubectlAsync(
+            "create",
+            "secret",
+            "docker-registry",
+            "login",
+            $"--docker-server={server}",
+            $"--docker-username={LoopbackRegistry.User}",
+            $"--docker-password={LoopbackRegistry.Password}"
+        );
+        foreach (
+            var (pod, image, secrets) in new[]
+            {
+                ("anybody", "public", ""),
+                ("member", "private", "{name: login}"),
+                ("stranger", "private", ""),
+            }
+        )
+            await ApplyAsync(
+                $$"""
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: {{pod}} }
+                spec:
+                  nodeName: worker-1
+                  restartPolicy: Never
+                  imagePullSecrets: [{{secrets}}]
+                  containers: [{name: app, image: "{{server}}/{{image}}", command: [echo]}]
+                """
+            );
+        await SeenAsync("pods", "{.items[*].status.phase}", "Succeeded Succeeded Pending");
+        await TestCluster.EventuallyAsync(
+            async () => await FieldAsync("pod/stranger", "{..waiting.reason}") is "ErrImagePull" or "ImagePullBackOff",
+            Patience,
+            "the refusal"
+        );
+
+        // The garbage collector may take what was pulled, but nothing that was loaded.
+        using var cri = new CriConnection(KubeletDaemon.CriSocket(new(Cluster.HostFolder("worker-1")))!);
+        var replaceable = await new CriImageService(cri).ListReplaceableAsync(TestContext.Current.CancellationToken);
+        Assert.Contains($"{server}/public:latest", Assert.Single(replaceable).Names);
+    }
+
+    [Fact]
+    public async Task An_image_is_loaded_on_all_nodes_and_removed_from_all()
+    {
+        await ContainerCluster.WriteBusyboxAsync(Archive, "localhost/app:2");
+        Assert.Equal("localhost/app:2 is loaded on control-plane-1, worker-1, worker-2.\n", await ImageAsync("load", Archive));
+        Assert.Matches("localhost/app:2 +control-plane-1,worker-1,worker-2", await ImageAsync("list"));
+        await ImageAsync("remove", "localhost/app:2");
+        await RefusedAsync("there is no image localhost/app:2", "remove", "localhost/app:2");
+    }
+
+    [Fact]
+    public async Task An_image_for_another_machine_is_refused()
+    {
+        await ContainerCluster.WriteBusyboxAsync(Archive, "localhost/foreign:1", architecture: "s390x");
+        await RefusedAsync("it has no image for this machine", "load", Archive);
+        Assert.DoesNotContain("foreign", await ImageAsync("list"), StringComparison.Ordinal);
+    }
+
+    private async Task<string> ImageAsync(params string[] arguments) =>
+        (await Cluster.BallastAsync(["image", .. arguments])).MustSucceed().Output;
+
+    private async Task RefusedAsync(string words, params string[] arguments)
+    {
+        var refused = await Cluster.BallastAsync(["image", .. arguments]);
+        Assert.Contains(words, refused.Error, StringComparison.Ordinal);
+        Assert.Equal(1, refused.Code);
+    }
+}

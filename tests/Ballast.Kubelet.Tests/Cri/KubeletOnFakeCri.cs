@@ -1,0 +1,49 @@
+using Ballast.Kubelet.Runtimes.Cri;
+using Ballast.Kubelet.Tests.Api;
+using k8s.Models;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Ballast.Kubelet.Tests.Cri;
+
+/// <summary>A whole kubelet on a CRI runtime that a test controls.</summary>
+public abstract class KubeletOnFakeCri : WholeKubelet
+{
+    private protected FakeCri Fake { get; set; } = null!;
+    private protected CriRuntime Runtime { get; set; } = null!;
+
+    public override async ValueTask InitializeAsync()
+    {
+        Fake = await FakeCri.StartAsync(Folder["cri.sock"]);
+        Fake.Images["image"] = new() { Id = "sha256:image", Size = 1000 };
+        Runtime = Connect();
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        await StopAsync();
+        await Runtime.DisposeAsync();
+        await Fake.DisposeAsync();
+        await base.DisposeAsync();
+    }
+
+    private protected CriRuntime Connect() =>
+        new(
+            new CriConnection(Fake.Socket),
+            new CriSettings("127.0.0.1", Folder["logs"], Folder["seccomp"], new PodDns([], "")),
+            _ => Task.CompletedTask,
+            TimeProvider.System,
+            NullLogger<CriRuntime>.Instance
+        );
+
+    private protected async Task<V1Pod> CreateAsync(Action<V1Pod>? change = null)
+    {
+        var pod = Build.Pod(isStatic: false);
+        pod.Metadata.Uid = null;
+        change?.Invoke(pod);
+        return await Pods.CreateAsync(pod, Cancel);
+    }
+
+    private protected Task<V1Pod?> UntilApp(Func<V1ContainerStatus, bool> holds, string what) =>
+        Until("default", "pod", p => p?.Status?.ContainerStatuses is [var app] && holds(app), what);
+}

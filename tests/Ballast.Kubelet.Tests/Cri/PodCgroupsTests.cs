@@ -1,0 +1,39 @@
+using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Runtimes.Cri;
+using k8s;
+using k8s.Models;
+
+namespace Ballast.Kubelet.Tests.Cri;
+
+public sealed class PodCgroupsTests
+{
+    [Theory]
+    [InlineData(1, "cpu/node/kubepods/burstable/poduid-1/cpu.cfs_quota_us", "210000")]
+    [InlineData(1, "cpu/node/kubepods/burstable/cpu.shares", "1126")]
+    [InlineData(1, "cpu/node/kubepods/besteffort/cpu.shares", "2")]
+    [InlineData(1, "memory/node/kubepods/burstable/poduid-1/memory.limit_in_bytes", "115000000")]
+    [InlineData(2, "node/kubepods/burstable/poduid-1/cpu.max", "210000 100000")]
+    [InlineData(2, "node/kubepods/burstable/poduid-1/cpu.weight", "43")]
+    [InlineData(2, "node/kubepods/burstable/memory.max", "max")]
+    [InlineData(2, "node/kubepods/memory.max", "1073741824")]
+    [InlineData(2, "node/cgroup.subtree_control", "+cpu +memory")]
+    public void A_pod_is_limited_to_the_most_that_runs_at_once(int version, string file, string value)
+    {
+        using var mount = new TempFolder();
+        if (version == 2)
+            File.WriteAllText(mount["cgroup.controllers"], "cpu memory");
+        var pod = Build.Pod();
+        pod.Spec = KubernetesYaml.Deserialize<V1PodSpec>(
+            """
+            overhead: {memory: 5M}
+            initContainers:
+            - {name: sidecar, restartPolicy: Always, resources: {limits: {cpu: 100m, memory: 10M}}}
+            - {name: init, resources: {limits: {cpu: 500m, memory: 100M}}}
+            containers:
+            - {name: app, resources: {requests: {cpu: 1}, limits: {cpu: 2, memory: 50M}}}
+            """
+        );
+        new PodCgroups(new("/node", mount.Path), new(4000, Memory: 1 << 30)).Limit(pod, PodResources.Cgroup(pod));
+        Assert.Equal(value, File.ReadAllText(mount[file]));
+    }
+}

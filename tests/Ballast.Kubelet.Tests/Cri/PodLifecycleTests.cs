@@ -1,0 +1,212 @@
+using Ballast.Kubelet.Eviction;
+using Ballast.Testing;
+using k8s;
+using k8s.Models;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Wire = global::Cri.V1;
+
+namespace Ballast.Kubelet.Tests.Cri;
+
+public sealed class PodLifecycleTests : KubeletOnFakeCri
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public async Task A_restart_rule_restarts_on_its_exit_codes_alone()
+    {
+        Run(Runtime);
+        await StartAsync(
+            "pod",
+            """
+            containers:
+            - name: app
+              image: image
+              restartPolicy: Never
+              restartPolicyRules: [{action: Restart, exitCodes: {operator: In, values: [42]}}]
+            """
+        );
+        Fake.End(Running.Status.Id, 42, "Error");
+        await UntilAsync(p => p.Status.ContainerStatuses is [{ RestartCount: 1, Ready: true }]);
+        Fake.End(Running.Status.Id, 1, "Error");
+        var failed = await UntilAsync(p => p.Status.Phase == "Failed");
+        Assert.Equal(1, failed.Status.ContainerStatuses[0].RestartCount);
+    }
+
+    [Fact]
+    public async Task A_sandbox_that_dies_is_replaced_and_old_ones_do_not_pile_up()
+    {
+        Run(Runtime);
+        await StartAsync("pod", "containers: [{name: app, image: image}]");
+        for (var restarts = 1; restarts <= 3; restarts++)
+        {
+            Fake.Sandboxes[Running.SandboxId].State = Wire.PodSandboxState.SandboxNotready;
+            await UntilAsync(p => p.Status.ContainerStatuses[0] is { Ready: true } app && app.RestartCount == restarts);
+        }
+        Assert.Equal([1u, 2u, 3u], Fake.Sandboxes.Values.Select(s => s.Metadata.Attempt).Order());
+    }
+
+    [Fact]
+    public async Task The_runtime_is_told_the_handler_and_the_full_hostname()
+    {
+        await Client
+            .Resources<V1RuntimeClass>()
+            .CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = "safe" },
+                    Handler = "runsc",
+                },
+                Cancel
+            );
+        Run(Runtime, o => o with { ClusterDomain = "cluster.local" });
+        await StartAsync(
+            "pod",
+            "{runtimeClassName: safe, subdomain: db, setHostnameAsFQDN: true, containers: [{name: app, image: image}]}"
+        );
+        Assert.Equal(("runsc", "pod.db.default.svc"), (Fake.LastSandbox!.RuntimeHandler, Fake.LastSandbox.Config.Hostname));
+        var hosts = Running.Config.Mounts.Single(m => m.ContainerPath == "/etc/hosts").HostPath;
+        Assert.Contains("10.1.2.3\tpod.db.default.svc.cluster.local\tpod", await File.ReadAllLinesAsync(hosts, Cancel));
+    }
+
+    [Theory]
+    [InlineData("OutOfcpu", "", "resources: {requests: {cpu: 30}}")]
+    [InlineData("OutOfmemory", "", "resources: {requests: {memory: 7Ei}}")]
+    [InlineData("NodePorts", "", "ports: [{containerPort: 81, hostPort: 80, hostIP: 127.0.0.1}]")]
+    [InlineData("SysctlForbidden", "securityContext: {sysctls: [{name: kernel.msgmax, value: '1'}]}", "")]
+    [InlineData("PodFeatureUnsupported", "hostUsers: false", "")]
+    public async Task A_pod_that_the_node_cannot_take_is_rejected(string reason, string pod, string container)
+    {
+        Run(Runtime);
+        await StartAsync("first", "containers: [{name: a, image: image, resources: {requests: {cpu: 40}}, ports: [{hostPort: 80}]}]");
+        await CreateAsync("pod", $"{pod}\ncontainers: [{{name: app, image: image, {container}}}]");
+        Assert.Equal(reason, (await UntilAsync(p => p.Status.Phase == "Failed")).Status.Reason);
+        Assert.Single(Fake.Sandboxes);
+    }
+
+    [Fact]
+    public async Task A_resize_waits_for_room_even_across_a_restart_of_the_kubelet()
+    {
+        Run(Runtime);
+        await StartAsync("other", "containers: [{name: other, image: image, resources: {requests: {cpu: 40}}}]");
+        await StartAsync("pod", "containers: [{name: app, image: image, resources: {requests: {cpu: 1}}}]");
+        await ResizeAsync("cpu", "100");
+        await UntilAsync(p => Pending(p) == "Infeasible");
+        await StopAsync();
+        await ResizeAsync("cpu", "30");
+        Run(Runtime);
+        await UntilAsync(p => Pending(p) == "Deferred");
+        Assert.Equal(1024, Running.Config.Linux.Resources.CpuShares);
+
+        await ResizeAsync("cpu", "2");
+        var app = (await UntilAsync(p => Pending(p) is null)).Status.ContainerStatuses[0];
+        Assert.Equal(
+            (2048, 0, "2"),
+            (Running.Config.Linux.Resources.CpuShares, app.RestartCount, app.Resources.Requests["cpu"].ToString())
+        );
+
+        static string? Pending(V1Pod pod) => pod.Status.Conditions.FirstOrDefault(c => c.Type == "PodResizePending")?.Reason;
+    }
+
+    [Fact]
+    public async Task A_resize_restarts_a_container_that_asks_for_it()
+    {
+        Run(Runtime);
+        await StartAsync(
+            "pod",
+            "containers: [{name: app, image: image, resizePolicy: [{resourceName: cpu, restartPolicy: RestartContainer}]}]"
+        );
+        await ResizeAsync("cpu", "2");
+        await UntilAsync(p => p.Status.ContainerStatuses is [{ RestartCount: 1, Ready: true }]);
+        Assert.Equal(2048, Running.Config.Linux.Resources.CpuShares);
+    }
+
+    [Fact]
+    public async Task A_pod_stays_ready_when_its_kubelet_restarts()
+    {
+        Run(Runtime);
+        await StartAsync("pod", "containers: [{name: app, image: image}]");
+        await StopAsync();
+        // A probe that will not have run by the time the next kubelet reports.
+        await PatchAsync("""{"name": "app", "readinessProbe": {"initialDelaySeconds": 3600, "tcpSocket": {"port": 1}}}""");
+        await ResizeAsync("cpu", "2");
+        Run(Runtime);
+        Assert.True(IsReady(await UntilAsync(p => p.Status.ContainerStatuses[0].AllocatedResources is not null)));
+    }
+
+    [Fact]
+    public async Task Disk_pressure_evicts_all_but_critical_pods_and_keeps_new_ones_out()
+    {
+        Run(Runtime);
+        await StartAsync("critical", "{priority: 2000000000, containers: [{name: critical, image: image}]}");
+        var uid = (
+            await StartAsync(
+                "pod",
+                "volumes: [{name: v, emptyDir: {}}]\ncontainers: [{name: app, image: image, volumeMounts: [{name: v, mountPath: /v}]}]"
+            )
+        ).Uid();
+        var scratch = Folder[$"pods/{uid}/volumes/kubernetes.io~empty-dir/v"];
+        Assert.True(Directory.Exists(scratch));
+        await StopAsync();
+        Run(Runtime, o => o with { Resources = new() { EvictionHard = [Threshold.Parse("nodefs.available<999Ti")] } });
+
+        var evicted = (await UntilAsync(p => p.Status.Reason == "Evicted")).Status;
+        Assert.StartsWith(
+            "The node was low on resource: ephemeral-storage. Threshold quantity: 999Ti",
+            evicted.Message,
+            StringComparison.Ordinal
+        );
+        await Eventually.TrueAsync(() => !Directory.Exists(scratch), "its scratch volume is freed", Patience);
+        await CreateAsync("late", "containers: [{name: app, image: image}]");
+        var late = await UntilAsync(p => p.Status.Phase == "Failed", "late");
+        Assert.Equal("Pod was rejected: The node had condition: [DiskPressure]. ", late.Status.Message);
+        Assert.Equal("critical", Assert.Single(Fake.Sandboxes.Values).Metadata.Name);
+    }
+
+    [Fact]
+    public async Task Unused_images_are_collected_oldest_first_down_to_the_low_threshold()
+    {
+        Run(Runtime);
+        await StartAsync("pod", "containers: [{name: app, image: image}]");
+        var time = new FakeTimeProvider();
+        var collector = new ImageCollector(Runtime, new(), time, NullLogger.Instance);
+        foreach (var name in new[] { "pinned", "old", "newer" })
+        {
+            Fake.Images[name] = new()
+            {
+                Id = name,
+                Size = 100,
+                Pinned = name == "pinned",
+            };
+            await collector.CollectAsync((Available: 160, Capacity: 1000), Cancel);
+            time.Advance(TimeSpan.FromMinutes(5));
+        }
+        Fake.Images["fresh"] = new() { Id = "fresh", Size = 100 };
+
+        await collector.CollectAsync((Available: 140, Capacity: 1000), Cancel);
+        Assert.Equal(["fresh", "image", "newer", "pinned"], Fake.Images.Keys.Order(StringComparer.Ordinal));
+        await collector.FreeAsync(long.MaxValue, Cancel);
+        Assert.Equal(["fresh", "image", "pinned"], Fake.Images.Keys.Order(StringComparer.Ordinal));
+    }
+
+    private (string SandboxId, Wire.ContainerConfig Config, Wire.ContainerStatus Status) Running =>
+        Fake.Containers.Values.Single(c => c.Status is { State: Wire.ContainerState.ContainerRunning, Metadata.Name: "app" });
+
+    private Task<V1Pod> CreateAsync(string name, string spec) =>
+        CreateAsync(p => (p.Metadata.Name, p.Spec) = (name, KubernetesYaml.Deserialize<V1PodSpec>(spec) with { NodeName = "node-1" }));
+
+    private async Task<V1Pod> StartAsync(string name, string spec)
+    {
+        await CreateAsync(name, spec);
+        return await UntilAsync(IsReady, name);
+    }
+
+    private Task<V1Pod> ResizeAsync(string resource, string amount) =>
+        PatchAsync($$"""{"name": "app", "resources": {"requests": {"{{resource}}": "{{amount}}"} } }""");
+
+    private Task<V1Pod> PatchAsync(string container) =>
+        Pods.StrategicMergePatchAsync("default", "pod", $$"""{"spec": {"containers": [{{container}}]} }""", Cancel);
+
+    private async Task<V1Pod> UntilAsync(Func<V1Pod, bool> holds, string name = "pod") =>
+        (await Until("default", name, p => p?.Status is not null && holds(p), name, Patience))!;
+}
