@@ -13,17 +13,9 @@ internal sealed class PodFolders(string root)
 
     /// <summary>Takes the mounts away, then the files. What is mounted from elsewhere is never touched.</summary>
     /// <exception cref="Runtimes.RuntimeException">A mount cannot be taken away; all files are left.</exception>
-    public void Remove(string podUid) => Delete(Of(podUid));
-
-    /// <summary>As <see cref="Remove"/>, for its <c>emptyDir</c> volumes alone.</summary>
-    public void RemoveEmptyDirs(string podUid)
+    public void Remove(string podUid)
     {
-        Delete(Path.Combine(Of(podUid), "volume-subpaths"));
-        Delete(Volume(Of(podUid), "empty-dir", ""));
-    }
-
-    private static void Delete(string folder)
-    {
+        var folder = Of(podUid);
         if (!Directory.Exists(folder))
             return;
         Mounts.RemoveBelow(folder);

@@ -1,4 +1,3 @@
-using System.Net.WebSockets;
 using Ballast.ApiServer.Tests.Server;
 using Ballast.Testing.ApiServer;
 using Microsoft.AspNetCore.Http;
@@ -70,14 +69,5 @@ public sealed class FakeNode(ApiServerFixture fixture) : IAsyncLifetime
                 "application/merge-patch+json"
             );
         Assert.True((int)code < 300, made.ToJsonString());
-    }
-
-    public static async Task<ClientWebSocket> ConnectAsync(HttpClient client, string path, params string[] protocols)
-    {
-        var socket = new ClientWebSocket();
-        foreach (var protocol in protocols)
-            socket.Options.AddSubProtocol(protocol);
-        await socket.ConnectAsync(new($"wss://{client.BaseAddress!.Authority}{path}"), client, TestContext.Current.CancellationToken);
-        return socket;
     }
 }

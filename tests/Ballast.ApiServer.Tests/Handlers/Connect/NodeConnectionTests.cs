@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Net;
 using System.Net.WebSockets;
 using System.Text;
+using Ballast.ComponentBase.Serving;
 using Ballast.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -47,7 +48,7 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     public async Task A_port_forward_is_unwrapped_from_its_WebSocket()
     {
         node.Kubelet = EchoAsync;
-        using var socket = await FakeNode.ConnectAsync(node.Server.Admin, Web + "/portforward", Tunnel);
+        using var socket = await ConnectAsync(Web + "/portforward", Tunnel);
         await AssertEchoAsync(WebSocketStream.Create(socket, WebSocketMessageType.Binary));
     }
 
@@ -57,7 +58,7 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     public async Task A_command_whose_node_goes_away_has_failed(string lastWords)
     {
         node.Kubelet = async http => await (await AcceptAsync(http)).WriteAsync(Encoding.UTF8.GetBytes(lastWords));
-        using var socket = await FakeNode.ConnectAsync(node.Server.Admin, Web + "/exec?command=ls&stdout=1", "v5.channel.k8s.io");
+        using var socket = await ConnectAsync(Web + "/exec?command=ls&stdout=1", "v5.channel.k8s.io");
         using var messages = new StreamReader(WebSocketStream.Create(socket, WebSocketMessageType.Binary));
         Assert.Matches("\u0003{.*\"Failure\".*ended before the command did", await messages.ReadToEndAsync(Cancel));
     }
@@ -101,7 +102,11 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
     public async Task A_browsers_token_authenticates_and_does_not_reach_the_node()
     {
         string? offered = null;
-        node.Kubelet = http => Task.FromResult(offered = http.Request.Headers.SecWebSocketProtocol);
+        node.Kubelet = http =>
+        {
+            offered = http.Request.Headers.SecWebSocketProtocol;
+            return Task.CompletedTask;
+        };
         await AllowAsync("system:serviceaccount:default:default", "*");
         var (_, issued) = await node.Server.SendAsync(
             HttpMethod.Post,
@@ -165,6 +170,18 @@ public sealed class NodeConnectionTests(FakeNode node) : IClassFixture<FakeNode>
             HttpCompletionOption.ResponseHeadersRead,
             Cancel
         );
+
+    private async Task<WebSocket> ConnectAsync(string path, string protocol)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, path);
+        HttpUpgrade.Request(request, "websocket");
+        request.Headers.Add("Sec-WebSocket-Version", "13");
+        request.Headers.Add("Sec-WebSocket-Key", Convert.ToBase64String(new byte[16]));
+        request.Headers.Add("Sec-WebSocket-Protocol", protocol);
+        var answer = await node.Server.Admin.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancel);
+        Assert.Equal([protocol], answer.Headers.GetValues("Sec-WebSocket-Protocol"));
+        return WebSocket.CreateFromStream(await answer.Content.ReadAsStreamAsync(Cancel), new());
+    }
 
     private static Task<Stream> AcceptAsync(HttpContext http)
     {
