@@ -15,6 +15,9 @@ public sealed record HostPaths(string Root)
     /// <summary>The keys of the CAs that are to follow, while they are replaced.</summary>
     public string CaRotation => Pki("ca-rotation");
 
+    /// <summary>The API server's <c>--admission-control-config-file</c>, where there is one.</summary>
+    public string AdmissionConfiguration => Path.Combine(Kubernetes, "admission/config.yaml");
+
     public string EtcdData => Path.Combine(Root, "var/lib/etcd");
 
     public string KubeletData => Path.Combine(Root, "var/lib/kubelet");

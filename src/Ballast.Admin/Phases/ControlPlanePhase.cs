@@ -1,3 +1,5 @@
+using Ballast.Admin.Setup;
+
 namespace Ballast.Admin.Phases;
 
 /// <summary>The manifests of API server, controller manager and scheduler. The API server asks this host's etcd member and those that can
@@ -28,5 +30,11 @@ public sealed class ControlPlanePhase : IPhase
         return Task.FromResult("");
     }
 
-    private static void Write(PhaseContext context, string? only) => context.Files.ControlPlane(context.EtcdUrls, only);
+    private static void Write(PhaseContext context, string? only)
+    {
+        // A machine cannot know what the other hosts run, and all API servers must agree.
+        if (only is null or "kube-apiserver" && (context.Settings.RunsContainers || context.Neighbours is null))
+            PodSecurityDefaults.Ensure(context.Paths);
+        context.Files.ControlPlane(context.EtcdUrls, only);
+    }
 }

@@ -200,6 +200,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
             {
                 paths.Pki(""),
                 paths.Manifests,
+                Path.GetDirectoryName(paths.AdmissionConfiguration)!,
                 Path.Combine(paths.Kubernetes, "tmp"),
                 Path.GetDirectoryName(BackupSettings.KeyOn(paths))!,
                 paths.EtcdData,

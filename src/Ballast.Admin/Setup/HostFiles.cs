@@ -138,7 +138,10 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     /// <summary>What <see cref="ControlPlane"/> writes.</summary>
     public IReadOnlyList<StaticPod> ControlPlanePods(IReadOnlyList<string> etcdUrls) =>
         [
-            Manifests.KubeApiServer(etcdUrls, cluster.ServiceSubnet, cluster.ExternalEtcd?.On(_paths)).With(cluster.ApiServerArguments),
+            Manifests
+                .KubeApiServer(etcdUrls, cluster.ServiceSubnet, cluster.ExternalEtcd?.On(_paths))
+                .WithAdmissionOf(_paths)
+                .With(cluster.ApiServerArguments),
             Manifests
                 .KubeControllerManager(cluster.ClusterName, cluster.ServiceSubnet, cluster.PodSubnet)
                 .With(cluster.ControllerManagerArguments),

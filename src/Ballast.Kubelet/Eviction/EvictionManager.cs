@@ -94,7 +94,8 @@ internal sealed class EvictionManager(
         var onDisk = resource == PodResources.Storage ? (await stats.SummaryAsync(withStorage: true, cancel)).Pods : [];
         var victim = candidates.MinBy(w => Rank(w.Pod, resource, UsageOf(w.Pod)))!;
         var message =
-            $"The node was low on resource: {resource}. " + $"Threshold quantity: {Show(shortage.Wanted)}, available: {Show(shortage.Available)}. ";
+            $"The node was low on resource: {resource}. "
+            + $"Threshold quantity: {Show(shortage.Wanted)}, available: {Show(shortage.Available)}. ";
         await EvictAsync(victim, new(PodFailure.Evicted, message, IsDisruption: true), cancel);
 
         long UsageOf(V1Pod pod) =>

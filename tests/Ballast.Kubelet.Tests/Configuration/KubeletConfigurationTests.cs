@@ -33,7 +33,7 @@ public sealed class KubeletConfigurationTests
     }
 
     [Theory]
-    [InlineData("evictionHard: {}", "the field evictionHard is not supported")]
+    [InlineData("evictionSoft: {}", "the field evictionSoft is not supported")]
     [InlineData("authentication: {webhook: {enabled: false}}", "webhook.enabled must be true")]
     [InlineData("authorization: {mode: AlwaysAllow}", "use Webhook")]
     [InlineData("readOnlyPort: 10255", "readOnlyPort 10255 is not supported")]

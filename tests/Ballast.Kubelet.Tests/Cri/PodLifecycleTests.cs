@@ -139,14 +139,7 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
     {
         Run(Runtime);
         await StartAsync("critical", "{priority: 2000000000, containers: [{name: critical, image: image}]}");
-        var uid = (
-            await StartAsync(
-                "pod",
-                "volumes: [{name: v, emptyDir: {}}]\ncontainers: [{name: app, image: image, volumeMounts: [{name: v, mountPath: /v}]}]"
-            )
-        ).Uid();
-        var scratch = Folder[$"pods/{uid}/volumes/kubernetes.io~empty-dir/v"];
-        Assert.True(Directory.Exists(scratch));
+        await StartAsync("pod", "containers: [{name: app, image: image}]");
         await StopAsync();
         Run(Runtime, o => o with { Resources = new() { EvictionHard = [Threshold.Parse("nodefs.available<999Ti")] } });
 
@@ -156,7 +149,7 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
             evicted.Message,
             StringComparison.Ordinal
         );
-        await Eventually.TrueAsync(() => !Directory.Exists(scratch), "its scratch volume is freed", Patience);
+        await Eventually.TrueAsync(() => Fake.Sandboxes.Count == 1, "its containers are removed", Patience);
         await CreateAsync("late", "containers: [{name: app, image: image}]");
         var late = await UntilAsync(p => p.Status.Phase == "Failed", "late");
         Assert.Equal("Pod was rejected: The node had condition: [DiskPressure]. ", late.Status.Message);

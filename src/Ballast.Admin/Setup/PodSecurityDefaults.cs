@@ -1,0 +1,44 @@
+using Ballast.Admin.Files;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Manifests;
+
+namespace Ballast.Admin.Setup;
+
+/// <summary>Keeps whoever may create pods in one namespace from becoming root on a node (decision 25).</summary>
+internal static class PodSecurityDefaults
+{
+    private const string Configuration = """
+        apiVersion: apiserver.config.k8s.io/v1
+        kind: AdmissionConfiguration
+        plugins:
+        - name: PodSecurity
+          configuration:
+            apiVersion: pod-security.admission.config.k8s.io/v1
+            kind: PodSecurityConfiguration
+            defaults:
+              enforce: baseline
+              warn: baseline
+            exemptions:
+              namespaces: [kube-system]
+
+        """;
+
+    /// <summary>Writes the file, unless the operator or an earlier run has.</summary>
+    public static void Ensure(HostPaths paths)
+    {
+        if (!File.Exists(paths.AdmissionConfiguration))
+            AtomicFile.Write(paths.AdmissionConfiguration, Configuration, AtomicFile.Public);
+    }
+
+    /// <summary>Has the API server read the file, if the host has it.</summary>
+    public static StaticPod WithAdmissionOf(this StaticPod apiServer, HostPaths paths) =>
+        File.Exists(paths.AdmissionConfiguration)
+            ? apiServer.With([new("admission-control-config-file", paths.AdmissionConfiguration)]) with
+            {
+                HostPaths = new Dictionary<string, string>(apiServer.HostPaths)
+                {
+                    ["admission"] = Path.GetDirectoryName(paths.AdmissionConfiguration)!,
+                },
+            }
+            : apiServer;
+}
