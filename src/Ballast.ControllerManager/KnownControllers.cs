@@ -20,6 +20,7 @@ using Ballast.ControllerManager.GarbageCollection;
 using Ballast.ControllerManager.HorizontalPodAutoscalers;
 using Ballast.ControllerManager.Jobs;
 using Ballast.ControllerManager.LegacyTokenCleaning;
+using Ballast.ControllerManager.LocalPaths;
 using Ballast.ControllerManager.Namespaces;
 using Ballast.ControllerManager.NodeIpam;
 using Ballast.ControllerManager.Nodes;
@@ -102,6 +103,7 @@ public static class KnownControllers
             c => new ClaimProtectionController(c)
         ),
         new("persistentvolume-protection-controller", "pv-protection", "pv-protection-controller", c => new VolumeProtectionController(c)),
+        new("local-path-provisioner-controller", "local-path-provisioner", "local-path-provisioner", c => new LocalPathProvisioner(c)),
         new("ephemeral-volume-controller", "ephemeral-volume", "ephemeral-volume-controller", c => new EphemeralVolumeController(c)),
         new("resourceclaim-controller", "resource-claim-controller", "resource-claim-controller", c => new ResourceClaimController(c)),
         new(

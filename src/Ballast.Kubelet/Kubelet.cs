@@ -48,6 +48,8 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             Objects = objects ?? (IClusterObjects)new NoClusterObjects(),
             Folders = new PodFolders(options.RootFolder),
         };
+        if (objects is not null)
+            environment = environment with { Volumes = new VolumeManager(api!, runtimes, statuses, environment) };
         var workers = new PodWorkers(runtimes, prober, environment, statuses, stop.Token);
         KubeletMetrics.Expose(options.NodeName, runtimes);
 
@@ -70,7 +72,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         if (objects is not null)
             parts.Add(objects.RunAsync(stop.Token));
         if (api is not null && recorder is not null)
-            parts.Add(FollowApiAsync(api, recorder, workers, statuses, stop.Token));
+            parts.Add(FollowApiAsync(api, environment.Volumes, recorder, workers, statuses, stop.Token));
 
         try
         {
@@ -93,6 +95,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
 
     private async Task FollowApiAsync(
         ApiClient client,
+        VolumeManager? volumes,
         EventRecorder recorder,
         PodWorkers workers,
         PodStatuses statuses,
@@ -125,6 +128,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             node.RunAsync(cancel),
             lease.RunAsync(cancel),
             source.RunAsync(cancel),
+            volumes?.RunAsync(workers, source.Delivered, cancel) ?? Task.CompletedTask,
             reporter.RunAsync(cancel),
             mirrors.RunAsync(cancel)
         );

@@ -8,12 +8,16 @@ public sealed class AddonPhase : IPhase
 
     public string Title => "Addons";
 
-    public IReadOnlyList<IPhase> Parts { get; } = [new Absent("coredns", "CoreDNS"), new Absent("kube-proxy", "kube-proxy")];
+    public IReadOnlyList<IPhase> Parts { get; } = [new Absent("coredns", "CoreDNS"), new Absent("kube-proxy", "kube-proxy"), .. BuiltInAddons.All];
 
-    public IEnumerable<string> Writes(PhaseContext context) => [];
+    public IEnumerable<string> Writes(PhaseContext context) => Parts.SelectMany(p => p.Writes(context));
 
-    public Task<string> RunAsync(PhaseContext context, CancellationToken cancel) =>
-        Task.FromResult("none: Ballast includes neither kube-proxy nor CoreDNS; install what you need with kubectl apply");
+    public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
+    {
+        foreach (var addon in BuiltInAddons.All)
+            await addon.RunAsync(context, cancel);
+        return "none: Ballast includes neither kube-proxy nor CoreDNS; install what you need with kubectl apply";
+    }
 
     private sealed class Absent(string name, string addon) : IPhase
     {

@@ -20,10 +20,17 @@ public static partial class MountTable
         if (RealPath(folder, 0) is not { } real)
             return;
         foreach (var mount in All.Reverse().Where(m => m.StartsWith(real + "/", StringComparison.Ordinal)))
-        {
-            if (Unmount(mount, MNT_DETACH) != 0 && Marshal.GetLastPInvokeError() is not (ENOENT or EINVAL))
-                throw new IOException($"cannot unmount {mount}: {Marshal.GetLastPInvokeErrorMessage()}");
-        }
+            Unmount(mount);
+    }
+
+    public static bool Contains(string path) => RealPath(path, 0) is { } real && All.Contains(real);
+
+    /// <summary>Does nothing if nothing is mounted there.</summary>
+    /// <exception cref="IOException">The kernel refuses.</exception>
+    public static void Unmount(string path)
+    {
+        if (Unmount(path, MNT_DETACH) != 0 && Marshal.GetLastPInvokeError() is not (ENOENT or EINVAL))
+            throw new IOException($"cannot unmount {path}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
     /// <summary>Spaces and the like are octal there.</summary>

@@ -61,6 +61,9 @@ internal sealed class ClusterObjects(ApiClient api, TimeProvider time, ILoggerFa
         return answer.Status;
     }
 
+    public async Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
+        [.. (await AskAsync("clustertrustbundles", api.Resources<V1beta1ClusterTrustBundle>().ListAsync(scope, cancel), cancel)).Items];
+
     public async Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel)
     {
         await _services.WaitForSyncAsync(cancel);

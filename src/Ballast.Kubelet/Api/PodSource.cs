@@ -9,6 +9,7 @@ namespace Ballast.Kubelet.Api;
 /// <summary>The pods that the API server gives this node. Mirror pods are the kubelet's own, and not among them.</summary>
 internal sealed class PodSource
 {
+    private readonly TaskCompletionSource _delivered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PodWorkers _workers;
     private readonly IRuntime _runtime;
     private readonly ILogger _logger;
@@ -30,6 +31,9 @@ internal sealed class PodSource
     /// <summary>Every pod of the node that the API has, mirror pods included. Handlers may be added until <see cref="RunAsync"/>.</summary>
     public Informer<V1Pod> Informer { get; }
 
+    /// <summary>Completes once the workers have been given every pod of the first list.</summary>
+    public Task Delivered => _delivered.Task;
+
     public async Task RunAsync(CancellationToken cancel)
     {
         var running = Informer.RunAsync(cancel);
@@ -37,6 +41,7 @@ internal sealed class PodSource
         Release();
         await Informer.WaitForSyncAsync(cancel);
         _workers.EndOrphans(staticPods: false);
+        _delivered.SetResult();
         await running;
     }
 

@@ -36,6 +36,9 @@ internal interface IRuntime : IAsyncDisposable
     /// <summary>Null if nothing runs that could be measured.</summary>
     IRuntimeStats? Stats => null;
 
+    /// <summary>Null if it cannot mount images as volumes.</summary>
+    IImageMounts? ImageMounts => null;
+
     /// <summary>Returns once the runtime can tell what runs: what it lists before that is not complete.</summary>
     Task ReadyAsync(CancellationToken cancel) => Task.CompletedTask;
 
@@ -136,7 +139,13 @@ internal sealed record ContainerConfig(
 internal sealed record ContainerSource(V1Pod Pod, V1Container Spec, Image Image);
 
 /// <param name="Propagation">As the API names it; null for none.</param>
-internal sealed record VolumeMount(string HostPath, string ContainerPath, bool ReadOnly = false, string? Propagation = null);
+internal sealed record VolumeMount(
+    string HostPath,
+    string ContainerPath,
+    bool ReadOnly = false,
+    string? Propagation = null,
+    bool IsDevice = false
+);
 
 internal enum ContainerState
 {

@@ -1,6 +1,5 @@
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
-using Ballast.Kubelet.Volumes;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Stats;
@@ -105,5 +104,5 @@ internal sealed class StatsProvider(RuntimeSet runtimes, PodStatuses statuses, P
     private IEnumerable<(string Name, string Folder)> EmptyDirs(V1Pod pod) =>
         from volume in pod.Spec.Volumes ?? []
         where volume.EmptyDir is { Medium: null or "" }
-        select (volume.Name, PodFolders.Volume(environment.Folders.Of(pod.Metadata.Uid), "empty-dir", volume.Name));
+        select (volume.Name, environment.Folders.Volume(pod.Metadata.Uid, "empty-dir", volume.Name));
 }

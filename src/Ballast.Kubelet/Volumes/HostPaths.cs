@@ -7,7 +7,7 @@ namespace Ballast.Kubelet.Volumes;
 internal static class HostPaths
 {
     /// <exception cref="RuntimeException">The path is missing or of another type.</exception>
-    public static void Prepare(V1HostPathVolumeSource host)
+    public static MountedVolume SetUp(V1HostPathVolumeSource host)
     {
         switch (host.Type)
         {
@@ -21,6 +21,9 @@ internal static class HostPaths
                 throw new RuntimeException($"hostPath type check failed: {host.Path} is not a directory");
             case "File" when !File.Exists(host.Path):
                 throw new RuntimeException($"hostPath type check failed: {host.Path} is not a file");
+            case "Socket" or "CharDevice" or "BlockDevice" when !File.Exists(host.Path):
+                throw new RuntimeException($"hostPath type check failed: {host.Path} is not a {host.Type}");
         }
+        return new(host.Path);
     }
 }

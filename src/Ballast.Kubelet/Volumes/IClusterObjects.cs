@@ -1,3 +1,4 @@
+using Ballast.Client;
 using Ballast.Kubelet.Runtimes;
 using k8s.Models;
 
@@ -16,6 +17,8 @@ internal interface IClusterObjects
     /// <summary>A token of the pod's service account, which ends with the pod.</summary>
     Task<V1TokenRequestStatus> CreateTokenAsync(V1Pod pod, V1ServiceAccountTokenProjection projection, CancellationToken cancel);
 
+    Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel);
+
     /// <summary>Those that a pod of the namespace can name, and <c>kubernetes</c>.</summary>
     Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel);
 }
@@ -31,6 +34,9 @@ internal sealed class NoClusterObjects : IClusterObjects
 
     public Task<V1TokenRequestStatus> CreateTokenAsync(V1Pod pod, V1ServiceAccountTokenProjection projection, CancellationToken cancel) =>
         throw new RuntimeException("there is no token: this kubelet has no API server");
+
+    public Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
+        throw new RuntimeException("there are no trust bundles: this kubelet has no API server");
 
     public Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel) =>
         Task.FromResult<IReadOnlyList<V1Service>>([]);

@@ -1,24 +1,49 @@
+using System.Diagnostics;
+using Ballast.ComponentBase.Linux;
+
 namespace Ballast.Kubelet.Volumes;
 
 /// <summary>Where the kubelet keeps what belongs to a pod, in upstream's layout: <c>ROOT/pods/UID</c>.</summary>
 internal sealed class PodFolders(string root)
 {
+    public const string Csi = "csi";
+    public const string Image = "image";
+
     public string Root => root;
 
-    /// <summary>A volume's place in its pod's folder.</summary>
-    public static string Volume(string podFolder, string kind, string name) =>
-        Path.Combine(podFolder, "volumes", "kubernetes.io~" + kind, name);
+    /// <summary>The pods that have a folder.</summary>
+    public IEnumerable<string> Uids => Subfolders(Of("")).Select(folder => Path.GetFileName(folder));
 
     public string Of(string podUid) => Path.Combine(root, "pods", podUid);
 
-    /// <summary>Takes the mounts away, then the files. What is mounted from elsewhere is never touched.</summary>
-    /// <exception cref="Runtimes.RuntimeException">A mount cannot be taken away; all files are left.</exception>
+    public string Volume(string podUid, string kind, string name) => Path.Combine(Of(podUid), "volumes", "kubernetes.io~" + kind, name);
+
+    /// <summary>The folders of the pod's volumes of one kind.</summary>
+    public string[] Volumes(string podUid, string kind) => Subfolders(Volume(podUid, kind, ""));
+
+    /// <summary>Where parts of volumes are mounted for <c>subPath</c>.</summary>
+    public string SubPaths(string podUid) => Path.Combine(Of(podUid), "volume-subpaths");
+
+    /// <summary>Removes the pod's folder. If others mounted volumes there, that is left to <see cref="VolumeManager"/>.</summary>
     public void Remove(string podUid)
     {
-        var folder = Of(podUid);
+        if (Volumes(podUid, Csi).Length + Volumes(podUid, Image).Length == 0)
+            Delete(Of(podUid));
+    }
+
+    /// <summary>Takes the mounts away, then the files. What is mounted from elsewhere is never touched.</summary>
+    /// <exception cref="IOException">A mount cannot be taken away; all files are left.</exception>
+    public static void Delete(string folder)
+    {
         if (!Directory.Exists(folder))
             return;
-        Mounts.RemoveBelow(folder);
-        Directory.Delete(folder, recursive: true);
+        MountTable.UnmountBelow(folder);
+        // Pods choose what is in there. Directory.Delete fails on deep trees and on names that are not UTF-8, and races with links.
+        using var rm = Process.Start("rm", ["-rf", "--one-file-system", "--", folder]);
+        rm.WaitForExit();
+        if (rm.ExitCode != 0)
+            throw new IOException($"{folder} could not be deleted completely");
     }
+
+    private static string[] Subfolders(string folder) => Directory.Exists(folder) ? Directory.GetDirectories(folder) : [];
 }

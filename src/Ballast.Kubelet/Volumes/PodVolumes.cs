@@ -1,141 +1,200 @@
+using Ballast.Client;
+using Ballast.ComponentBase.Linux;
+using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
+using k8s;
+using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Volumes;
 
-/// <summary>
-/// The volumes of one pod: makes them, keeps those up to date that show objects of the API, and says where containers see them.
-/// </summary>
-/// <remarks>Called by the pod's worker only.</remarks>
-internal sealed class PodVolumes(string podFolder, IClusterObjects objects, TimeProvider time, ILogger logger)
+/// <summary>A volume that is ready, at this path of the machine.</summary>
+internal sealed record MountedVolume(string Path, bool ReadOnly = false)
+{
+    /// <summary>It is a block device, not a file system.</summary>
+    public bool IsDevice { get; init; }
+
+    /// <summary>Its content or size can change, so it is set up again now and then.</summary>
+    public bool NeedsRefresh { get; init; }
+}
+
+/// <summary>The volumes of one pod: sets them up, keeps them up to date, and says where containers see them.</summary>
+/// <remarks>Called by the pod's worker only. <see cref="VolumeManager"/> releases the volumes when the pod has ended.</remarks>
+internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, ILogger logger)
 {
     /// <summary>How long a change of a ConfigMap or a Secret may take to be seen; upstream's period.</summary>
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
-    private readonly VolumeContent _content = new(objects, time);
-    private long? _written;
+    private readonly VolumeContent _content = new(environment.Objects, environment.Time);
+    private readonly Dictionary<string, MountedVolume> _mounted = [];
+    private ImagePuller? _puller;
+    private (long At, string? Pod) _refreshed;
 
     /// <summary>Makes what is not there yet, and refreshes what may have changed.</summary>
     /// <returns>When to call again; null for never.</returns>
     /// <exception cref="RuntimeException">A volume cannot be made; the message names it.</exception>
     public async Task<TimeSpan?> PrepareAsync(V1Pod pod, CancellationToken cancel)
     {
-        var volumes = pod.Spec.Volumes ?? [];
-        if (_written is { } since && time.GetElapsedTime(since) < RefreshInterval)
-            return volumes.Any(VolumeContent.Has) ? RefreshInterval - time.GetElapsedTime(since) : null;
-        foreach (var volume in volumes)
+        // As upstream, a change to the pod refreshes its volumes at once.
+        var version = KubernetesJson.Serialize(new object?[] { pod.Generation(), pod.Labels(), pod.Annotations() });
+        var age = environment.Time.GetElapsedTime(_refreshed.At);
+        if (version != _refreshed.Pod || age >= RefreshInterval)
         {
-            try
-            {
+            foreach (var volume in (pod.Spec.Volumes ?? []).Where(v => _mounted.GetValueOrDefault(v.Name) is not { NeedsRefresh: false }))
                 await PrepareAsync(pod, volume, cancel);
-            }
-            catch (RuntimeException e) when (IsWritten(volume))
-            {
-                // Its containers go on with what they have, and start again with it.
-                logger.LogWarning("Volume {Volume} of pod {Pod} is not refreshed: {Error}", volume.Name, pod.Metadata.Name, e.Message);
-            }
-            catch (Exception e) when (e is RuntimeException or IOException or UnauthorizedAccessException)
-            {
-                throw new RuntimeException($"MountVolume.SetUp failed for volume \"{volume.Name}\" : {e.Message}", e);
-            }
+            (_refreshed, age) = ((environment.Time.GetTimestamp(), version), TimeSpan.Zero);
         }
-        _written = time.GetTimestamp();
-        return volumes.Any(VolumeContent.Has) ? RefreshInterval : null;
+        return _mounted.Values.Any(v => v.NeedsRefresh) ? RefreshInterval - age : null;
     }
 
     /// <param name="expand">Replaces <c>$(NAME)</c> by the container's variables.</param>
     public IReadOnlyList<VolumeMount> MountsOf(V1Pod pod, V1Container container, Func<string, string> expand)
     {
-        List<VolumeMount> mounts = [];
-        foreach (var (index, mount) in (container.VolumeMounts ?? []).Index())
+        return [.. (container.VolumeMounts ?? []).Select(Mount), .. (container.VolumeDevices ?? []).Select(Device)];
+
+        VolumeMount Mount(V1VolumeMount mount, int index)
         {
-            var volume = pod.Spec.Volumes?.FirstOrDefault(v => v.Name == mount.Name)
-                ?? throw new RuntimeException($"container {container.Name} mounts the volume {mount.Name}, which the pod does not have");
-            var source = volume.HostPath?.Path ?? FolderOf(volume);
-            var path = mount.SubPathExpr is { Length: > 0 } expression ? expand(expression) : mount.SubPath;
-            if (!string.IsNullOrEmpty(path))
+            var (source, readOnly) = Find(mount.Name, isDevice: false);
+            if ((mount.SubPathExpr is { Length: > 0 } expression ? expand(expression) : mount.SubPath) is { Length: > 0 } path)
             {
-                var target = Path.Combine(podFolder, "volume-subpaths", volume.Name, container.Name, $"{index}");
                 try
                 {
-                    ShowPart(source, path, target);
+                    source = ShowPart(
+                        source,
+                        path,
+                        Path.Combine(environment.Folders.SubPaths(pod.Uid()), mount.Name, container.Name, $"{index}")
+                    );
                 }
-                catch (Exception e) when (e is RuntimeException or IOException or UnauthorizedAccessException)
+                catch (Exception e) when (IsFailure(e))
                 {
                     throw new RuntimeException(
                         $"failed to prepare subPath for volumeMount \"{mount.Name}\" of container \"{container.Name}\": {e.Message}",
                         e
                     );
                 }
-                source = target;
             }
-            mounts.Add(
-                new(
-                    source,
-                    mount.MountPath,
-                    mount.ReadOnlyProperty == true || VolumeContent.Has(volume),
-                    mount.MountPropagation is "None" ? null : mount.MountPropagation
-                )
+            return new(
+                source,
+                mount.MountPath,
+                readOnly || mount.ReadOnlyProperty == true,
+                mount.MountPropagation is "None" ? null : mount.MountPropagation
             );
         }
-        return mounts;
+
+        VolumeMount Device(V1VolumeDevice device)
+        {
+            var (source, readOnly) = Find(device.Name, isDevice: true);
+            return new(source, device.DevicePath, readOnly, IsDevice: true);
+        }
+
+        MountedVolume Find(string name, bool isDevice) =>
+            _mounted.GetValueOrDefault(name) switch
+            {
+                null => throw new RuntimeException($"container {container.Name} mounts the volume {name}, which the pod does not have"),
+                var volume when volume.IsDevice == isDevice => volume,
+                { IsDevice: true } => throw new RuntimeException($"volume {name} has volumeMode Block, but is specified in volumeMounts"),
+                _ => throw new RuntimeException($"volume {name} has volumeMode Filesystem, but is specified in volumeDevices"),
+            };
     }
 
-    private bool IsWritten(V1Volume volume) => VolumeContent.Has(volume) && AtomicFolder.IsWritten(FolderOf(volume));
-
-    /// <summary>Upstream's: <c>volumes/kubernetes.io~KIND/NAME</c>.</summary>
-    private string FolderOf(V1Volume volume)
-    {
-        var kind =
-            volume.EmptyDir is not null ? "empty-dir"
-            : volume.ConfigMap is not null ? "configmap"
-            : volume.Secret is not null ? "secret"
-            : volume.DownwardAPI is not null ? "downward-api"
-            : volume.Projected is not null ? "projected"
-            : throw new RuntimeException("volumes of this type are not supported");
-        return PodFolders.Volume(podFolder, kind, volume.Name);
-    }
+    private static bool IsFailure(Exception e) =>
+        e is RuntimeException or IOException or UnauthorizedAccessException or HttpOperationException or HttpRequestException;
 
     private async Task PrepareAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
     {
-        if (volume.HostPath is { } host)
+        try
         {
-            HostPaths.Prepare(host);
-            return;
+            _mounted[volume.Name] = await SetUpAsync(pod, volume, cancel);
         }
-        var folder = FolderOf(volume);
-        var isNew = !Directory.Exists(folder);
-        Directory.CreateDirectory(folder);
-        var group = pod.Spec.SecurityContext?.FsGroup;
-        if (volume.EmptyDir is not { } empty)
+        catch (Exception e) when (IsFailure(e))
         {
-            // Secrets and tokens are on no disk.
-            Mounts.Memory(folder, size: null);
-            new AtomicFolder(folder, time).Write(await _content.ReadAsync(pod, volume, cancel), group);
-            return;
+            if (!_mounted.ContainsKey(volume.Name))
+                throw new RuntimeException($"MountVolume.SetUp failed for volume \"{volume.Name}\" : {e.ApiMessage}", e);
+            // Its containers go on with what they have, and start again with it.
+            logger.LogWarning("Volume {Volume} of pod {Pod} is not refreshed: {Error}", volume.Name, pod.Metadata.Name, e.ApiMessage);
         }
-        if (empty.Medium == "Memory")
-            Mounts.Memory(folder, (long?)empty.SizeLimit?.ToDecimal());
-        else if (!string.IsNullOrEmpty(empty.Medium))
-            throw new RuntimeException($"the medium {empty.Medium} is not supported");
-        if (!isNew)
-            return;
-        File.SetUnixFileMode(folder, (UnixFileMode)0b111_111_111);
-        if (group is { } id)
-            VolumeOwner.Give(folder, id, writable: true);
     }
 
-    /// <summary>Shows the part of a volume at a place where nobody but the kubelet can change what it is.</summary>
-    private static void ShowPart(string folder, string path, string target)
+    private async Task<MountedVolume> SetUpAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
+    {
+        return volume switch
+        {
+            { HostPath: { } host } => HostPaths.SetUp(host),
+            { EmptyDir: { } empty } => SetUpEmptyDir(pod, empty, Folder("empty-dir")),
+            { ConfigMap: not null } => await WriteAsync(pod, volume, Folder("configmap"), cancel),
+            { Secret: not null } => await WriteAsync(pod, volume, Folder("secret"), cancel),
+            { DownwardAPI: not null } => await WriteAsync(pod, volume, Folder("downward-api"), cancel),
+            { Projected: not null } => await WriteAsync(pod, volume, Folder("projected"), cancel),
+            { Image: not null } => await MountImageAsync(pod, volume, Folder(PodFolders.Image), cancel),
+            { PersistentVolumeClaim: not null } or { Ephemeral: not null } or { Csi: not null } => environment.Volumes is { } manager
+            && !pod.IsStatic
+                ? await manager.SetUpAsync(pod, volume, cancel)
+                : throw new RuntimeException("static pods cannot use claims or CSI volumes"),
+            _ => throw new RuntimeException("volumes of this type are not supported: use a CSI driver for it"),
+        };
+
+        string Folder(string kind) => environment.Folders.Volume(pod.Uid(), kind, volume.Name);
+    }
+
+    private async Task<MountedVolume> WriteAsync(V1Pod pod, V1Volume volume, string folder, CancellationToken cancel)
+    {
+        var mounted = new MountedVolume(folder, ReadOnly: true) { NeedsRefresh = true };
+        if (AtomicFolder.IsWritten(folder))
+            _mounted[volume.Name] = mounted; // By an earlier kubelet, perhaps. It stays usable if the refresh fails.
+        Directory.CreateDirectory(folder);
+        // Secrets and tokens are on no disk.
+        Mounts.Memory(folder, size: null);
+        new AtomicFolder(folder, environment.Time).Write(await _content.ReadAsync(pod, volume, cancel), pod.Spec.SecurityContext?.FsGroup);
+        return mounted;
+    }
+
+    private static MountedVolume SetUpEmptyDir(V1Pod pod, V1EmptyDirVolumeSource empty, string folder)
+    {
+        if (empty.Medium is not (null or "" or "Memory"))
+            throw new RuntimeException($"the medium {empty.Medium} is not supported");
+        Directory.CreateDirectory(folder);
+        if (empty.Medium == "Memory")
+            Mounts.Memory(folder, empty.SizeLimit?.ToDouble() is > 0 and var limit ? (long)Math.Ceiling(limit) : null);
+        // Once it is in use, its permissions are the pod's business.
+        if (!Directory.EnumerateFileSystemEntries(folder).Any())
+        {
+            File.SetUnixFileMode(folder, (UnixFileMode)0b111_111_111);
+            VolumeOwner.Give(folder, pod, CancellationToken.None);
+        }
+        return new(folder);
+    }
+
+    private async Task<MountedVolume> MountImageAsync(V1Pod pod, V1Volume volume, string folder, CancellationToken cancel)
+    {
+        if (runtime is not { Images: { } images, ImageMounts: { } mounts })
+            throw new RuntimeException($"image volumes need containerd, and this node uses {runtime.Name}");
+        if (!MountTable.Contains(folder))
+        {
+            _puller ??= new(environment, images);
+            var wanted = new V1Container
+            {
+                Name = volume.Name,
+                Image = volume.Image.Reference,
+                ImagePullPolicy = volume.Image.PullPolicy,
+            };
+            var (image, missing) = await _puller.GetAsync(pod, wanted, cancel);
+            await mounts.MountAsync(image ?? throw new RuntimeException($"{missing!.Reason}: {missing.Message}"), folder, cancel);
+        }
+        return new(folder, ReadOnly: true);
+    }
+
+    /// <summary>Shows the part of a volume at a place where nobody but the kubelet can change what it is, and returns that place.</summary>
+    private static string ShowPart(string folder, string path, string target)
     {
         if (Path.IsPathRooted(path) || path.Split('/').Contains(".."))
             throw new RuntimeException($"subPath \"{path}\" leads out of its volume");
         // A container that starts again gets what is there now.
-        Mounts.RemoveBelow(target);
+        MountTable.Unmount(target);
         if (Directory.Exists(target))
             Directory.Delete(target);
         else if (File.Exists(target))
             File.Delete(target);
         Mounts.BindBeneath(folder, path, target);
+        return target;
     }
 }

@@ -12,15 +12,12 @@ namespace Ballast.Kubelet.Volumes;
 internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
 {
     private const int DefaultMode = 0b110_100_100;
+    private const int PrivateMode = 0b110_000_000;
 
     // Tokens are renewed when a fifth of their time is left.
     private const double Renewed = 0.8;
 
     private readonly Dictionary<string, (string Token, DateTimeOffset RenewAt)> _tokens = [];
-
-    /// <summary>True where the volume's files can change while the pod runs.</summary>
-    public static bool Has(V1Volume volume) =>
-        volume.ConfigMap is not null || volume.Secret is not null || volume.DownwardAPI is not null || volume.Projected is not null;
 
     /// <exception cref="RuntimeException">An object or a key that is not optional does not exist.</exception>
     public async Task<IReadOnlyDictionary<string, VolumeFile>> ReadAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
@@ -48,9 +45,15 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
             else if (source.DownwardAPI is { } fields)
                 AddFields(fields.Items, mode);
             else if (source.ServiceAccountToken is { } token)
-                Add(token.Path, Encoding.UTF8.GetBytes(await TokenAsync(pod, volume, token, cancel)), mode);
-            else
-                throw new RuntimeException("only configMap, secret, downwardAPI and serviceAccountToken can be projected");
+                Add(
+                    token.Path,
+                    Encoding.UTF8.GetBytes(await TokenAsync(pod, volume, token, cancel)),
+                    pod.Spec.SecurityContext?.FsGroup is null ? mode : PrivateMode
+                );
+            else if (source.ClusterTrustBundle is { } bundle)
+                Add(bundle.Path, await TrustBundles.ReadAsync(objects, bundle, cancel), mode);
+            else if (source.PodCertificate is not null)
+                throw new RuntimeException("podCertificate projections are not supported");
         }
 
         async Task AddAsync(string name, IList<V1KeyToPath>? items, bool? optional, int? mode)

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using k8s.Models;
 
 namespace Ballast.Kubelet.Volumes;
 
@@ -9,27 +10,61 @@ internal static partial class VolumeOwner
     private const UnixFileMode Write = UnixFileMode.UserWrite | UnixFileMode.GroupWrite;
     private const UnixFileMode Enter = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.SetGroup;
 
-    /// <summary>What is made in the folder later belongs to the group too.</summary>
-    public static void Give(string folder, long group, bool writable)
+    /// <summary>Applies the pod's <c>fsGroup</c> to a writable volume, as its <c>fsGroupChangePolicy</c> says.</summary>
+    public static void Give(string folder, V1Pod pod, CancellationToken cancel)
+    {
+        if (pod.Spec.SecurityContext is not { FsGroup: { } group } security)
+            return;
+        var rootMatches = GroupOf(folder) == group && File.GetUnixFileMode(folder).HasFlag(Read | Write | Enter);
+        if (!rootMatches || security.FsGroupChangePolicy != "OnRootMismatch")
+            Give(folder, group, writable: true, cancel);
+    }
+
+    /// <summary>Files created later belong to the group too. No link is followed, even if another pod adds it meanwhile.</summary>
+    public static void Give(string folder, long group, bool writable, CancellationToken cancel = default)
     {
         var more = writable ? Read | Write : Read;
-        Change(folder, group, more | Enter);
-        foreach (var info in new DirectoryInfo(folder).EnumerateFileSystemInfos("*", SearchOption.AllDirectories))
+        using var root = PathHandle.Open(folder);
+        var folders = new Stack<string>(["."]);
+        while (folders.TryPop(out var path))
         {
-            if (info.LinkTarget is null)
-                Change(info.FullName, group, info is DirectoryInfo ? more | Enter : more);
+            using var parent = root.TryOpenDirect(path);
+            foreach (var name in parent is null ? [] : Directory.EnumerateFileSystemEntries(parent.Path).Select(e => Path.GetFileName(e)))
+            {
+                cancel.ThrowIfCancellationRequested();
+                using var entry = parent!.TryOpenDirect(name);
+                if (entry is null)
+                    continue;
+                var isFolder = Directory.Exists(entry.Path);
+                Change(entry, isFolder ? more | Enter : more);
+                if (isFolder)
+                    folders.Push(Path.Combine(path, name));
+            }
+        }
+        // Last, because OnRootMismatch takes it as the sign that everything was done.
+        Change(root, more | Enter);
+
+        void Change(PathHandle file, UnixFileMode added)
+        {
+            const uint Same = uint.MaxValue;
+            if (ChangeOwner(file.Path, Same, (uint)group) != 0)
+                throw new IOException($"{folder} cannot be given to the group {group}: {Marshal.GetLastPInvokeErrorMessage()}");
+            // After the change of owner, which takes the bit for the group away.
+            File.SetUnixFileMode(file.Path, File.GetUnixFileMode(file.Path) | added);
         }
     }
 
-    private static void Change(string path, long group, UnixFileMode more)
+    private static long? GroupOf(string path)
     {
-        const uint Same = uint.MaxValue;
-        if (ChangeOwner(path, Same, (uint)group) != 0)
-            throw new IOException($"{path} cannot be given to the group {group}: {Marshal.GetLastPInvokeErrorMessage()}");
-        // After the change of owner, which takes the bit for the group away.
-        File.SetUnixFileMode(path, File.GetUnixFileMode(path) | more);
+        const int AT_FDCWD = -100;
+        const uint STATX_GID = 0x10;
+        Span<uint> status = stackalloc uint[64]; // struct statx is the same on every architecture.
+        return Statx(AT_FDCWD, path, 0, STATX_GID, status) == 0 ? status[6] : null;
     }
 
-    [LibraryImport("libc", EntryPoint = "lchown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int ChangeOwner(string path, uint user, uint group);
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Statx(int folder, string path, int flags, uint mask, Span<uint> status);
 }

@@ -63,7 +63,7 @@ public sealed class ContainerdHost : IAsyncLifetime
             using var remove = Process.Start(new ProcessStartInfo("ip", ["link", "delete", Bridge]) { RedirectStandardError = true })!;
             await remove.WaitForExitAsync();
         }
-        Volumes.Mounts.RemoveBelow(_folder.Path);
+        ComponentBase.Linux.MountTable.UnmountBelow(_folder.Path);
         _folder.Dispose();
     }
 

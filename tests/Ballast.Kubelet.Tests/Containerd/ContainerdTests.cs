@@ -42,7 +42,7 @@ public sealed class ContainerdTests(ContainerdHost host) : WholeKubelet, IAsyncL
                 await _runtime.RemovePodSandboxAsync(sandbox.Id, CancellationToken.None);
             await _runtime.DisposeAsync();
         }
-        Volumes.Mounts.RemoveBelow(Folder.Path);
+        ComponentBase.Linux.MountTable.UnmountBelow(Folder.Path);
         await base.DisposeAsync();
     }
 

@@ -1,12 +1,7 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Logging;
 using Wire = global::Cri.V1;
 
 namespace Ballast.Kubelet.Tests.Cri;
@@ -20,11 +15,7 @@ internal sealed class FakeCri : IAsyncDisposable
     private FakeCri(string socket)
     {
         Socket = socket;
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(k => k.ListenUnixSocket(socket, l => l.Protocols = HttpProtocols.Http2));
-        _app = builder.Build();
-        _app.Run(HandleAsync);
+        _app = GrpcSocket.Serve(socket, Answer);
     }
 
     public string Socket { get; }
@@ -60,29 +51,6 @@ internal sealed class FakeCri : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
-
-    private async Task HandleAsync(HttpContext http)
-    {
-        using var body = new MemoryStream();
-        await http.Request.Body.CopyToAsync(body);
-        http.Response.ContentType = "application/grpc";
-        var status = StatusCode.OK;
-        try
-        {
-            // A message comes behind a byte that says whether it is compressed, and four with its length.
-            var answer = Answer(http.Request.Path.Value!.Split('/')[^1], body.ToArray()[5..]).ToByteArray();
-            var frame = new byte[5 + answer.Length];
-            BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), answer.Length);
-            answer.CopyTo(frame, 5);
-            await http.Response.Body.WriteAsync(frame);
-        }
-        catch (RpcException e)
-        {
-            status = e.StatusCode;
-            http.Response.AppendTrailer("grpc-message", e.Status.Detail);
-        }
-        http.Response.AppendTrailer("grpc-status", $"{(int)status}");
-    }
 
     private IMessage Answer(string method, byte[] request) =>
         method switch

@@ -20,6 +20,7 @@ internal static class ApiKinds
         "CertificateSigningRequest",
         "PriorityClass",
         "StorageClass",
+        "ClusterTrustBundle",
         "CSINode",
         "CSIDriver",
         "VolumeAttachment",

@@ -16,7 +16,21 @@ internal sealed class CriConnection : IDisposable
     /// <param name="socket">The socket's path.</param>
     public CriConnection(string socket)
     {
-        _channel = GrpcChannel.ForAddress(
+        _channel = ChannelTo(socket);
+        Socket = socket;
+        Runtime = new Wire.RuntimeService.RuntimeServiceClient(_channel);
+        Images = new Wire.ImageService.ImageServiceClient(_channel);
+    }
+
+    public Wire.RuntimeService.RuntimeServiceClient Runtime { get; }
+
+    public Wire.ImageService.ImageServiceClient Images { get; }
+
+    public string Socket { get; }
+
+    /// <summary>A gRPC channel to the Unix socket at this path.</summary>
+    public static GrpcChannel ChannelTo(string socket) =>
+        GrpcChannel.ForAddress(
             "http://localhost",
             new GrpcChannelOptions
             {
@@ -43,13 +57,6 @@ internal sealed class CriConnection : IDisposable
                 MaxReceiveMessageSize = LargestMessage,
             }
         );
-        Runtime = new Wire.RuntimeService.RuntimeServiceClient(_channel);
-        Images = new Wire.ImageService.ImageServiceClient(_channel);
-    }
-
-    public Wire.RuntimeService.RuntimeServiceClient Runtime { get; }
-
-    public Wire.ImageService.ImageServiceClient Images { get; }
 
     public void Dispose() => _channel.Dispose();
 }

@@ -49,7 +49,8 @@ internal sealed class CriContainers(CriSettings settings)
         result.Command.AddRange(config.Command.Take(words));
         result.Args.AddRange(config.Command.Skip(words));
         result.Envs.AddRange(config.Environment.Select(e => new Wire.KeyValue { Key = e.Key, Value = e.Value }));
-        result.Mounts.AddRange(config.Mounts.Select(Mount));
+        result.Mounts.AddRange(config.Mounts.Where(m => !m.IsDevice).Select(Mount));
+        result.Devices.AddRange(config.Mounts.Where(m => m.IsDevice).Select(Device));
         result.Labels[CriLabels.ContainerName] = config.Name;
         result.Labels[CriLabels.PodName] = pod.Metadata.Name;
         result.Labels[CriLabels.PodNamespace] = pod.Metadata.NamespaceProperty;
@@ -63,6 +64,14 @@ internal sealed class CriContainers(CriSettings settings)
 
     /// <summary>Below the pod's folder of logs.</summary>
     public static string LogPath(string container, int attempt) => $"{container}/{attempt}.log";
+
+    private static Wire.Device Device(VolumeMount device) =>
+        new()
+        {
+            HostPath = device.HostPath,
+            ContainerPath = device.ContainerPath,
+            Permissions = device.ReadOnly ? "r" : "mrw",
+        };
 
     private static Wire.Mount Mount(VolumeMount mount) =>
         new()

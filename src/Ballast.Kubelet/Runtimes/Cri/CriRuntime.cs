@@ -56,6 +56,8 @@ internal sealed class CriRuntime : IRuntime
 
     public IRuntimeStats Stats => new CriStats(_connection);
 
+    public IImageMounts? ImageMounts => Name == "containerd" ? new Containerd.ContainerdImageMounts(new(_connection.Socket)) : null;
+
     public string? Trouble { get; private set; } = "container runtime is down";
 
     public event Action<string>? PodChanged;

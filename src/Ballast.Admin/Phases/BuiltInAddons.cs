@@ -1,0 +1,92 @@
+using Ballast.Admin.Setup;
+using Ballast.Client;
+using k8s.Models;
+
+namespace Ballast.Admin.Phases;
+
+/// <summary>The API objects of addons whose code is part of the control plane.</summary>
+internal static class BuiltInAddons
+{
+    private const string StorageClass = "local-path";
+    private const string Provisioner = "local-path-provisioner";
+    private const string MetricsReader = "ballast:metrics-reader";
+
+    public static IReadOnlyList<IPhase> All { get; } = [LocalStorage, Metrics];
+
+    private static IPhase LocalStorage =>
+        new PhasePart(
+            StorageClass,
+            "A default StorageClass of folders on nodes",
+            context =>
+                context.Settings.RunsContainers
+                    ? [$"StorageClass {StorageClass}", $"ClusterRole and ClusterRoleBinding ballast:{Provisioner}"]
+                    : [],
+            (context, cancel) => context.Settings.RunsContainers ? EnsureStorageAsync(new(context.Admin), cancel) : Task.CompletedTask
+        );
+
+    private static IPhase Metrics =>
+        new PhasePart(
+            "metrics",
+            "Let those who can view pods see their usage",
+            _ => [$"ClusterRole {MetricsReader}"],
+            (context, cancel) =>
+                new ClusterAccess(context.Admin).EnsureAsync(
+                    new V1ClusterRole
+                    {
+                        Metadata = new() { Name = MetricsReader, Labels = Marked("rbac.authorization.k8s.io/aggregate-to-view") },
+                        Rules =
+                        [
+                            new()
+                            {
+                                ApiGroups = ["metrics.k8s.io"],
+                                Resources = ["pods", "nodes"],
+                                Verbs = ["get", "list"],
+                            },
+                        ],
+                    },
+                    cancel
+                )
+        );
+
+    private static async Task EnsureStorageAsync(ClusterAccess access, CancellationToken cancel)
+    {
+        await access.AllowAsync(
+            $"ballast:{Provisioner}",
+            [
+                Rule("persistentvolumes", "create", "update", "delete"),
+                Rule("persistentvolumeclaims", "update"),
+                Rule("nodes", "get", "patch"),
+                Rule("events", "create", "patch", "update") with
+                {
+                    ApiGroups = ["", "events.k8s.io"],
+                },
+            ],
+            new()
+            {
+                Kind = "ServiceAccount",
+                NamespaceProperty = "kube-system",
+                Name = Provisioner,
+            },
+            cancel
+        );
+        await access.EnsureAsync(
+            new V1StorageClass
+            {
+                Metadata = new() { Name = StorageClass, Annotations = Marked("storageclass.kubernetes.io/is-default-class") },
+                Provisioner = LocalPath.Provisioner,
+                VolumeBindingMode = "WaitForFirstConsumer",
+            },
+            cancel
+        );
+    }
+
+    private static V1PolicyRule Rule(string resource, params string[] verbs) =>
+        new()
+        {
+            ApiGroups = [""],
+            Resources = [resource],
+            Verbs = verbs,
+        };
+
+    private static Dictionary<string, string> Marked(string key) => new() { [key] = "true" };
+}

@@ -1,0 +1,13 @@
+namespace Ballast.Client;
+
+/// <summary>What the built-in provisioner and the kubelets agree on. Its volumes are folders on nodes.</summary>
+public static class LocalPath
+{
+    public const string Provisioner = "ballast.dev/local-path";
+
+    /// <summary>The folder in a kubelet's root that holds the volumes, each under its own name.</summary>
+    public const string Folder = "local-path";
+
+    /// <summary>Followed by a volume's name, an annotation that asks a Node to delete its data. The kubelet removes it when done.</summary>
+    public const string DeleteAnnotation = "delete.local-path.ballast.dev/";
+}

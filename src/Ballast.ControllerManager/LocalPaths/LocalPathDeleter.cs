@@ -1,0 +1,59 @@
+using System.Text.Json.Nodes;
+using Ballast.Client;
+using Ballast.ControllerManager.VolumeBinding;
+using k8s.Autorest;
+using k8s.Models;
+
+namespace Ballast.ControllerManager.LocalPaths;
+
+/// <summary>
+/// Deletes released volumes of the built-in provisioner. The request to delete the data is left on the Node, where it waits for a kubelet
+/// that is down. The finalizer makes this work whether the claim or the volume is deleted first.
+/// </summary>
+internal sealed class LocalPathDeleter(ControllerContext context)
+    : ObjectController<V1PersistentVolume>(context, "local_path_volumes", workers: 1)
+{
+    public const string Finalizer = LocalPath.Provisioner;
+
+    private protected override bool Concerns(V1PersistentVolume? old, V1PersistentVolume now) => now.HasFinalizer(Finalizer);
+
+    private protected override async Task SyncAsync(V1PersistentVolume volume, CancellationToken cancel)
+    {
+        if (!volume.HasFinalizer(Finalizer))
+            return;
+        var isDeleted = volume.DeletionTimestamp() is not null;
+        var isUnwanted =
+            volume is { Status.Phase: "Released", Spec: { PersistentVolumeReclaimPolicy: "Delete", ClaimRef.Uid.Length: > 0 } };
+        if (isUnwanted && !isDeleted)
+        {
+            // Only in this version: somebody may just have changed the policy to Retain.
+            var unchanged = new V1Preconditions { Uid = volume.Uid(), ResourceVersion = volume.ResourceVersion() };
+            await Client.DeleteAsync(null, volume.Name(), new() { Preconditions = unchanged }, cancel);
+        }
+        else if (isDeleted && volume.Status?.Phase != "Bound")
+        {
+            if (isUnwanted && volume.GetAnnotation(StorageAnnotations.SelectedNode) is { } node)
+                await RequestDeletionAsync(node, volume.Name(), cancel);
+            await Client.UpdateAsync(
+                volume with
+                {
+                    Metadata = volume.Metadata with { Finalizers = [.. volume.Finalizers().Except([Finalizer])] },
+                },
+                cancel
+            );
+        }
+    }
+
+    private async Task RequestDeletionAsync(string node, string volume, CancellationToken cancel)
+    {
+        var patch = new { metadata = new { annotations = new JsonObject { [LocalPath.DeleteAnnotation + volume] = "true" } } };
+        try
+        {
+            await Context.Client.Resources<V1Node>().MergePatchAsync(null, node, patch, cancel);
+        }
+        catch (HttpOperationException e) when (e.IsNotFound)
+        {
+            // The node has left the cluster, and the data with it.
+        }
+    }
+}

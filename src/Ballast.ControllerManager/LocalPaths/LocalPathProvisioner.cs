@@ -1,0 +1,121 @@
+using Ballast.Client;
+using Ballast.Client.Controllers;
+using Ballast.Client.Events;
+using Ballast.Client.Informers;
+using Ballast.ControllerManager.VolumeBinding;
+using k8s.Autorest;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.ControllerManager.LocalPaths;
+
+/// <summary>
+/// Creates a <c>local</c> volume for each claim of the built-in provisioner, on the node that the scheduler chose. The kubelet creates the
+/// folder when a pod first uses it.
+/// </summary>
+public sealed class LocalPathProvisioner : ObjectController<V1PersistentVolumeClaim>
+{
+    private const string Hostname = "kubernetes.io/hostname";
+
+    private readonly Store<V1StorageClass> _classes;
+    private readonly LocalPathDeleter _deleter;
+
+    public LocalPathProvisioner(ControllerContext context)
+        : base(context, "local_path_claims", workers: 1)
+    {
+        _classes = WakeOn<V1StorageClass>(_ => Items.List().Where(IsWaiting).Select(c => ObjectKey.Of(c))).Store;
+        _deleter = new(context);
+    }
+
+    /// <inheritdoc/>
+    public override Task RunAsync(CancellationToken cancel) =>
+        Parts.RunAsync(
+            [("local-path provisioner", base.RunAsync), ("local-path deleter", _deleter.RunAsync)],
+            Context.Logs.CreateLogger<LocalPathProvisioner>(),
+            cancel
+        );
+
+    private protected override bool Concerns(V1PersistentVolumeClaim? old, V1PersistentVolumeClaim now) => IsWaiting(now);
+
+    private protected override async Task SyncAsync(V1PersistentVolumeClaim claim, CancellationToken cancel)
+    {
+        if (!IsWaiting(claim) || _classes.Get("", claim.ClassName ?? "") is not { Provisioner: LocalPath.Provisioner } storageClass)
+            return;
+        if (Obstacle(claim, storageClass) is { } obstacle)
+            Context.Events.Event(
+                claim,
+                EventType.Warning,
+                "ProvisioningFailed",
+                $"failed to provision volume with StorageClass \"{claim.ClassName}\": {obstacle}"
+            );
+        else if (claim.Metadata.Annotation(StorageAnnotations.SelectedNode) is not { Length: > 0 } selected)
+            return;
+        else if (await Context.Client.Resources<V1Node>().FindAsync(null, selected, cancel) is { } node)
+            await CreateAsync(claim, VolumeFor(claim, storageClass, node), cancel);
+        else // The scheduler chooses again.
+            await Client.UpdateAsync(claim with { Metadata = claim.Metadata.Without(StorageAnnotations.SelectedNode) }, cancel);
+    }
+
+    private static bool IsWaiting(V1PersistentVolumeClaim claim) =>
+        claim.Metadata.Annotation(StorageAnnotations.Provisioner) == LocalPath.Provisioner
+        && claim is { Spec.VolumeName: null or "", Metadata.DeletionTimestamp: null };
+
+    private static string? Obstacle(V1PersistentVolumeClaim claim, V1StorageClass storageClass) =>
+        claim.Spec switch
+        {
+            _ when storageClass.VolumeBindingMode != "WaitForFirstConsumer" => "its volumeBindingMode must be WaitForFirstConsumer",
+            { VolumeMode: "Block" } => "its volumes are folders, so volumeMode must be Filesystem",
+            { Selector: not null } => "a selector is not supported",
+            { DataSource: not null } or { DataSourceRef: not null } => "a data source is not supported",
+            var spec when spec.AccessModes.Any(m => m is "ReadWriteMany" or "ReadOnlyMany") =>
+                "its volumes are on one node, so the access mode must be ReadWriteOnce or ReadWriteOncePod",
+            _ => null,
+        };
+
+    private async Task CreateAsync(V1PersistentVolumeClaim claim, V1PersistentVolume volume, CancellationToken cancel)
+    {
+        try
+        {
+            await Context.Client.Resources<V1PersistentVolume>().CreateAsync(volume, cancel);
+            Context.Events.Event(claim, EventType.Normal, "ProvisioningSucceeded", $"Successfully provisioned volume {volume.Name()}");
+        }
+        catch (HttpOperationException e) when (e.IsAlreadyExists)
+        {
+            // An earlier sync created it.
+        }
+    }
+
+    private static V1PersistentVolume VolumeFor(V1PersistentVolumeClaim claim, V1StorageClass storageClass, V1Node node)
+    {
+        var name = "pvc-" + claim.Uid();
+        var onNode = new V1NodeSelectorRequirement
+        {
+            Key = Hostname,
+            OperatorProperty = "In",
+            Values = [node.GetLabel(Hostname) ?? node.Name()],
+        };
+        return new()
+        {
+            Metadata = new V1ObjectMeta { Name = name, Finalizers = [LocalPathDeleter.Finalizer] }
+                .With(StorageAnnotations.ProvisionedBy, LocalPath.Provisioner)
+                .With(StorageAnnotations.SelectedNode, node.Name()),
+            Spec = new()
+            {
+                AccessModes = claim.Spec.AccessModes,
+                Capacity = new Dictionary<string, ResourceQuantity> { ["storage"] = claim.Spec.Resources.Requests["storage"] },
+                ClaimRef = new()
+                {
+                    ApiVersion = "v1",
+                    Kind = "PersistentVolumeClaim",
+                    NamespaceProperty = claim.Namespace(),
+                    Name = claim.Name(),
+                    Uid = claim.Uid(),
+                },
+                Local = new() { Path = $"/var/lib/kubelet/{LocalPath.Folder}/{name}" },
+                NodeAffinity = new() { Required = new() { NodeSelectorTerms = [new() { MatchExpressions = [onNode] }] } },
+                PersistentVolumeReclaimPolicy = storageClass.ReclaimPolicy ?? "Delete",
+                StorageClassName = storageClass.Name(),
+            },
+        };
+    }
+}

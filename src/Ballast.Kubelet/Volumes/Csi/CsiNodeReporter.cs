@@ -1,0 +1,83 @@
+using System.Text.Json;
+using Ballast.Client;
+using k8s.Models;
+
+namespace Ballast.Kubelet.Volumes.Csi;
+
+/// <summary>Tells the control plane which drivers this node has, and which attached volumes it must not detach.</summary>
+internal sealed class CsiNodeReporter(ApiClient api, OwnNode own, CsiDrivers drivers, CsiRecords records)
+{
+    private (string NodeUid, IReadOnlyList<CsiDriver> Drivers) _reported;
+
+    public async Task ReportAsync(CancellationToken cancel)
+    {
+        if (own.Current is not { } node)
+            return;
+        var inUse = records.All.Where(r => r.Attachable).Select(r => r.UniqueName).ToHashSet();
+        if (!inUse.SetEquals(node.Status?.VolumesInUse ?? []))
+            await own.PatchAsync(new { status = new { volumesInUse = inUse } }, cancel, "status");
+        if (drivers.All is not { } all || _reported == (node.Uid(), all))
+            return;
+        await LabelNodeAsync(node, all, cancel);
+        await WriteCsiNodeAsync(node, [.. all.Select(EntryOf)], cancel);
+        _reported = (node.Uid(), all);
+    }
+
+    private async Task LabelNodeAsync(V1Node node, IReadOnlyList<CsiDriver> all, CancellationToken cancel)
+    {
+        const string NodeIds = "csi.volume.kubernetes.io/nodeid";
+        if (all.Count == 0 && node.GetAnnotation(NodeIds) is null)
+            return;
+        var labels = all.SelectMany(d => d.Info.AccessibleTopology?.Segments ?? []).DistinctBy(s => s.Key).ToDictionary();
+        var annotations = new Dictionary<string, string>
+        {
+            [NodeIds] = JsonSerializer.Serialize(all.ToDictionary(d => d.Name, d => d.Info.NodeId)),
+        };
+        await own.PatchAsync(new { metadata = new { labels, annotations } }, cancel);
+    }
+
+    private async Task WriteCsiNodeAsync(V1Node node, List<V1CSINodeDriver> entries, CancellationToken cancel)
+    {
+        var client = api.Resources<V1CSINode>();
+        V1OwnerReference[] owner =
+        [
+            new()
+            {
+                ApiVersion = "v1",
+                Kind = "Node",
+                Name = own.Name,
+                Uid = node.Uid(),
+            },
+        ];
+        if (await client.FindAsync(null, own.Name, cancel) is not { } known)
+        {
+            await client.CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = own.Name, OwnerReferences = owner },
+                    Spec = new() { Drivers = entries },
+                },
+                cancel
+            );
+            return;
+        }
+        known.Metadata.OwnerReferences = owner;
+        // An entry is immutable, so one that changed is removed first.
+        var unchanged = entries.IntersectBy((known.Spec?.Drivers ?? []).Select(Identity), Identity).ToList();
+        known = await client.UpdateAsync(known with { Spec = new() { Drivers = unchanged } }, cancel);
+        if (unchanged.Count < entries.Count)
+            await client.UpdateAsync(known with { Spec = new() { Drivers = entries } }, cancel);
+    }
+
+    private static string Identity(V1CSINodeDriver d) =>
+        $"{d.Name} {d.NodeID} {d.Allocatable?.Count} {string.Join(',', d.TopologyKeys ?? [])}";
+
+    private static V1CSINodeDriver EntryOf(CsiDriver driver) =>
+        new()
+        {
+            Name = driver.Name,
+            NodeID = driver.Info.NodeId,
+            TopologyKeys = driver.Info.AccessibleTopology?.Segments.Keys.Order(StringComparer.Ordinal).ToList(),
+            Allocatable = driver.Info.MaxVolumesPerNode > 0 ? new() { Count = int.CreateSaturating(driver.Info.MaxVolumesPerNode) } : null,
+        };
+}

@@ -1,0 +1,187 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
+using Ballast.Client;
+using Ballast.Client.Events;
+using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Runtimes.Cri;
+using k8s.Autorest;
+using k8s.Models;
+using Wire = global::Csi.V1;
+
+namespace Ballast.Kubelet.Volumes.Csi;
+
+/// <summary>
+/// Takes CSI volumes through their life on a node: attached, staged, published, expanded, and back. Every call to a driver is idempotent,
+/// so after a failure or a restart the whole sequence is simply repeated. Safe for concurrent use.
+/// </summary>
+internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers, CsiRecords records, PodEnvironment environment)
+{
+    private const string ResizePending = "FileSystemResizePending";
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<string, bool> _busy = new();
+    private readonly ConcurrentDictionary<string, bool> _published = new();
+
+    public async Task<MountedVolume> SetUpAsync(CsiVolume volume, CancellationToken cancel)
+    {
+        var driver = await DriverAsync(volume.Source.Driver, cancel);
+        var settings = await SettingsAsync(volume, cancel);
+        var folder = environment.Folders.Volume(volume.Pod.Uid(), PodFolders.Csi, volume.Name);
+        var isStaged = !volume.IsInline && driver.Capabilities.Contains(Wire.Capability.StageUnstageVolume);
+        var record = new CsiRecord(
+            driver.Name,
+            volume.Source.VolumeHandle,
+            isStaged ? volume.StagingPath(environment.Folders.Root) : "",
+            Attachable: !volume.IsInline && settings.AttachRequired != false
+        );
+        var calls = new CsiCalls(volume, driver, record.StagingPath, TargetIn(folder), environment.Objects);
+        var expands = !volume.IsInline && driver.Capabilities.Contains(Wire.Capability.ExpandVolume);
+
+        using var turn = await TurnAsync(record, cancel);
+        if (!_published.ContainsKey(folder))
+        {
+            records.Add(folder, record);
+            var attachment = await AttachmentAsync(volume, record, cancel);
+            await calls.StageAsync(attachment, cancel);
+            await calls.PublishAsync(attachment, settings, cancel);
+            if (volume.NeedsOwner(driver, settings.FsGroupPolicy))
+                VolumeOwner.Give(TargetIn(folder), volume.Pod, cancel);
+            _published[folder] = true;
+        }
+        else if (settings.RequiresRepublish == true)
+            await calls.PublishAsync(await AttachmentAsync(volume, record, cancel), settings, cancel);
+        if (expands && !volume.ReadOnly && volume.Claim!.Status.Conditions?.Any(c => c.Type == ResizePending) == true)
+            await ExpandAsync(volume, calls, cancel);
+        return new(TargetIn(folder), volume.ReadOnly)
+        {
+            IsDevice = volume.IsBlock,
+            NeedsRefresh = expands || settings.RequiresRepublish == true,
+        };
+    }
+
+    /// <param name="folder">The volume's folder in that of a pod that has ended.</param>
+    public async Task TearDownAsync(string folder, CancellationToken cancel)
+    {
+        if (records.Find(folder) is not { } record)
+            return;
+        var driver = await DriverAsync(record.DriverName, cancel);
+        using var turn = await TurnAsync(record, cancel);
+        _published.TryRemove(folder, out _);
+        await UndoAsync(driver.CallAsync((plugin, options) => plugin.NodeUnpublishVolumeAsync(At(TargetIn(folder)), options), cancel));
+        if (record.StagingPath.Length > 0 && records.All.Count(r => r.UniqueName == record.UniqueName) == 1)
+        {
+            await UndoAsync(driver.CallAsync((plugin, options) => plugin.NodeUnstageVolumeAsync(At(record.StagingPath), options), cancel));
+            PodFolders.Delete(Path.GetDirectoryName(record.StagingPath)!);
+        }
+        records.Remove(folder);
+
+        Wire.VolumeAtPath At(string path) => new() { VolumeId = record.VolumeHandle, Path = path };
+    }
+
+    private static string TargetIn(string folder) => Path.Combine(folder, "mount");
+
+    private static async Task UndoAsync(Task call)
+    {
+        try
+        {
+            await call;
+        }
+        catch (RuntimeException e) when (e.IsNotFound)
+        {
+            // The volume no longer exists, or its setup never got this far.
+        }
+    }
+
+    private async Task<V1CSIDriverSpec> SettingsAsync(CsiVolume volume, CancellationToken cancel)
+    {
+        var settings = (await api.Resources<V1CSIDriver>().FindAsync(null, volume.Source.Driver, cancel))?.Spec ?? new();
+        // A pod's author chooses the attributes of an inline volume, so the driver has to opt in.
+        var mode = volume.IsInline ? "Ephemeral" : "Persistent";
+        return (settings.VolumeLifecycleModes ?? ["Persistent"]).Contains(mode)
+            ? settings
+            : throw new RuntimeException($"volume mode \"{mode}\" not supported by driver {volume.Source.Driver}");
+    }
+
+    /// <summary>Waits until the volume is attached, and returns what the driver's controller says about the attachment.</summary>
+    private async Task<IDictionary<string, string>> AttachmentAsync(CsiVolume volume, CsiRecord record, CancellationToken cancel)
+    {
+        if (!record.Attachable)
+            return new Dictionary<string, string>();
+        // The controller does not detach a volume that the Node reports in use, so that has to be true before the mount.
+        await WaitAsync(
+            () => node.Current?.Status?.VolumesInUse?.FirstOrDefault(v => v == record.UniqueName),
+            "the volume is not yet marked as in use in the node's status",
+            cancel
+        );
+        await WaitAsync(
+            () => node.Current?.Status?.VolumesAttached?.FirstOrDefault(v => v.Name == record.UniqueName),
+            "the volume is not attached according to the node's status",
+            cancel
+        );
+        var attachment = await api.Resources<V1VolumeAttachment>().GetAsync(null, volume.AttachmentName(node.Name), cancel);
+        return attachment is { Status.Attached: true, Metadata.DeletionTimestamp: null }
+            ? attachment.Status.AttachmentMetadata ?? new Dictionary<string, string>()
+            : throw new RuntimeException($"VolumeAttachment {attachment.Name()} is not attached, or is being deleted");
+    }
+
+    /// <summary>Finishes what the driver's resizer began. A failure leaves the volume usable, and the next refresh tries again.</summary>
+    private async Task ExpandAsync(CsiVolume volume, CsiCalls calls, CancellationToken cancel)
+    {
+        var (claim, size) = (volume.Claim!, volume.Spec.Capacity["storage"]);
+        var patch = new
+        {
+            metadata = new { resourceVersion = claim.ResourceVersion() },
+            status = new
+            {
+                capacity = new { storage = size },
+                conditions = claim.Status.Conditions.Where(c => c.Type is not (ResizePending or "Resizing" or "NodeResizeError")),
+                allocatedResourceStatuses = new JsonObject { ["storage"] = null },
+            },
+        };
+        try
+        {
+            await calls.ExpandAsync(size.ToInt64(), cancel);
+            await api.Resources<V1PersistentVolumeClaim>().MergePatchAsync(claim.Namespace(), claim.Name(), patch, cancel, "status");
+            Tell(EventType.Normal, "FileSystemResizeSuccessful", $"succeeded for volume \"{claim.Spec.VolumeName}\" {node.Name}");
+        }
+        catch (Exception e) when (e is RuntimeException or HttpOperationException)
+        {
+            Tell(EventType.Warning, "VolumeResizeFailed", $"failed for volume \"{claim.Spec.VolumeName}\" : {e.ApiMessage}");
+        }
+
+        void Tell(string type, string reason, string outcome) =>
+            environment.Events.Record(volume.Pod, null, type, reason, "MountVolume.NodeExpandVolume " + outcome);
+    }
+
+    private Task<CsiDriver> DriverAsync(string name, CancellationToken cancel) =>
+        WaitAsync(() => drivers.Find(name), $"driver name {name} not found in the list of registered CSI drivers", cancel);
+
+    /// <summary>CSI allows only one call at a time for a volume.</summary>
+    private Task<Turn> TurnAsync(CsiRecord record, CancellationToken cancel) =>
+        WaitAsync(
+            () => _busy.TryAdd(record.UniqueName, true) ? new Turn(_busy, record.UniqueName) : null,
+            "another operation on the volume is in progress",
+            cancel
+        );
+
+    private async Task<T> WaitAsync<T>(Func<T?> find, string failure, CancellationToken cancel)
+        where T : class
+    {
+        var started = environment.Time.GetTimestamp();
+        while (true)
+        {
+            if (find() is { } found)
+                return found;
+            if (environment.Time.GetElapsedTime(started) > Patience)
+                throw new RuntimeException(failure);
+            await Task.Delay(PollInterval, environment.Time, cancel);
+        }
+    }
+
+    private sealed class Turn(ConcurrentDictionary<string, bool> busy, string volume) : IDisposable
+    {
+        public void Dispose() => busy.TryRemove(volume, out _);
+    }
+}

@@ -1,0 +1,146 @@
+using Ballast.ApiMachinery.Selectors;
+using Ballast.Client;
+using Ballast.Client.Controllers;
+using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Volumes.Csi;
+using k8s.Models;
+
+namespace Ballast.Kubelet.Volumes;
+
+/// <summary>
+/// The node's side of storage: sets up claims and CSI volumes for pod workers, and releases the volumes of pods that have ended. Releasing
+/// works from what is on disk, so it also covers pods that were deleted while the kubelet was down.
+/// </summary>
+internal sealed class VolumeManager
+{
+    private readonly ApiClient _api;
+    private readonly RuntimeSet _runtimes;
+    private readonly PodStatuses _statuses;
+    private readonly PodFolders _folders;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly OwnNode _node;
+    private readonly LocalVolumes _local;
+    private readonly CsiDrivers _drivers;
+    private readonly CsiRecords _records;
+    private readonly CsiVolumes _csi;
+
+    public VolumeManager(ApiClient api, RuntimeSet runtimes, PodStatuses statuses, PodEnvironment environment)
+    {
+        (_api, _runtimes, _statuses, _folders, _time) = (api, runtimes, statuses, environment.Folders, environment.Time);
+        _logger = environment.Logs.CreateLogger<VolumeManager>();
+        _node = new(api, environment.NodeName, _time, _logger);
+        _local = new(_folders.Root, _node, _logger);
+        _drivers = new(_folders.Root, _time, _logger);
+        _records = new(_folders);
+        _csi = new(api, _node, _drivers, _records, environment);
+    }
+
+    /// <summary>Sets up a <c>persistentVolumeClaim</c>, <c>ephemeral</c> or <c>csi</c> volume. Safe to repeat.</summary>
+    public async Task<MountedVolume> SetUpAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
+    {
+        if (volume.Csi is not null)
+            return await _csi.SetUpAsync(CsiVolume.Inline(pod, volume), cancel);
+        var claim = await ClaimAsync(pod, volume, cancel);
+        var bound = await BoundVolumeAsync(claim, cancel);
+        var readOnly = volume.PersistentVolumeClaim?.ReadOnlyProperty == true;
+        return bound.Spec switch
+        {
+            { Local: not null } => _local.SetUp(pod, bound, readOnly, cancel),
+            { HostPath: { } host } => HostPaths.SetUp(host) with { ReadOnly = readOnly },
+            { Csi: not null } => await _csi.SetUpAsync(new(pod, volume.Name, bound.Spec, claim, readOnly), cancel),
+            _ => throw new RuntimeException($"PersistentVolume {bound.Name()} must be of type local, hostPath or csi"),
+        };
+    }
+
+    /// <param name="podsKnown">Completes once every pod of the API has been given to <paramref name="workers"/>.</param>
+    public async Task RunAsync(PodWorkers workers, Task podsKnown, CancellationToken cancel)
+    {
+        var csiNode = new CsiNodeReporter(_api, _node, _drivers, _records);
+        using var reports = new ControllerLoop<string>("volume_reports", (_, token) => csiNode.ReportAsync(token), _time, _logger);
+        using var deletions = new ControllerLoop<string>(
+            "volume_deletions",
+            (_, token) => _local.DeleteReleasedAsync(token),
+            _time,
+            _logger
+        );
+        using var releases = new ControllerLoop<string>(
+            "volume_releases",
+            (uid, token) => ReleaseAsync(uid, workers, token),
+            _time,
+            _logger
+        );
+        _drivers.Changed += Report;
+        _records.Changed += Report;
+        _node.Informer.AddHandler(changed: _ => Report());
+        _node.Informer.AddHandler(changed: _ => deletions.Queue.Add(_node.Name));
+        _statuses.Changed += uid => releases.Queue.Add(uid);
+        foreach (var uid in _folders.Uids)
+            releases.Queue.Add(uid);
+        await Parts.RunAsync(
+            [
+                ("node watch", _node.Informer.RunAsync),
+                ("CSI driver registration", _drivers.RunAsync),
+                ("volume reports", token => reports.RunAsync(1, token)),
+                ("volume deletions", token => deletions.RunAsync(1, token)),
+                ("volume releases", RunReleasesAsync),
+            ],
+            _logger,
+            cancel
+        );
+
+        void Report() => reports.Queue.Add(_node.Name);
+
+        async Task RunReleasesAsync(CancellationToken token)
+        {
+            await Task.WhenAll([podsKnown.WaitAsync(token), .. _runtimes.All.Select(r => r.ReadyAsync(token))]);
+            await releases.RunAsync(4, token);
+        }
+    }
+
+    private async Task<V1PersistentVolumeClaim> ClaimAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
+    {
+        var name = volume.PersistentVolumeClaim?.ClaimName ?? $"{pod.Name()}-{volume.Name}";
+        var claim = await _api.Resources<V1PersistentVolumeClaim>().GetAsync(pod.Namespace(), name, cancel);
+        var described = $"PVC {pod.Namespace()}/{name}";
+        if (volume.Ephemeral is not null && claim.GetController()?.Uid != pod.Uid())
+            throw new RuntimeException($"{described} was not created for pod {pod.FullName} (pod is not owner)");
+        if (claim.DeletionTimestamp() is not null && _runtimes.For(pod).FindPodSandbox(pod.Uid()) is null)
+            throw new RuntimeException($"{described} is being deleted");
+        return claim is { Status.Phase: "Bound", Spec.VolumeName.Length: > 0 }
+            ? claim
+            : throw new RuntimeException($"{described} is not bound");
+    }
+
+    /// <summary>A claim can name any volume, and a pod any node. Only the volume says whose it is and where.</summary>
+    private async Task<V1PersistentVolume> BoundVolumeAsync(V1PersistentVolumeClaim claim, CancellationToken cancel)
+    {
+        var volume = await _api.Resources<V1PersistentVolume>().GetAsync(null, claim.Spec.VolumeName, cancel);
+        if (volume.Spec.ClaimRef?.Uid != claim.Uid())
+            throw new RuntimeException($"PersistentVolume {volume.Name()} is bound to another claim");
+        await _node.Informer.WaitForSyncAsync(cancel);
+        var labels = _node.Current?.Labels() ?? new Dictionary<string, string>();
+        if (
+            volume.Spec.NodeAffinity?.Required is { } required
+            && !required.NodeSelectorTerms.Any(t => NodeSelector.Matches(t, _node.Name, labels))
+        )
+            throw new RuntimeException($"NodeAffinity check failed for volume \"{volume.Name()}\": no matching NodeSelectorTerms");
+        return volume;
+    }
+
+    private async Task ReleaseAsync(string uid, PodWorkers workers, CancellationToken cancel)
+    {
+        var status = _statuses.Find(uid);
+        var mayRun = status is null ? workers.Pods.Any(p => p.Uid() == uid) : !status.Terminated;
+        if (mayRun || _runtimes.All.Any(r => r.FindPodSandbox(uid) is { Ready: true }))
+            return;
+        PodFolders.Delete(_folders.SubPaths(uid));
+        foreach (var folder in _folders.Volumes(uid, PodFolders.Csi))
+            await _csi.TearDownAsync(folder, cancel);
+        foreach (var folder in _folders.Volumes(uid, PodFolders.Image))
+            await _runtimes.All.First(r => r.Isolates).ImageMounts!.UnmountAsync(folder, cancel);
+        // A pod that has ended keeps its termination messages, but not its volumes.
+        PodFolders.Delete(status is null ? _folders.Of(uid) : Path.Combine(_folders.Of(uid), "volumes"));
+    }
+}

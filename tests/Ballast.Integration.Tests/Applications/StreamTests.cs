@@ -1,0 +1,168 @@
+using System.Net.WebSockets;
+using System.Text.Json.Nodes;
+using Ballast.ApiServer.Tests.Clients;
+using Ballast.Integration.Tests.Clusters;
+using k8s;
+
+namespace Ballast.Integration.Tests.Applications;
+
+/// <summary>Real clients reach real containers, through the load balancer, the API server, the kubelet and containerd.</summary>
+public sealed class StreamTests(ContainerCluster fixture, ClientPrograms programs) : ApplicationTest(fixture)
+{
+    private const string Session = """
+        echo 'input ends' | $K exec -i web -- sh -c 'cat; echo oops >&2; exit 7' 2>errors; echo "exit $? $(head -1 errors)"
+        script -qec "stty rows 31 cols 97; $K exec -it web -- sh -c 'until stty size 2>&- | grep 97; do usleep 50000; done'" /dev/null | grep -ao '31 97'
+        head -c 3000000 /dev/urandom >sent; $K cp sent web:/tmp/file; $K cp web:tmp/file back; cmp sent back && echo copied
+        mkfifo lines
+        $K port-forward --address 127.0.0.1 web :8080 >lines & exec 3<lines; read -r _ _ address _ <&3
+        busybox wget -Y off -qO- http://$address/file | cmp sent && echo forwarded; kill $!; wait
+        $K logs -f --tail=1 web >lines & follower=$!; exec 3<lines; read -r _ <&3
+        echo knock | $K attach -i web >/dev/null & head -1 <&3; kill $follower $!
+        """;
+
+    private static readonly string[] Transcript = ["input ends", "exit 7 oops", "31 97", "copied", "forwarded", "heard knock"];
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Exec_cp_port_forward_attach_logs_and_top_work()
+    {
+        await RunWebAsync();
+        Assert.Equal(Transcript, await ShellAsync("kubectl", Session));
+
+        // kubectl falls back to SPDY without a word, so WebSocket v5 gets a check of its own.
+        using var client = NewClient();
+        using var socket = await client.WebSocketNamespacedPodExecAsync(
+            "web",
+            Namespace,
+            ["wc", "-c"],
+            tty: false,
+            webSocketSubProtol: "v5.channel.k8s.io",
+            cancellationToken: Cancel
+        );
+        var messages = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        await messages.WriteAsync(new byte[100_001], Cancel);
+        await messages.WriteAsync(new byte[] { 255, 0 }, Cancel);
+        using var answer = new StreamReader(messages);
+        Assert.Matches("\u0001100000\n\u0003.*Success", await answer.ReadToEndAsync(Cancel).WaitAsync(Patience, Cancel));
+        Assert.Equal(
+            5,
+            await client.NamespacedPodExecAsync(
+                "web",
+                Namespace,
+                "web",
+                ["sh", "-c", "exit 5"],
+                false,
+                (_, _, _) => Task.CompletedTask,
+                Cancel
+            )
+        );
+
+        var onHost = await Cluster.TryKubectlAsync("-n", "kube-system", "exec", "etcd-control-plane-1", "--", "id");
+        Assert.Contains("uses the process runtime, so there is no container to connect to", onHost.Error, StringComparison.Ordinal);
+        await AssertUsageAsync();
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Debians_kubectl_and_the_JavaScript_client_work_too()
+    {
+        await RunWebAsync();
+        Assert.Equal(Transcript, await ShellAsync(await programs.KubectlAsync("debian"), Session));
+        var script = $$"""
+            cd {{await programs.JavaScriptFolderAsync()}}; node --input-type=module <<'END'
+            import { Exec, KubeConfig, PortForward } from '@kubernetes/client-node';
+            import { PassThrough, Readable } from 'node:stream';
+            import { once } from 'node:events';
+            const config = new KubeConfig();
+            config.loadFromDefault();
+            const status = await new Promise(done =>
+              new Exec(config).exec('{{Namespace}}', 'web', 'web', ['wc', '-c'], process.stdout, null, Readable.from(['four']), false, done));
+            const [input, output] = [new PassThrough(), new PassThrough()];
+            await new PortForward(config).portForward('{{Namespace}}', 'web', [8080], output, null, input);
+            input.write('HEAD /file HTTP/1.0\r\n\r\n');
+            console.log(status.status, String(await once(output, 'data')).split(' ')[1]);
+            process.exit();
+            END
+            """;
+        Assert.Equal(["4", "Success 200"], await ShellAsync("kubectl", script));
+    }
+
+    private async Task AssertUsageAsync()
+    {
+        await TestCluster.EventuallyAsync(
+            async () => (await KubectlAsync("top", "pod", "web")).Length > 0,
+            Patience,
+            "the pod has metrics"
+        );
+        Assert.Matches(@"worker-1 +[1-9]\d*m +\d+% +[1-9]\d*Mi", await KubectlAsync("top", "node", "worker-1"));
+        Assert.Matches(@"etcd-control-plane-1 +\d+m +[1-9]\d*Mi", await Cluster.KubectlAsync("top", "pods", "-n", "kube-system"));
+
+        const string Kubelet = "/api/v1/nodes/worker-1/proxy/";
+        var summary = JsonNode.Parse(await KubectlAsync("get", "--raw", Kubelet + "stats/summary"))!;
+        var pod = summary["pods"]!.AsArray().Single(p => (string?)p!["podRef"]!["namespace"] == Namespace)!;
+        Assert.InRange((long)pod["volume"]![0]!["usedBytes"]!, 3_000_000, (long)pod["ephemeral-storage"]!["usedBytes"]!);
+        Assert.Matches(
+            $$"""container_memory_working_set_bytes{container="web",namespace="{{Namespace}}",pod="web"} [1-9]\d+ \d{13}\n""",
+            await KubectlAsync("get", "--raw", Kubelet + "metrics/resource")
+        );
+
+        // As Prometheus scrapes: straight from the kubelet, with a token.
+        await KubectlAsync("create", "clusterrole", Namespace, "--verb=get", "--resource=nodes/metrics");
+        await KubectlAsync(
+            "create",
+            "clusterrolebinding",
+            Namespace,
+            $"--clusterrole={Namespace}",
+            $"--serviceaccount={Namespace}:default"
+        );
+        var scrape = """
+            node="kubectl --kubeconfig /dev/null --insecure-skip-tls-verify --token $($K create token default)
+              --server https://$($K get pod web -o jsonpath={.status.hostIP}):10250 get --raw"
+            $node /metrics/cadvisor; $node /pods 2>&1
+            """;
+        var lines = await ShellAsync("kubectl", scrape);
+        Assert.Contains(lines, l =>
+            l.StartsWith($"container_network_receive_bytes_total{{interface=\"eth0\",namespace=\"{Namespace}\"", StringComparison.Ordinal)
+        );
+        Assert.Contains("verb=get, resource=nodes, subresource(s)=[pods proxy]", lines[^1], StringComparison.Ordinal);
+    }
+
+    private Kubernetes NewClient() => new(KubernetesClientConfiguration.BuildConfigFromConfigFile(Cluster.Kubeconfig));
+
+    private async Task RunWebAsync()
+    {
+        await ApplyAsync(
+            $$"""
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: web}
+            spec:
+              nodeName: worker-1
+              terminationGracePeriodSeconds: 0
+              volumes: [{name: tmp, emptyDir: {} }]
+              containers:
+              - name: web
+                image: {{ContainerCluster.Image}}
+                stdin: true
+                command: [sh, -c, 'httpd -p 127.0.0.1:8080 -h /tmp; echo started; while read line; do echo "heard $line"; done']
+                volumeMounts: [{name: tmp, mountPath: /tmp}]
+            """
+        );
+        await ReadyAsync("web");
+    }
+
+    private async Task<string[]> ShellAsync(string kubectl, string script)
+    {
+        var home = Directory.CreateDirectory(Path.Combine(Cluster.DataDirectory, Namespace)).FullName;
+        var variables = new Dictionary<string, string>
+        {
+            ["KUBECONFIG"] = Cluster.Kubeconfig,
+            ["HOME"] = home,
+            ["K"] = $"{kubectl} -n {Namespace}",
+        };
+        var result = await Shell.RunAsync("bash", ["-c", "cd\n" + script], variables);
+        TestContext.Current.TestOutputHelper?.WriteLine(result.Error);
+        return result.Lines;
+    }
+}

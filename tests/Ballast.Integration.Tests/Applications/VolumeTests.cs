@@ -1,0 +1,157 @@
+using Ballast.Integration.Tests.Clusters;
+
+namespace Ballast.Integration.Tests.Applications;
+
+public sealed class VolumeTests(ContainerCluster fixture) : ApplicationTest(fixture)
+{
+    private const string Worker = "worker-1";
+
+    /// <summary>What upstream's conformance tests ask of volumes, in one pod.</summary>
+    [Fact]
+    public async Task Volumes_have_their_content_modes_and_owners_and_follow_changes()
+    {
+        await ApplyAsync(
+            """
+            ---
+            {apiVersion: v1, kind: ConfigMap, metadata: {name: map}, data: {a: one}, binaryData: {bin: 3q2+7w==}}
+            ---
+            {apiVersion: v1, kind: Secret, metadata: {name: secret}, stringData: {s: hush}}
+            ---
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: app, labels: {color: blue}}
+            spec:
+              terminationGracePeriodSeconds: 0
+              securityContext: {runAsUser: 1000, fsGroup: 2000}
+              initContainers:
+              - {name: init, image: IMAGE, command: [sh, -c, 'echo shared > /part/file'], env: [{name: PART, value: x/y}],
+                 volumeMounts: [{name: disk, mountPath: /part, subPathExpr: $(PART)}]}
+              containers:
+              - name: app
+                image: IMAGE
+                command: [sleep, '1000']
+                resources: {limits: {memory: 64Mi}, requests: {cpu: 25m}}
+                volumeMounts:
+                - {name: map, mountPath: /map}
+                - {name: map, mountPath: /etc/resolv.conf, subPath: a}
+                - {name: secret, mountPath: /secret}
+                - {name: fields, mountPath: /fields}
+                - {name: all, mountPath: /all}
+                - {name: disk, mountPath: /disk}
+                - {name: memory, mountPath: /memory}
+                - {name: image, mountPath: /image}
+                - {name: claim, mountPath: /claim}
+              volumes:
+              - {name: map, configMap: {name: map}}
+              - {name: secret, secret: {secretName: secret, optional: true, items: [{key: s, path: in/folder, mode: 0400}]}}
+              - name: fields
+                downwardAPI:
+                  defaultMode: 0400
+                  items:
+                  - {path: labels, fieldRef: {fieldPath: metadata.labels}}
+                  - {path: memory, resourceFieldRef: {containerName: app, resource: limits.memory, divisor: 1Mi}}
+                  - {path: cpu, resourceFieldRef: {containerName: app, resource: requests.cpu, divisor: 1m}}
+                  - {path: no-limit, resourceFieldRef: {containerName: app, resource: limits.cpu}}
+              - name: all
+                projected:
+                  sources:
+                  - configMap: {name: later, optional: true}
+                  - secret: {name: secret, optional: true}
+                  - downwardAPI: {items: [{path: name, fieldRef: {fieldPath: metadata.name}}]}
+                  - serviceAccountToken: {path: token}
+              - {name: disk, emptyDir: {}}
+              - {name: memory, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
+              - {name: image, image: {reference: IMAGE}}
+              - {name: claim, ephemeral: {volumeClaimTemplate: {spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}}}
+            """.Replace("IMAGE", ContainerCluster.Image, StringComparison.Ordinal)
+        );
+        await ReadyAsync("app");
+        (string Command, string Output)[] checks =
+        [
+            ("cat /map/a /etc/resolv.conf /secret/in/folder /all/s /all/name", "oneonehushhushapp"),
+            ("xxd -p /map/bin", "deadbeef"),
+            ("stat -Lc %a:%g /map/a /secret/in/folder /fields/cpu /all/token", "644:2000 440:2000 440:2000 640:2000"),
+            ("cd /fields; grep -h . memory cpu; grep color labels; grep -c ^[1-9] no-limit", "64 25 color=\"blue\" 1"),
+            ("cat /disk/x/y/file; stat -c %a:%g /disk /memory /claim", "shared 2777:2000 2777:2000 2777:2000"),
+            ("stat -fc %T /memory /secret", "tmpfs tmpfs"),
+            ("cat /dev/zero >/memory/full 2>&-; stat -c %s /memory/full", "1048576"),
+            ("cmp /image/bin/busybox /bin/busybox && touch /claim/x /image/tmp/x /map/x 2>&1 | grep -c Read-only", "2"),
+        ];
+        var output = await InAsync("app", string.Join('\n', checks.Select(c => $"echo $({c.Command})")));
+        Assert.Equal(checks.Select(c => c.Output), output.Split('\n'));
+
+        await KubectlAsync("patch", "configmap", "map", "-p", """{"data":{"a":"two"}}""");
+        await KubectlAsync("create", "configmap", "later", "--from-literal=new=here");
+        await KubectlAsync("delete", "secret", "secret");
+        await KubectlAsync("label", "pod", "app", "--overwrite", "color=red");
+        const string Changed =
+            "until [ -e /all/new ]; do usleep 100000; done; cat /map/a /etc/resolv.conf; ls /secret; grep color /fields/labels";
+        Assert.Equal("twoonecolor=\"red\"", await InAsync("app", Changed));
+
+        var kubelet = Path.Combine(Cluster.HostFolder(await FieldAsync("pod/app", "{.spec.nodeName}")), "var/lib/kubelet");
+        string[] folders =
+        [
+            kubelet + await FieldAsync("pod/app", "/pods/{.metadata.uid}"),
+            kubelet + await FieldAsync("pvc/app-claim", "/local-path/{.spec.volumeName}"),
+        ];
+        Assert.All(folders, f => Assert.True(Directory.Exists(f), f));
+        await KubectlAsync("delete", "pod", "app");
+        await TestCluster.EventuallyAsync(() => Task.FromResult(!folders.Any(Directory.Exists)), Patience, "its data is deleted");
+    }
+
+    [Fact]
+    public async Task A_StatefulSet_keeps_its_data_when_its_pod_is_deleted()
+    {
+        await RunDatabaseAsync();
+        await KubectlAsync("delete", "pod", "db-0");
+        await StartedAsync(times: 2);
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_StatefulSet_keeps_its_data_when_its_node_is_killed_and_when_the_cluster_is_stopped()
+    {
+        await RunDatabaseAsync();
+        (await Cluster.BallastAsync("node", "kill", Worker)).MustSucceed();
+        (await Cluster.BallastAsync("node", "start", Worker)).MustSucceed();
+        await StartedAsync(times: 2);
+        (await Cluster.BallastAsync("down", "--keep-data")).MustSucceed();
+        await Cluster.UpAgainAsync();
+        await StartedAsync(times: 3);
+    }
+
+    private async Task RunDatabaseAsync()
+    {
+        await ApplyAsync(
+            $$"""
+            apiVersion: apps/v1
+            kind: StatefulSet
+            metadata: {name: db}
+            spec:
+              selector: {matchLabels: {app: db} }
+              template:
+                metadata: {labels: {app: db} }
+                spec:
+                  terminationGracePeriodSeconds: 0
+                  nodeSelector: {kubernetes.io/hostname: {{Worker}} }
+                  containers:
+                  - name: db
+                    image: {{ContainerCluster.Image}}
+                    command: [sh, -c, 'echo >> /data/starts; sleep 1000']
+                    volumeMounts: [{name: data, mountPath: /data, subPath: db}]
+              volumeClaimTemplates:
+              - {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi} } } }
+            """
+        );
+        await StartedAsync(times: 1);
+    }
+
+    private Task StartedAsync(int times) =>
+        TestCluster.EventuallyAsync(
+            async () => await InAsync("db-0", "wc -l </data/starts") == $"{times}",
+            Patience,
+            $"start {times} is on record"
+        );
+
+    private async Task<string> InAsync(string pod, string script) => (await KubectlAsync("exec", pod, "--", "sh", "-c", script)).TrimEnd();
+}

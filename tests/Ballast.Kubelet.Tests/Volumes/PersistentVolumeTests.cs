@@ -1,0 +1,237 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Ballast.Kubelet.Runtimes.Cri;
+using Ballast.Kubelet.Tests.Api;
+using Ballast.Kubelet.Tests.Cri;
+using Ballast.Testing;
+using Google.Protobuf;
+using Grpc.Core;
+using k8s;
+using k8s.Models;
+using Microsoft.Extensions.Logging.Abstractions;
+using Wire = global::Csi.V1;
+
+namespace Ballast.Kubelet.Tests.Volumes;
+
+/// <summary>A whole kubelet with a CSI driver and a container runtime that the test plays.</summary>
+public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
+{
+    private const string UniqueName = "kubernetes.io/csi/disks^disk-1";
+    private const string Claim = "persistentVolumeClaim: {claimName: data}";
+
+    private readonly ConcurrentQueue<(string Method, byte[] Request)> _calls = new();
+    private FakeCri _cri = null!;
+    private CriRuntime _runtime = null!;
+    private IAsyncDisposable _driver = null!;
+    private volatile bool _isStuck;
+
+    async ValueTask IAsyncLifetime.InitializeAsync()
+    {
+        Directory.CreateDirectory(Folder["plugins_registry"]);
+        var driver = GrpcSocket.Serve(Folder["plugins_registry/disks.sock"], Answer);
+        await driver.StartAsync(Cancel);
+        _driver = driver;
+        _cri = await FakeCri.StartAsync(Folder["cri.sock"]);
+        _cri.Images["image:1"] = new() { Id = "sha256:image" };
+        var settings = new CriSettings("127.0.0.1", Folder["logs"], Folder["seccomp"], new PodDns([], ""));
+        _runtime = new(
+            new CriConnection(_cri.Socket),
+            settings,
+            _ => Task.CompletedTask,
+            TimeProvider.System,
+            NullLogger<CriRuntime>.Instance
+        );
+        Run(_runtime);
+        await Eventually.TrueAsync(
+            async () => await Client.Resources<V1CSINode>().FindAsync(null, "node-1", Cancel) is not null,
+            "the registration"
+        );
+    }
+
+    async ValueTask IAsyncDisposable.DisposeAsync()
+    {
+        await StopAsync();
+        await _runtime.DisposeAsync();
+        await _cri.DisposeAsync();
+        await _driver.DisposeAsync();
+        await base.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_CSI_volume_is_in_use_from_before_it_is_staged_until_its_last_pod_has_released_it()
+    {
+        var entry = (await Client.Resources<V1CSINode>().GetAsync(null, "node-1", Cancel)).Spec.Drivers.Single();
+        Assert.Equal(
+            ("disks", "i-1", "disks/zone", "a"),
+            (entry.Name, entry.NodeID, entry.TopologyKeys.Single(), (await NodeAsync()).GetLabel("disks/zone"))
+        );
+        await CreateAsync<V1Secret>("{metadata: {name: key, namespace: default}}", s =>
+            s.Data = new Dictionary<string, byte[]> { ["k"] = [65] }
+        );
+        await BindAsync("csi: {driver: disks, volumeHandle: disk-1, fsType: xfs, nodeStageSecretRef: {name: key, namespace: default}}");
+        await PodAsync("a", Claim);
+        await InUseAsync(true);
+        Assert.Empty(Calls("NodeStageVolume"));
+
+        await AttachAsync();
+        await Until("default", "a", IsReady, "the first pod");
+        var stage = Wire.NodeStageVolumeRequest.Parser.ParseFrom(Calls("NodeStageVolume").Single());
+        Assert.Equal(
+            ("disk-1", "7", "A", "xfs"),
+            (stage.VolumeId, stage.PublishContext["lun"], stage.Secrets["k"], stage.VolumeCapability.Mount.FsType)
+        );
+        Assert.Equal(stage.StagingTargetPath, Published.StagingTargetPath);
+        Assert.Contains(_cri.Containers.Values.Single().Config.Mounts, m => m.HostPath == Published.TargetPath && m.ContainerPath == "/v");
+
+        await StatusAsync<V1PersistentVolumeClaim>(
+            "default",
+            "data",
+            """{"conditions":[{"type":"FileSystemResizePending","status":"True"}]}"""
+        );
+        var second = await PodAsync("b", Claim);
+        await Until("default", "b", IsReady, "the second pod");
+        Assert.Equal(2L << 30, Wire.NodeExpandVolumeRequest.Parser.ParseFrom(Calls("NodeExpandVolume")[0]).CapacityRange.RequiredBytes);
+        var status = (await Client.Resources<V1PersistentVolumeClaim>().GetAsync("default", "data", Cancel)).Status;
+        Assert.Equal(("2Gi", 0), (status.Capacity["storage"].ToString(), status.Conditions?.Count ?? 0));
+        await Pods.DeleteAsync("default", "b", null, Cancel);
+        await Eventually.TrueAsync(() => !Directory.Exists(Folder["pods/" + second.Uid()]), "its release");
+        Assert.Equal((1, 0), (Calls("NodeUnpublishVolume").Count, Calls("NodeUnstageVolume").Count));
+
+        // The last pod is deleted while the kubelet is down, and the driver cannot unmount at first.
+        await StopAsync();
+        var data = Directory.CreateDirectory(Path.Combine(Published.TargetPath, "data")).FullName;
+        await Pods.DeleteAsync("default", "a", new() { GracePeriodSeconds = 0 }, Cancel);
+        _isStuck = true;
+        Run(_runtime);
+        await Eventually.TrueAsync(() => Calls("NodeUnpublishVolume").Count > 3 && _cri.Sandboxes.IsEmpty, "retries");
+        Assert.True(Directory.Exists(data));
+        await InUseAsync(true);
+        _isStuck = false;
+        await InUseAsync(false);
+        Assert.Equal(stage.StagingTargetPath, Wire.VolumeAtPath.Parser.ParseFrom(Calls("NodeUnstageVolume").Single()).Path);
+    }
+
+    [Fact]
+    public async Task An_inline_volume_needs_the_drivers_consent_and_cannot_forge_its_pod()
+    {
+        const string Inline = "csi: {driver: disks, volumeAttributes: {csi.storage.k8s.io/pod.namespace: kube-system}}";
+        await PodAsync("a", Inline);
+        await RefusedAsync("volume mode \"Ephemeral\" not supported by driver disks");
+        await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {podInfoOnMount: true, volumeLifecycleModes: [Ephemeral]}}");
+        await PodAsync("b", Inline);
+        await Until("default", "b", IsReady, "the pod");
+        Assert.Equal(("default", ""), (Published.VolumeContext["csi.storage.k8s.io/pod.namespace"], Published.StagingTargetPath));
+    }
+
+    [Fact]
+    public async Task A_block_volume_becomes_a_device()
+    {
+        await BindAsync("volumeMode: Block, local: {path: /dev/null}");
+        await PodAsync("a", Claim, "volumeDevices: [{name: v, devicePath: /dev/disk}]");
+        await Until("default", "a", IsReady, "the pod");
+        var device = _cri.Containers.Values.Single().Config.Devices.Single();
+        Assert.Equal(("/dev/null", "/dev/disk"), (device.HostPath, device.ContainerPath));
+    }
+
+    [Fact]
+    public async Task A_pod_gets_no_volume_of_another_node_pod_or_claim()
+    {
+        await BindAsync(
+            "local: {path: /tmp}, nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: elsewhere, operator: Exists}]}]}}"
+        );
+        await ClaimAsync("b-v");
+        await PodAsync("a", Claim);
+        await PodAsync("b", "ephemeral: {}");
+        await PodAsync("c", "persistentVolumeClaim: {claimName: b-v}");
+        await RefusedAsync("NodeAffinity check failed");
+        await RefusedAsync("pod is not owner");
+        await RefusedAsync("is bound to another claim");
+        Assert.Empty(_cri.Containers);
+    }
+
+    private Wire.NodePublishVolumeRequest Published => Wire.NodePublishVolumeRequest.Parser.ParseFrom(Calls("NodePublishVolume")[0]);
+
+    private List<byte[]> Calls(string method) => [.. _calls.Where(c => c.Method == method).Select(c => c.Request)];
+
+    private IMessage Answer(string method, byte[] request)
+    {
+        _calls.Enqueue((method, request));
+        Wire.Capability[] capabilities = [Wire.Capability.StageUnstageVolume, Wire.Capability.ExpandVolume];
+        return method switch
+        {
+            "GetInfo" => new Wire.PluginInfo
+            {
+                Type = "CSIPlugin",
+                Name = "disks",
+                SupportedVersions = { "1.0.0" },
+            },
+            "NodeGetInfo" => new Wire.NodeGetInfoResponse
+            {
+                NodeId = "i-1",
+                AccessibleTopology = new() { Segments = { ["disks/zone"] = "a" } },
+            },
+            "NodeGetCapabilities" => new Wire.NodeGetCapabilitiesResponse
+            {
+                Capabilities = { capabilities.Select(c => new Wire.NodeServiceCapability { Rpc = new() { Type = c } }) },
+            },
+            "NodeUnpublishVolume" when _isStuck => throw new RpcException(new(StatusCode.Internal, "target is busy")),
+            _ => new Wire.Nothing(),
+        };
+    }
+
+    private Task<V1Node> NodeAsync() => Client.Resources<V1Node>().GetAsync(null, "node-1", Cancel);
+
+    private Task InUseAsync(bool wanted) =>
+        Eventually.TrueAsync(
+            async () => ((await NodeAsync()).Status.VolumesInUse ?? []).Contains(UniqueName) == wanted,
+            $"in use: {wanted}"
+        );
+
+    private Task RefusedAsync(string reason) =>
+        Eventually.TrueAsync(
+            async () =>
+                (await Client.Resources<Corev1Event>().ListAsync(new(), Cancel)).Items.Any(e =>
+                    e.Reason == "FailedMount" && e.Message.Contains(reason, StringComparison.Ordinal)
+                ),
+            reason
+        );
+
+    private async Task AttachAsync()
+    {
+        var name = "csi-" + Convert.ToHexStringLower(SHA256.HashData("disk-1disksnode-1"u8));
+        await CreateAsync<V1VolumeAttachment>($$"""{metadata: {name: {{name}} } }""");
+        await StatusAsync<V1VolumeAttachment>(null, name, """{"attached":true,"attachmentMetadata":{"lun":"7"}}""");
+        await StatusAsync<V1Node>(null, "node-1", $$"""{"volumesAttached":[{"name":"{{UniqueName}}"}]}""");
+    }
+
+    private async Task BindAsync(string source) =>
+        await CreateAsync<V1PersistentVolume>(
+            $$"""{metadata: {name: pv}, spec: {capacity: {storage: 2Gi}, claimRef: {uid: {{(await ClaimAsync("data")).Uid()}} }, {{source}} } }"""
+        );
+
+    private async Task<V1PersistentVolumeClaim> ClaimAsync(string name)
+    {
+        await CreateAsync<V1PersistentVolumeClaim>($$"""{metadata: {name: {{name}}, namespace: default}, spec: {volumeName: pv} }""");
+        return await StatusAsync<V1PersistentVolumeClaim>("default", name, """{"phase":"Bound","capacity":{"storage":"1Gi"}}""");
+    }
+
+    private Task<V1Pod> PodAsync(string name, string volume, string use = "volumeMounts: [{name: v, mountPath: /v}]") =>
+        CreateAsync<V1Pod>(
+            $$"""
+            metadata: {name: {{name}}, namespace: default}
+            spec: {nodeName: node-1, volumes: [{name: v, {{volume}} }], containers: [{name: c, image: "image:1", {{use}} }]}
+            """
+        );
+
+    private Task<T> StatusAsync<T>(string? ns, string name, string status)
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        Client.Resources<T>().MergePatchAsync(ns, name, $$"""{"status":{{status}} }""", Cancel, "status");
+
+    private Task<T> CreateAsync<T>(string yaml, Action<T>? change = null)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var item = KubernetesYaml.Deserialize<T>(yaml);
+        change?.Invoke(item);
+        return Client.Resources<T>().CreateAsync(item, Cancel);
+    }
+}

@@ -1,0 +1,105 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using Ballast.Kubelet.Api;
+using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Stats;
+using Ballast.Kubelet.Volumes;
+using Ballast.Testing.Api;
+using Ballast.Testing.Commands;
+using k8s;
+using k8s.Models;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Ballast.Kubelet.Tests.Volumes;
+
+public sealed class VolumeFileTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_hostile_volume_is_owned_measured_and_deleted_without_reaching_outside()
+    {
+        const string Script = """
+            umask 077; mkdir outside volume volume/sub; head -c 5000000 /dev/urandom >outside/key; touch volume/sub/.file
+            cd volume; ln -s ../outside folder; ln -s ../outside/key file; truncate -s 1G sparse
+            head -c 1000000 /dev/urandom >"$(printf '\377')"; mkdir -p $(printf '%0200d/' $(seq 25)); id -g
+            """;
+        var group = await new ProcessStartInfo("sh", ["-ec", Script]) { WorkingDirectory = _folder.Path }.SucceedAsync(cancel: Cancel);
+
+        VolumeOwner.Give(_folder["volume"], long.Parse(group, CultureInfo.InvariantCulture), writable: true, Cancel);
+        Assert.Equal((UnixFileMode)0b110_110_000, File.GetUnixFileMode(_folder["volume/sub/.file"]));
+        Assert.InRange(
+            Assert.Single(await MachineUsage.FoldersAsync([_folder["volume"], _folder["none"]], Cancel)).Value,
+            1_000_000,
+            2_000_000
+        );
+        PodFolders.Delete(_folder["volume"]);
+
+        Assert.False(Directory.Exists(_folder["volume"]));
+        Assert.Equal((UnixFileMode)0b110_000_000, File.GetUnixFileMode(_folder["outside/key"]));
+    }
+
+    [Theory]
+    [InlineData(2048, 1024, null)]
+    [InlineData(3073, 0, "Usage of EmptyDir volume \"v\" exceeds the limit \"3Ki\". ")]
+    [InlineData(3072, 1025, "Pod ephemeral local storage usage exceeds the total limit of containers 4Ki. ")]
+    [InlineData(0, 2049, "Container a exceeded its local ephemeral storage limit \"2Ki\". ")]
+    public void Storage_limits_have_upstreams_messages(long volume, long layer, string? message)
+    {
+        var pod = KubernetesYaml.Deserialize<V1Pod>(
+            """
+            spec:
+              volumes: [{name: v, emptyDir: {sizeLimit: 3Ki}}]
+              containers:
+              - {name: a, resources: {limits: {ephemeral-storage: 2Ki}}}
+              - {name: b, resources: {limits: {ephemeral-storage: 2Ki}}}
+            """
+        );
+        static FsStats Used(long bytes) => new(default, bytes, 0, 0, 0, 0);
+        var container = new ContainerStats("a", default, new(default, 0), new(default, 0, 0, 0)) { Rootfs = Used(layer), Logs = Used(0) };
+        var stats = new PodStats(new("", "", ""), default, [container])
+        {
+            Volume = [new("v", Used(volume))],
+            EphemeralStorage = Used(volume + layer),
+        };
+        Assert.Equal(message, StorageLimits.Exceeded(pod, stats));
+    }
+
+    [Fact]
+    public async Task Trust_bundles_are_selected_and_merged()
+    {
+        using var server = new InMemoryApiServer();
+        using var api = server.CreateClient();
+        static string Pem(string content) => $"-----BEGIN CERTIFICATE-----\n{content}\n-----END CERTIFICATE-----\n";
+        foreach (
+            var (name, signer, pem) in new[]
+            {
+                ("a", "x/y", "note\n" + Pem("BBBB") + Pem("AAAA")),
+                ("b", "x/y", Pem("AAAA")),
+                ("c", "x/z", Pem("CCCC")),
+            }
+        )
+            await api.Resources<V1beta1ClusterTrustBundle>()
+                .CreateAsync(
+                    new()
+                    {
+                        Metadata = new() { Name = name },
+                        Spec = new() { SignerName = signer, TrustBundle = pem },
+                    },
+                    Cancel
+                );
+        var objects = new ClusterObjects(api, TimeProvider.System, NullLoggerFactory.Instance);
+        async Task<string> Read(V1ClusterTrustBundleProjection source) =>
+            Encoding.ASCII.GetString(await TrustBundles.ReadAsync(objects, source, Cancel));
+
+        Assert.Equal(Pem("AAAA") + Pem("BBBB"), await Read(new() { SignerName = "x/y", LabelSelector = new() }));
+        Assert.Equal(Pem("CCCC"), await Read(new() { Name = "c" }));
+        Assert.Equal("", await Read(new() { SignerName = "x/y", Optional = true }));
+        await Assert.ThrowsAsync<RuntimeException>(() => Read(new() { Name = "none" }));
+    }
+}
