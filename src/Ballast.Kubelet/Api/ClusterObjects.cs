@@ -68,6 +68,9 @@ internal sealed class ClusterObjects(ApiClient api, TimeProvider time, ILoggerFa
         return found?.Handler ?? throw new RuntimeException($"{what} not found");
     }
 
+    public async Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
+        [.. (await AskAsync("clustertrustbundles", api.Resources<V1beta1ClusterTrustBundle>().ListAsync(scope, cancel), cancel)).Items];
+
     public async Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel)
     {
         await _services.WaitForSyncAsync(cancel);

@@ -1,3 +1,4 @@
+using Ballast.Client;
 using Ballast.Kubelet.Runtimes;
 using k8s.Models;
 
@@ -19,6 +20,8 @@ internal interface IClusterObjects
     /// <summary>The handler of a RuntimeClass, which must exist.</summary>
     Task<string> RuntimeHandlerAsync(string runtimeClass, CancellationToken cancel);
 
+    Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel);
+
     /// <summary>Those that a pod of the namespace can name, and <c>kubernetes</c>.</summary>
     Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel);
 }
@@ -37,6 +40,9 @@ internal sealed class NoClusterObjects : IClusterObjects
 
     public Task<string> RuntimeHandlerAsync(string runtimeClass, CancellationToken cancel) =>
         throw new RuntimeException($"RuntimeClass \"{runtimeClass}\" is not known: this kubelet has no API server");
+
+    public Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
+        throw new RuntimeException("there are no trust bundles: this kubelet has no API server");
 
     public Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel) =>
         Task.FromResult<IReadOnlyList<V1Service>>([]);

@@ -26,7 +26,7 @@ internal sealed class CriImageService(CriConnection connection, ImagePull? pull 
     {
         var all = await connection.Images.ListImagesAsync(new(), cancellationToken: cancel).Answer(cancel);
         var version = await connection.Runtime.VersionAsync(new(), cancellationToken: cancel).Answer(cancel);
-        var loaded = version.RuntimeName == "containerd" ? await new ContainerdImages(connection.SocketPath).ListLoadedAsync(cancel) : [];
+        var loaded = version.RuntimeName == "containerd" ? await new ContainerdImages(connection.Socket).ListLoadedAsync(cancel) : [];
         return
         [
             .. all
