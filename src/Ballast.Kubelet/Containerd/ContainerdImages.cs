@@ -15,6 +15,10 @@ public sealed class ContainerdImages(string socket)
     /// <summary>What ctr says of a file that is something else.</summary>
     private static readonly string[] NoArchive = ["unrecognized image format", "archive/tar", "unexpected EOF"];
 
+    private static readonly string[] NoPlatform = ["no match for platform", "does not match", "might be filtered out"];
+
+    private static string ForAnotherMachine => $"it has no image for this machine ({Nodes.Machine.Architecture})";
+
     /// <summary>Loads an archive in the OCI layout, or as <c>docker save</c> writes it.</summary>
     /// <returns>The names of the images in it.</returns>
     /// <exception cref="UsageException">It is no such archive, has no image for this machine, or containerd does not answer.</exception>
@@ -27,9 +31,20 @@ public sealed class ContainerdImages(string socket)
         [
             .. output.Where(line => line.StartsWith("unpacking ", StringComparison.Ordinal)).Select(line => line.Split(' ')[1]),
         ];
-        // The garbage collector leaves them alone: no registry could give them back.
+        if (names.Length == 0)
+            throw new UsageException($"cannot load {path}: its image has no name; save it by its tag, as in `docker save app:1`");
         foreach (var name in names)
+        {
+            // ctr checks the platform only if the archive's index names one.
+            var table = await RunAsync($"cannot load {path}", ["images", "list", $"name==\"{name}\""], cancel);
+            if (!table.Any(row => row.Contains($"linux/{Nodes.Machine.Architecture}", StringComparison.Ordinal)))
+            {
+                await RemoveAsync(name, cancel);
+                throw new UsageException($"cannot load {path}: {ForAnotherMachine}");
+            }
+            // The garbage collector leaves it alone: no registry could give it back.
             await RunAsync($"cannot load {path}", ["images", "label", name, LoadedLabel + "=true"], cancel);
+        }
         return names;
     }
 
@@ -84,8 +99,7 @@ public sealed class ContainerdImages(string socket)
 
     private string Explain(string reason) =>
         NoArchive.Any(sign => reason.Contains(sign, StringComparison.Ordinal)) ? "it is no image archive, as `docker save` writes them"
-        : reason.Contains("no match for platform", StringComparison.Ordinal) || reason.Contains("does not match", StringComparison.Ordinal)
-            ? $"it has no image for this machine ({Nodes.Machine.Architecture})"
+        : NoPlatform.Any(sign => reason.Contains(sign, StringComparison.Ordinal)) ? ForAnotherMachine
         : reason.Contains("connection error", StringComparison.Ordinal) || reason.Contains("failed to dial", StringComparison.Ordinal)
             ? $"containerd does not answer at {socket}"
         : reason;

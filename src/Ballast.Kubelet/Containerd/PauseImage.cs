@@ -26,7 +26,7 @@ internal static class PauseImage
         {
             await using (var archive = File.Create(path))
                 await WriteAsync(archive, cancel);
-            await new ContainerdImages(socket).LoadAsync(path, cancel);
+            await new Ctr(socket).RunAsync(["images", "import", path], cancel);
         }
         finally
         {

@@ -53,7 +53,10 @@ public sealed class ImageTests(ContainerCluster fixture) : ApplicationTest(fixtu
         // The garbage collector may take what was pulled, but nothing that was loaded.
         using var cri = new CriConnection(KubeletDaemon.CriSocket(new(Cluster.HostFolder("worker-1")))!);
         var replaceable = await new CriImageService(cri).ListReplaceableAsync(TestContext.Current.CancellationToken);
-        Assert.Contains($"{server}/public:latest", Assert.Single(replaceable).Names);
+        Assert.Equal(
+            [$"{server}/private:latest", $"{server}/public:latest"],
+            replaceable.SelectMany(i => i.Names).Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
