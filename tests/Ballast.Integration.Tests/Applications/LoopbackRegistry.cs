@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Server = Microsoft.AspNetCore.Builder.WebApplication;
 
 namespace Ballast.Integration.Tests.Applications;
 
@@ -15,14 +16,14 @@ internal static class LoopbackRegistry
     public const string User = "reader";
     public const string Password = "open sesame";
 
-    public static async Task<WebApplication> StartAsync(string archive)
+    public static async Task<Server> StartAsync(string archive)
     {
         var folder = Directory.CreateDirectory(archive + ".d").FullName;
         await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: true);
         var manifest = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(folder, "index.json")))!["manifests"]![0]!;
         var (tagged, type) = ((string)manifest["digest"]!, (string)manifest["mediaType"]!);
         var login = "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:{Password}"));
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = Server.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0));
         var registry = builder.Build();
