@@ -82,8 +82,14 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
 
     private bool IsClean =>
         new[] { paths.Kubernetes, paths.EtcdData, paths.KubeletData }.All(folder =>
-            !Directory.Exists(folder) || !Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Any()
+            !Directory.Exists(folder) || Deletable(folder).All(e => e is DirectoryInfo inner && !inner.EnumerateFiles("*", SearchOption.AllDirectories).Any())
         );
+
+    /// <summary>Applications' data stays, so a node that joins again under its name has its volumes back.</summary>
+    private string LocalVolumes => Path.Combine(paths.KubeletData, LocalPath.Folder);
+
+    private IEnumerable<FileSystemInfo> Deletable(string folder) =>
+        new DirectoryInfo(folder).EnumerateFileSystemInfos().Where(e => e.FullName != Path.GetFullPath(LocalVolumes));
 
     private async Task<string> LeaveQuorumAsync(ApiClient api, string member, bool force, CancellationToken cancel)
     {
@@ -208,7 +214,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         )
         {
             // The folder itself may be a mount point.
-            foreach (var entry in new DirectoryInfo(folder).EnumerateFileSystemInfos())
+            foreach (var entry in Deletable(folder))
             {
                 if (entry is DirectoryInfo directory)
                     directory.Delete(recursive: true);
@@ -225,7 +231,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
             : [];
         foreach (var file in own.Append(paths.Supervisor("kubelet")).Append(paths.LoadBalancerState).Where(File.Exists))
             File.Delete(file);
-        return $"below {paths.Root}; logs are kept in {paths.Logs}";
+        return $"below {paths.Root}; logs are kept in {paths.Logs}" + (Directory.Exists(LocalVolumes) ? $", volumes in {LocalVolumes}" : "");
     }
 
     private IEnumerable<string> Waiting()

@@ -37,7 +37,7 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
             Namespace,
             ["wc", "-c"],
             tty: false,
-            webSocketSubProtol: "v5.channel.k8s.io",
+            webSocketSubProtocol: "v5.channel.k8s.io",
             cancellationToken: Cancel
         );
         var messages = WebSocketStream.Create(socket, WebSocketMessageType.Binary);

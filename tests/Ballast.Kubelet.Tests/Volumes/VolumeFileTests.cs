@@ -74,6 +74,7 @@ public sealed class VolumeFileTests : IDisposable
     public async Task Trust_bundles_are_selected_and_merged()
     {
         using var server = new InMemoryApiServer();
+        server.Serve(new("certificates.k8s.io", "v1beta1", "clustertrustbundles"), "ClusterTrustBundle", isNamespaced: false);
         using var api = server.CreateClient();
         static string Pem(string content) => $"-----BEGIN CERTIFICATE-----\n{content}\n-----END CERTIFICATE-----\n";
         foreach (

@@ -20,7 +20,6 @@ internal static class ApiKinds
         "CertificateSigningRequest",
         "PriorityClass",
         "StorageClass",
-        "ClusterTrustBundle",
         "CSINode",
         "CSIDriver",
         "VolumeAttachment",
