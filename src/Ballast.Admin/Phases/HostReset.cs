@@ -85,7 +85,8 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
 
     private bool IsClean =>
         new[] { paths.Kubernetes, paths.EtcdData, paths.KubeletData }.All(folder =>
-            !Directory.Exists(folder) || Deletable(folder).All(e => e is DirectoryInfo inner && !inner.EnumerateFiles("*", SearchOption.AllDirectories).Any())
+            !Directory.Exists(folder)
+            || Deletable(folder).All(e => e is DirectoryInfo inner && !inner.EnumerateFiles("*", SearchOption.AllDirectories).Any())
         );
 
     /// <summary>Applications' data stays, so a node that joins again under its name has its volumes back.</summary>
@@ -235,7 +236,8 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
             : [];
         foreach (var file in own.Append(paths.Supervisor("kubelet")).Append(paths.LoadBalancerState).Where(File.Exists))
             File.Delete(file);
-        return $"below {paths.Root}; logs are kept in {paths.Logs}" + (Directory.Exists(LocalVolumes) ? $", volumes in {LocalVolumes}" : "");
+        return $"below {paths.Root}; logs are kept in {paths.Logs}"
+            + (Directory.Exists(LocalVolumes) ? $", volumes in {LocalVolumes}" : "");
     }
 
     private IEnumerable<string> Waiting()

@@ -13,10 +13,10 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
         echo 'input ends' | $K exec -i web -- sh -c 'cat; echo oops >&2; exit 7' 2>errors; echo "exit $? $(head -1 errors)"
         script -qec "stty rows 31 cols 97; $K exec -it web -- sh -c 'until stty size 2>&- | grep 97; do usleep 50000; done'" /dev/null | grep -ao '31 97'
         head -c 3000000 /dev/urandom >sent; $K cp sent web:/tmp/file; $K cp web:tmp/file back; cmp sent back && echo copied
-        mkfifo lines
+        mkfifo lines log
         $K port-forward --address 127.0.0.1 web :8080 >lines & exec 3<lines; read -r _ _ address _ <&3
         busybox wget -Y off -qO- http://$address/file | cmp sent && echo forwarded; kill $!; wait
-        $K logs -f --tail=1 web >lines & follower=$!; exec 3<lines; read -r _ <&3
+        $K logs -f --tail=1 web >log & follower=$!; exec 3<log; read -r _ <&3
         echo knock | $K attach -i web >/dev/null & head -1 <&3; kill $follower $!
         """;
 
@@ -25,7 +25,7 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Exec_cp_port_forward_attach_logs_and_top_work()
+    public async Task Exec_cp_port_forward_attach_logs_debug_and_top_work()
     {
         await RunWebAsync();
         Assert.Equal(Transcript, await ShellAsync("kubectl", Session));
@@ -57,6 +57,9 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
                 Cancel
             )
         );
+
+        var debug = $"echo ps | $K debug web -qi --image={ContainerCluster.Image} --target=web --profile=baseline -- sh -c 'read c; $c'";
+        Assert.Contains(await ShellAsync("kubectl", debug), l => l.Contains("httpd", StringComparison.Ordinal));
 
         var onHost = await Cluster.TryKubectlAsync("-n", "kube-system", "exec", "etcd-control-plane-1", "--", "id");
         Assert.Contains("uses the process runtime, so there is no container to connect to", onHost.Error, StringComparison.Ordinal);

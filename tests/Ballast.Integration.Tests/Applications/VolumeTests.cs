@@ -120,6 +120,32 @@ public sealed class VolumeTests(ContainerCluster fixture) : ApplicationTest(fixt
         await StartedAsync(times: 3);
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_pod_that_overfills_its_emptyDir_is_evicted()
+    {
+        await ApplyAsync(
+            $$"""
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: app}
+            spec:
+              terminationGracePeriodSeconds: 0
+              volumes: [{name: v, emptyDir: {sizeLimit: 1Mi} }]
+              containers:
+              - name: app
+                image: {{ContainerCluster.Image}}
+                command: [sh, -c, 'head -c 2000000 /dev/urandom >/v/file; sleep 1000']
+                volumeMounts: [{name: v, mountPath: /v}]
+            """
+        );
+        await SeenAsync(
+            "pod/app",
+            "{.status.reason}: {.status.message}",
+            "Evicted: Usage of EmptyDir volume \"v\" exceeds the limit \"1Mi\". "
+        );
+    }
+
     private async Task RunDatabaseAsync()
     {
         await ApplyAsync(
