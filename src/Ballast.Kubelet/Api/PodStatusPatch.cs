@@ -36,6 +36,9 @@ internal static class PodStatusPatch
             if (!JsonNode.DeepEquals(before[field], after[field]))
                 status[field] = after[field]?.DeepClone();
         }
+        // Addresses are merged by default, which would keep those of an earlier sandbox.
+        if (before["podIPs"] is not null)
+            status["podIPs"]?.AsArray().Add(new JsonObject { ["$patch"] = "replace" });
         var over = PodConditions
             .Transient.Intersect((seen.Status?.Conditions ?? []).Select(c => c.Type))
             .Except((known.Conditions ?? []).Select(c => c.Type))

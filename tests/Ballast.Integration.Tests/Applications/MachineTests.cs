@@ -49,6 +49,7 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         }
         await SeenAsync("pod/app", "{.status.containerStatuses[0].restartCount}", "1");
         await ReadyAsync("app");
+        Assert.Equal(await FieldAsync("pod/app", "{.status.podIP}"), await FieldAsync("pod/app", "{.status.podIPs[*].ip}"));
         Assert.Equal("1", await FieldAsync("pod/app", "{.status.initContainerStatuses[0].restartCount}"));
         await SeenAsync("pods", "{.items[*].metadata.name}", "app");
         var starts = await KubectlAsync("get", "events", "--field-selector=involvedObject.name=replaced,reason=Started", "-o", "name");
@@ -59,6 +60,7 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_worker_that_was_cut_off_ends_what_was_deleted_meanwhile()
     {
         await CreatePodAsync("app", Worker, "exec sleep 4323");
@@ -94,11 +96,12 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         finally
         {
             await NodeAsync("start");
-            await SeenAsync($"node/{Worker}", Ready + "{.spec.taints}", "kubelet is posting ready status");
+            await SeenAsync($"node/{Worker}", Ready + "{.spec.taints[*].key}", "kubelet is posting ready status");
         }
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Containers_outlive_their_kubelet_and_their_containerd()
     {
         await CreatePodAsync("app", Worker, "exec sleep 4324");

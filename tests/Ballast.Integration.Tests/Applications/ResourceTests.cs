@@ -102,7 +102,7 @@ public sealed class ResourceTests(ContainerCluster fixture) : ApplicationTest(fi
         finally
         {
             await ConfigureAsync(usual);
-            await SeenAsync($"node/{Worker}", "{.spec.taints}", "");
+            await SeenAsync($"node/{Worker}", "{.spec.taints[*].key}", "");
         }
     }
 
