@@ -6,7 +6,9 @@ namespace Ballast.Admin.Phases;
 /// be reached from here, or the external ones.</summary>
 public sealed class ControlPlanePhase : IPhase
 {
-    private static readonly string[] Components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+    private const string ApiServer = "kube-apiserver";
+
+    private static readonly string[] Components = [ApiServer, "kube-controller-manager", "kube-scheduler"];
 
     public string Name => "control-plane";
 
@@ -17,12 +19,12 @@ public sealed class ControlPlanePhase : IPhase
         .. Components.Select(component => new PhasePart(
             component["kube-".Length..],
             $"Write the manifest of {component}",
-            c => [c.Paths.Manifest(component)],
+            c => FilesOf(c, component),
             c => Write(c, component)
         )),
     ];
 
-    public IEnumerable<string> Writes(PhaseContext context) => Components.Select(context.Paths.Manifest);
+    public IEnumerable<string> Writes(PhaseContext context) => Components.SelectMany(c => FilesOf(context, c));
 
     public Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
@@ -30,10 +32,17 @@ public sealed class ControlPlanePhase : IPhase
         return Task.FromResult("");
     }
 
+    /// <summary>A machine cannot know what the other hosts run, and all API servers must agree.</summary>
+    private static bool EnforcesBaseline(PhaseContext context) => context.Settings.RunsContainers || context.Neighbours is null;
+
+    private static string[] FilesOf(PhaseContext context, string component) =>
+        component == ApiServer && EnforcesBaseline(context)
+            ? [context.Paths.AdmissionConfiguration, context.Paths.Manifest(component)]
+            : [context.Paths.Manifest(component)];
+
     private static void Write(PhaseContext context, string? only)
     {
-        // A machine cannot know what the other hosts run, and all API servers must agree.
-        if (only is null or "kube-apiserver" && (context.Settings.RunsContainers || context.Neighbours is null))
+        if (only is null or ApiServer && EnforcesBaseline(context))
             PodSecurityDefaults.Ensure(context.Paths);
         context.Files.ControlPlane(context.EtcdUrls, only);
     }
