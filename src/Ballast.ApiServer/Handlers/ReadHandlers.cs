@@ -9,7 +9,7 @@ internal sealed class ReadHandlers(ObjectResponder responder)
 {
     public async Task GetAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var query = request.Http.Request.Query;
         var asked = query["resourceVersion"].ToString();
         var version = ListOptions.ParseVersion(asked);
@@ -19,11 +19,11 @@ internal sealed class ReadHandlers(ObjectResponder responder)
 
     public async Task ListAsync(ApiRequest request, ResourceScope scope)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var options = ListOptions.Parse(request.Http.Request.Query, watch: false);
         var prefix = PrefixOf(scope, request.Info);
         var query = QueryOf(scope, options, prefix);
-        var list = await ListAsync(scope, options, query, request.Cancel);
+        var list = await ListCost.ReadWithinBudgetAsync(request, scope, media, () => ListAsync(scope, options, query, request.Cancel));
         var next = list.NextKey is { } key ? new ContinueToken(list.Version, key[prefix.Length..]).ToString() : "";
         var remaining = query.Predicate is null && next.Length > 0 ? list.Remaining : null;
         await responder.ListAsync(request, scope, media, list.Objects, new ListMeta(list.Version, next, remaining));

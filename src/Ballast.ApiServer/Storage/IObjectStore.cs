@@ -20,9 +20,15 @@ public interface IObjectStore : IObjectWriter
     /// <summary>Newest revision this store has seen; 0 before the first.</summary>
     long Revision { get; }
 
+    /// <summary>Whether an object that was read here needs a write even if it is unchanged, to get a new encryption key.</summary>
+    bool IsStale(StoredObject stored) => false;
+
     /// <summary>The same store, for writes that are made only while the conditions hold; else they fail with
     /// <see cref="StorageError.ConditionFailed"/>.</summary>
     IObjectWriter While(IReadOnlyList<WriteCondition> conditions);
+
+    /// <summary>Roughly what a list below <paramref name="prefix"/> holds; zeros if the store cannot tell without I/O.</summary>
+    (int Count, int AverageBytes) Estimate(string prefix) => default;
 
     Task<StoredObject?> GetAsync(string key, ReadConsistency consistency, CancellationToken cancel);
 

@@ -17,12 +17,17 @@ internal sealed class ConvertingStore : ConvertingWriter, IObjectStore
 
     public long Revision => _stored.Revision;
 
+    public (int Count, int AverageBytes) Estimate(string prefix) => _stored.Estimate(prefix);
+
     /// <summary>Names and labels can be selected before conversion, which saves calls. Other fields differ between versions.</summary>
     private bool SelectsAfterConversion => Definition.SelectableFields.Count > 0;
 
     /// <returns><paramref name="stored"/> itself, unless the resource has a conversion webhook.</returns>
     public static IObjectStore Wrap(IObjectStore stored, ResourceDefinition definition) =>
         definition.Conversion is WebhookConversion ? new ConvertingStore(stored, definition) : stored;
+
+    /// <summary>Migrations move objects to a new storage version with updates that change nothing.</summary>
+    public bool IsStale(StoredObject stored) => _stored.IsStale(stored) || Served.StoredVersionOf(stored) != Definition.StorageVersion;
 
     public IObjectWriter While(IReadOnlyList<WriteCondition> conditions) =>
         new ConvertingWriter(_stored.While(conditions), Definition, Served);

@@ -27,21 +27,29 @@ internal sealed class StatefulSetStrategy : ResourceStrategy
         spec.SetDefault("replicas", 1);
         spec.SetDefault("revisionHistoryLimit", 10);
         var update = spec.ObjectAt("updateStrategy");
-        update.SetDefault("type", "RollingUpdate");
+        if (update.SetDefault("type", "RollingUpdate"))
+            update.SetDefault("rollingUpdate", new JsonObject());
         if (update.Text("type") == "RollingUpdate")
-            update.ObjectAt("rollingUpdate").SetDefault("partition", 0);
+            update.Object("rollingUpdate")?.SetDefault("partition", 0);
         var retention = spec.ObjectAt("persistentVolumeClaimRetentionPolicy");
         retention.SetDefault("whenDeleted", "Retain");
         retention.SetDefault("whenScaled", "Retain");
         foreach (var claim in spec.Objects("volumeClaimTemplates"))
         {
-            claim.SetDefault("apiVersion", "v1");
-            claim.SetDefault("kind", "PersistentVolumeClaim");
             claim.Object("spec")?.SetDefault("volumeMode", "Filesystem");
             claim.ObjectAt("status").SetDefault("phase", "Pending");
         }
         PodSpecDefaults.ApplyToTemplate(spec.Object("template"));
     }
+
+    protected override IEnumerable<string> Warn(Field document) =>
+        PodWarnings
+            .Of(document["spec"]["template"])
+            .Concat(
+                document["spec"]
+                    ["volumeClaimTemplates"]
+                    .Items.SelectMany(claim => Deprecations.FractionalBytes(claim["spec"].At(claim.Path)["resources"]))
+            );
 
     protected override void Check(Field document)
     {

@@ -6,7 +6,7 @@ namespace Ballast.ApiServer.Groups.Core;
 
 internal static class PersistentVolumes
 {
-    public static ResourceDefinition Definition { get; } =
+    public static ResourceDefinition Definition(TimeProvider time) =>
         BuiltIn
             .ClusterScoped(
                 "v1",
@@ -34,5 +34,5 @@ internal static class PersistentVolumes
                 ]
             )
             .WithShortNames("pv")
-            .WithStatus();
+            .WithStatus(new PersistentVolumeStatusStrategy(time));
 }

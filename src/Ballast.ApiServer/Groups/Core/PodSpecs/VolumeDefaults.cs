@@ -31,7 +31,7 @@ internal static class VolumeDefaults
             item.Object("fieldRef")?.SetDefault("apiVersion", "v1");
     }
 
-    private static void ApplyToNetworkVolumes(JsonObject volume)
+    public static void ApplyToNetworkVolumes(JsonObject volume)
     {
         volume.Object("iscsi")?.SetDefault("iscsiInterface", "default");
         if (volume.Object("rbd") is { } rbd)
