@@ -82,8 +82,12 @@ internal sealed class PodStartWorkload(Work work, int atOnce, int rounds) : IWor
         new()
         {
             ["metadata"] = new JsonObject { ["name"] = name },
+            // The pause program ignores SIGTERM.
             ["spec"] = JsonNode.Parse(
-                """{"containers": [{"name": "a", "image": "localhost/ballast/pause:1", "imagePullPolicy": "Never"}]}"""
+                """
+                {"terminationGracePeriodSeconds": 1,
+                 "containers": [{"name": "a", "image": "localhost/ballast/pause:1", "imagePullPolicy": "Never"}]}
+                """
             ),
         };
 }

@@ -159,7 +159,14 @@ public sealed partial class HostProcesses(HostPaths paths)
     private static bool IsInPod(string process) => File.ReadAllText(process + "/cgroup").Contains("/kubepods/", StringComparison.Ordinal);
 
     private IEnumerable<HostProcess> WithContainers() =>
-        List().Concat(_containerd.Processes().Select(id => new HostProcess(id, Container, StartTicks: 0, Paused: false)));
+        List()
+            .Concat(
+                _containerd.Processes().Select(id => new HostProcess(id, Container, StartTicks: 0, Paused: false)).Select(ApartIfSandbox)
+            );
+
+    /// <summary>The pause program ignores SIGTERM, so a stop does not wait for it.</summary>
+    private static HostProcess ApartIfSandbox(HostProcess process) =>
+        process.Command() is ["/pause"] ? process with { Component = "sandbox" } : process;
 
     private int SignalAll(int signal, Func<HostProcess, bool> which)
     {
