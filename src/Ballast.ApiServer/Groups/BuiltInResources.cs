@@ -59,7 +59,7 @@ public static class BuiltInResources
             Namespaces.Definition,
             Nodes.Definition(Served("nodes/proxy")),
             PersistentVolumeClaims.Definition,
-            PersistentVolumes.Definition,
+            PersistentVolumes.Definition(time),
             Pods.Definition(
                 new(
                     binding,

@@ -7,6 +7,10 @@ namespace Ballast.ApiServer.Groups.Core;
 
 internal sealed class PersistentVolumeStrategy : ResourceStrategy
 {
+    private const string RecycleWarning =
+        "spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. "
+        + "Instead, the recommended approach is to use dynamic provisioning.";
+
     public PersistentVolumeStrategy() => ReturnsDeletedObject = true;
 
     public override void Default(JsonObject document)
@@ -16,9 +20,23 @@ internal sealed class PersistentVolumeStrategy : ResourceStrategy
         spec.SetDefault("persistentVolumeReclaimPolicy", "Retain");
         spec.SetDefault("volumeMode", "Filesystem");
         spec.Object("hostPath")?.SetDefault("type", "");
+        VolumeDefaults.ApplyToNetworkVolumes(spec);
     }
 
-    public override void PrepareForCreate(JsonObject document) => document["status"] = new JsonObject { ["phase"] = "Pending" };
+    public override void PrepareForCreate(JsonObject document) =>
+        document["status"] = new JsonObject
+        {
+            ["phase"] = "Pending",
+            ["lastPhaseTransitionTime"] = document.Text("metadata", "creationTimestamp"),
+        };
+
+    protected override IEnumerable<string> Warn(Field document) =>
+        [
+            .. Deprecations.StorageClassAnnotation(document),
+            .. document["spec"]["persistentVolumeReclaimPolicy"].Text == "Recycle" ? [RecycleWarning] : Array.Empty<string>(),
+            .. document["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"].Items.SelectMany(Deprecations.NodeSelectorTerm),
+            .. Deprecations.VolumeType(document["spec"]),
+        ];
 
     protected override void Check(Field document) => PersistentVolumeValidation.Check(document["spec"]);
 
@@ -34,5 +52,21 @@ internal sealed class PersistentVolumeStrategy : ResourceStrategy
             spec["nodeAffinity"].Immutable(before.Node("nodeAffinity"));
         if (before.Text("volumeAttributesClassName") is { Length: > 0 } && spec["volumeAttributesClassName"].IsEmpty)
             spec["volumeAttributesClassName"].Forbidden("update from non-nil value to nil is forbidden");
+    }
+}
+
+/// <summary>Records when the phase changes, unless the client says so itself.</summary>
+internal sealed class PersistentVolumeStatusStrategy(TimeProvider time) : StatusStrategy(new PersistentVolumeStrategy())
+{
+    private const string Transition = "lastPhaseTransitionTime";
+
+    public override void PrepareForUpdate(JsonObject document, JsonObject old)
+    {
+        base.PrepareForUpdate(document, old);
+        var (status, before) = (document.ObjectAt("status"), old.Object("status") ?? []);
+        if (!status.Has(Transition))
+            status.CarryOver(Transition, before);
+        if (status.Text("phase") != before.Text("phase") && status.Text(Transition) == before.Text(Transition))
+            status[Transition] = KubernetesTime.Format(time.GetUtcNow());
     }
 }

@@ -25,6 +25,8 @@ internal sealed class ReplicationControllerStrategy : ResourceStrategy
         PodSpecDefaults.ApplyToTemplate(spec.Object("template"));
     }
 
+    protected override IEnumerable<string> Warn(Field document) => PodWarnings.OfWorkload(document, document["spec"]["template"]);
+
     protected override void Check(Field document)
     {
         var spec = document["spec"];
