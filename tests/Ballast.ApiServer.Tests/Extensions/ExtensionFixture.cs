@@ -33,6 +33,7 @@ public sealed class ExtensionFixture(ApiServerFixture shared) : IAsyncLifetime
             options with
             {
                 EtcdPrefix = "/extensions",
+                Audit = failSafe ? new() { PolicyFile = Pki.PathOf("audit.yaml"), LogPath = Pki.PathOf("audit.log") } : new(),
                 Extensions = new(failSafe, Pki.PathOf("proxy.crt"), Pki.PathOf("proxy.key")),
                 RequestHeaderClientCaFile = Pki.PathOf("ca.crt"),
                 RequestHeaderUsernameHeaders = ["X-Remote-User"],
@@ -49,6 +50,10 @@ public sealed class ExtensionFixture(ApiServerFixture shared) : IAsyncLifetime
             http => Handlers[http.Request.Path.Value!.Split('/')[1]](http)
         );
         await _backend.StartAsync();
+        await File.WriteAllTextAsync(
+            Pki.PathOf("audit.yaml"),
+            "apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: Request, verbs: [create]}]"
+        );
         Server = await StartServerAsync(failSafe: true);
     }
 

@@ -199,6 +199,20 @@ public abstract class ExtensionTest(ExtensionFixture fixture) : IAsyncLifetime
             "the configuration is in force"
         );
 
+    /// <summary>Creates an object, and returns the annotations of that request's audit event.</summary>
+    protected async Task<JsonObject?> AuditOfAsync(string path, string body)
+    {
+        var (id, line) = ($"{Guid.NewGuid():N}", (string?)null);
+        await CreateAsync($"{path}?fieldManager={id}", body);
+        await Eventually.TrueAsync(() =>
+            (line = File.ReadAllText(fixture.Pki.PathOf("audit.log")).Split('\n').SkipLast(1).FirstOrDefault(IsOfRequest)) is not null
+        );
+        return JsonNode.Parse(line!)!.AsObject().Object("annotations");
+
+        bool IsOfRequest(string text) =>
+            text.Contains(id, StringComparison.Ordinal) && text.Contains("ResponseComplete", StringComparison.Ordinal);
+    }
+
     /// <summary>A client that may do everything in these API groups.</summary>
     protected async Task<HttpClient> UserAsync(string name, string apiGroups, params string[] groups)
     {

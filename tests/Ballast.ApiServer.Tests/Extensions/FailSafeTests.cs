@@ -20,6 +20,7 @@ public sealed class FailSafeTests(ExtensionFixture fixture) : ExtensionTest(fixt
         await DeadWebhookAsync();
 
         (await PostAsync(Leases, Lease, scheduler)).Succeeded();
+        await CreateAsync("/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles?dryRun=All", "metadata: {name: load-balancer}");
         (await PostAsync("/api/v1/nodes", "metadata: {name: $NS}", node)).Succeeded();
         (await SendAsync("PATCH", "/api/v1/nodes/$NS", "metadata: {labels: {a: b}}", node)).Succeeded();
         (await SendAsync("PATCH", "/api/v1/nodes/$NS/status", "status: {phase: Running}", node)).Succeeded();

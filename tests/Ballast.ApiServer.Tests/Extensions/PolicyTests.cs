@@ -86,6 +86,24 @@ public sealed class PolicyTests(ExtensionFixture fixture) : ExtensionTest(fixtur
     }
 
     [Fact]
+    public async Task Violations_and_annotations_are_audited()
+    {
+        await PolicyAsync(
+            "validating",
+            "{validations: [{expression: 1 > 2}], auditAnnotations: [{key: name, valueExpression: request.name}]}",
+            "validationActions: [Audit]"
+        );
+
+        var audit = await AuditOfAsync(Deployments, Deployment);
+
+        Assert.Equal("web", audit.Text($"{Namespace}/name"));
+        AssertJson(
+            "[{message: 'failed expression: 1 > 2', policy: $NS, binding: $NS, expressionIndex: 0, validationActions: [Audit]}]",
+            JsonNode.Parse(audit.Text("validation.policy.admission.k8s.io/validation_failure"))
+        );
+    }
+
+    [Fact]
     public async Task Mutations_merge_and_patch_in_order_and_are_defaulted()
     {
         await PolicyAsync(

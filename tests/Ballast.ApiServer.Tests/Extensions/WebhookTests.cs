@@ -212,6 +212,18 @@ public sealed class WebhookTests(ExtensionFixture fixture) : ExtensionTest(fixtu
     }
 
     [Fact]
+    public async Task Annotations_and_patches_are_audited()
+    {
+        Serve("note", Merged(Patch("[{op: remove, path: /data}]"), "auditAnnotations: {why: tidy}").ToJsonString());
+        await WebhooksAsync("mutating", Hook("note"));
+
+        var audit = await AuditOfAsync(ConfigMaps, Map);
+
+        Assert.Equal("tidy", audit.Text("note.example.com/why"));
+        AssertJson("[{op: remove, path: /data}]", Yaml(audit.Text("patch.webhook.admission.k8s.io/round_0_index_1"))["patch"]);
+    }
+
+    [Fact]
     public async Task A_new_object_cannot_claim_that_it_is_being_deleted()
     {
         Serve("see", Allowed);

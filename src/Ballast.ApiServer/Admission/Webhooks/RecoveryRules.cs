@@ -67,10 +67,12 @@ internal sealed class RecoveryRules(AdmissionObjects objects, IAuthorizer author
 
     /// <summary>What <c>up</c>, <c>init</c> and <c>join</c> write, also when they only start a cluster again.</summary>
     private static bool IsClusterSetup(AdmissionRequest request) =>
-        request.Attributes.Definition.Namespaced
-            ? request.Namespace is KubeSystem or NodeLeases or "kube-public" && request.Attributes.Definition.Resource != "pods"
-            : ResourceOf(request) is "nodes" or "nodes/status" or "storageclasses.storage.k8s.io"
-                || request.Attributes.Definition.Group == "rbac.authorization.k8s.io";
+        (request.Attributes.Definition.Group, request.Attributes.Definition.Resource, request.Attributes.Request.Namespace) switch
+        {
+            (_, not "pods", KubeSystem or NodeLeases or "kube-public") => true,
+            ("rbac.authorization.k8s.io", _, "" or "default") => true,
+            _ => ResourceOf(request) is "nodes" or "nodes/status" or "storageclasses.storage.k8s.io",
+        };
 
     private static bool IsNeededByNode(AdmissionRequest request, string node) =>
         (ResourceOf(request), request.Operation) switch
