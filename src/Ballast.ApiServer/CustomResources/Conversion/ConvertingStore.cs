@@ -17,6 +17,8 @@ internal sealed class ConvertingStore : ConvertingWriter, IObjectStore
 
     public long Revision => _stored.Revision;
 
+    public (int Count, int AverageBytes) Estimate(string prefix) => _stored.Estimate(prefix);
+
     /// <summary>Names and labels can be selected before conversion, which saves calls. Other fields differ between versions.</summary>
     private bool SelectsAfterConversion => Definition.SelectableFields.Count > 0;
 
@@ -24,7 +26,8 @@ internal sealed class ConvertingStore : ConvertingWriter, IObjectStore
     public static IObjectStore Wrap(IObjectStore stored, ResourceDefinition definition) =>
         definition.Conversion is WebhookConversion ? new ConvertingStore(stored, definition) : stored;
 
-    public bool IsStale(StoredObject stored) => _stored.IsStale(stored);
+    /// <summary>Migrations move objects to a new storage version with updates that change nothing.</summary>
+    public bool IsStale(StoredObject stored) => _stored.IsStale(stored) || Served.StoredVersionOf(stored) != Definition.StorageVersion;
 
     public IObjectWriter While(IReadOnlyList<WriteCondition> conditions) =>
         new ConvertingWriter(_stored.While(conditions), Definition, Served);
