@@ -58,7 +58,10 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
             )
         );
 
-        var debug = $"echo ps | $K debug web -qi --image={ContainerCluster.Image} --target=web --profile=baseline -- sh -c 'read c; $c'";
+        var debug = $"""
+            echo ps | $K debug web -qi -c shell --image={ContainerCluster.Image} --target=web --profile=baseline -- sh -c 'read c; $c'
+            $K logs -f web -c shell
+            """;
         Assert.Contains(await ShellAsync("kubectl", debug), l => l.Contains("httpd", StringComparison.Ordinal));
 
         var onHost = await Cluster.TryKubectlAsync("-n", "kube-system", "exec", "etcd-control-plane-1", "--", "id");
