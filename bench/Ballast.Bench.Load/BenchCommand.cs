@@ -177,6 +177,9 @@ internal static class BenchCommand
             var hosts = new ClusterHosts(directory, program, TimeProvider.System);
             all.AddRange([new FailoverWorkload(hosts, wholeHost: false), new FailoverWorkload(hosts, wholeHost: true)]);
         }
+        // These need real containers, so they run only when they are named.
+        if (options.Only.Count > 0)
+            all.AddRange(PodStartWorkload.All);
         return [.. all.Where(w => options.Includes(w.Work))];
     }
 

@@ -17,6 +17,7 @@ public sealed partial class HostProcesses(HostPaths paths)
 
     private const int Sigcont = 18;
     private const int Sigkill = 9;
+    private const int Sigpwr = 30;
     private const int Sigstop = 19;
     private const int Sigterm = 15;
     private const int Sigusr2 = 12;
@@ -84,9 +85,17 @@ public sealed partial class HostProcesses(HostPaths paths)
         await KillAsync(time, cancel);
     }
 
-    /// <summary>
-    /// SIGTERM to a daemon and to what keeps it running, SIGKILL after <paramref name="grace"/>. What the daemon started continues.
-    /// </summary>
+    /// <summary>Tells the kubelet that the machine is going down, and waits until it has ended its pods and itself.</summary>
+    public async Task ShutDownPodsAsync(TimeSpan within, TimeProvider time, CancellationToken cancel)
+    {
+        Resume();
+        SignalAll(Sigkill, p => p.Supervises("kubelet"));
+        SignalAll(Sigpwr, p => p.Component == "kubelet");
+        await GoneAsync(p => p.Component == "kubelet", within, time, cancel);
+    }
+
+    /// <summary>SIGTERM to a daemon and to what keeps it running, SIGKILL after <paramref name="grace"/>. What the daemon started goes
+    /// on.</summary>
     /// <param name="daemon"><c>kubelet</c>.</param>
     /// <param name="grace">How long it may take to end by itself.</param>
     /// <param name="time">The clock.</param>
@@ -149,7 +158,14 @@ public sealed partial class HostProcesses(HostPaths paths)
     private static bool IsInPod(string process) => File.ReadAllText(process + "/cgroup").Contains("/kubepods/", StringComparison.Ordinal);
 
     private IEnumerable<HostProcess> WithContainers() =>
-        List().Concat(_containerd.Processes().Select(id => new HostProcess(id, Container, StartTicks: 0, Paused: false)));
+        List()
+            .Concat(
+                _containerd.Processes().Select(id => new HostProcess(id, Container, StartTicks: 0, Paused: false)).Select(ApartIfSandbox)
+            );
+
+    /// <summary>The pause program ignores SIGTERM, so a stop does not wait for it.</summary>
+    private static HostProcess ApartIfSandbox(HostProcess process) =>
+        process.Command() is ["/pause"] ? process with { Component = "sandbox" } : process;
 
     private int SignalAll(int signal, Func<HostProcess, bool> which)
     {

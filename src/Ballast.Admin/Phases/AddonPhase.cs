@@ -13,11 +13,16 @@ public sealed class AddonPhase : IPhase
 
     public string Title => KubeProxy.Title;
 
-    public IReadOnlyList<IPhase> Parts { get; } = [Dns, KubeProxy];
+    public IReadOnlyList<IPhase> Parts { get; } = [Dns, KubeProxy, .. BuiltInAddons.All];
 
-    public IEnumerable<string> Writes(PhaseContext context) => KubeProxy.Writes(context);
+    public IEnumerable<string> Writes(PhaseContext context) => Parts.SelectMany(p => p.Writes(context));
 
-    public Task<string> RunAsync(PhaseContext context, CancellationToken cancel) => KubeProxy.RunAsync(context, cancel);
+    public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
+    {
+        foreach (var addon in BuiltInAddons.All)
+            await addon.RunAsync(context, cancel);
+        return await KubeProxy.RunAsync(context, cancel);
+    }
 
     /// <summary>As with kubeadm, an add-on that <c>init</c> skips is disabled for the hosts that join, too.</summary>
     public static ClusterConfiguration Without(IEnumerable<string> skipped, ClusterConfiguration cluster)

@@ -1,3 +1,5 @@
+using Ballast.Admin.Setup;
+
 namespace Ballast.Admin.Phases;
 
 /// <summary>
@@ -6,7 +8,9 @@ namespace Ballast.Admin.Phases;
 /// </summary>
 public sealed class ControlPlanePhase : IPhase
 {
-    private static readonly string[] Components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+    private const string ApiServer = "kube-apiserver";
+
+    private static readonly string[] Components = [ApiServer, "kube-controller-manager", "kube-scheduler"];
 
     public string Name => "control-plane";
 
@@ -17,12 +21,12 @@ public sealed class ControlPlanePhase : IPhase
         .. Components.Select(component => new PhasePart(
             component["kube-".Length..],
             $"Write the manifest of {component}",
-            c => [c.Paths.Manifest(component)],
+            c => FilesOf(c, component),
             c => Write(c, component)
         )),
     ];
 
-    public IEnumerable<string> Writes(PhaseContext context) => Components.Select(context.Paths.Manifest);
+    public IEnumerable<string> Writes(PhaseContext context) => Components.SelectMany(c => FilesOf(context, c));
 
     public Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
@@ -30,5 +34,18 @@ public sealed class ControlPlanePhase : IPhase
         return Task.FromResult("");
     }
 
-    private static void Write(PhaseContext context, string? only) => context.Files.ControlPlane(context.EtcdUrls, only);
+    /// <summary>A machine cannot know what the other hosts run, and all API servers must agree.</summary>
+    private static bool EnforcesBaseline(PhaseContext context) => context.Settings.RunsContainers || context.Neighbours is null;
+
+    private static string[] FilesOf(PhaseContext context, string component) =>
+        component == ApiServer && EnforcesBaseline(context)
+            ? [context.Paths.AdmissionConfiguration, context.Paths.Manifest(component)]
+            : [context.Paths.Manifest(component)];
+
+    private static void Write(PhaseContext context, string? only)
+    {
+        if (only is null or ApiServer && EnforcesBaseline(context))
+            PodSecurityDefaults.Ensure(context.Paths);
+        context.Files.ControlPlane(context.EtcdUrls, only);
+    }
 }

@@ -1,12 +1,7 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Logging;
 using Wire = global::Cri.V1;
 
 namespace Ballast.Kubelet.Tests.Cri;
@@ -20,11 +15,7 @@ internal sealed class FakeCri : IAsyncDisposable
     private FakeCri(string socket)
     {
         Socket = socket;
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(k => k.ListenUnixSocket(socket, l => l.Protocols = HttpProtocols.Http2));
-        _app = builder.Build();
-        _app.Run(HandleAsync);
+        _app = GrpcSocket.Serve(socket, Answer);
     }
 
     public string Socket { get; }
@@ -41,6 +32,8 @@ internal sealed class FakeCri : IAsyncDisposable
     public string? PullRefusal { get; set; }
 
     public Wire.RuntimeCondition Network { get; } = new() { Type = "NetworkReady", Status = true };
+
+    public Wire.RunPodSandboxRequest? LastSandbox { get; private set; }
 
     public string? PodCidr { get; private set; }
 
@@ -61,36 +54,17 @@ internal sealed class FakeCri : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
-    private async Task HandleAsync(HttpContext http)
-    {
-        using var body = new MemoryStream();
-        await http.Request.Body.CopyToAsync(body);
-        http.Response.ContentType = "application/grpc";
-        var status = StatusCode.OK;
-        try
-        {
-            // A message comes behind a byte that says whether it is compressed, and four with its length.
-            var answer = Answer(http.Request.Path.Value!.Split('/')[^1], body.ToArray()[5..]).ToByteArray();
-            var frame = new byte[5 + answer.Length];
-            BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), answer.Length);
-            answer.CopyTo(frame, 5);
-            await http.Response.Body.WriteAsync(frame);
-        }
-        catch (RpcException e)
-        {
-            status = e.StatusCode;
-            http.Response.AppendTrailer("grpc-message", e.Status.Detail);
-        }
-        http.Response.AppendTrailer("grpc-status", $"{(int)status}");
-    }
-
     private IMessage Answer(string method, byte[] request) =>
         method switch
         {
             "Version" => new Wire.VersionResponse { RuntimeName = "fake", RuntimeVersion = "v1.2.3" },
             "Status" => new Wire.StatusResponse { Status = new() { Conditions = { Network } } },
             "UpdateRuntimeConfig" => Use(Wire.UpdateRuntimeConfigRequest.Parser.ParseFrom(request)),
-            "RunPodSandbox" => Run(Wire.RunPodSandboxRequest.Parser.ParseFrom(request).Config),
+            "RunPodSandbox" => Run(Wire.RunPodSandboxRequest.Parser.ParseFrom(request)),
+            "UpdateContainerResources" => Resize(Wire.UpdateContainerResourcesRequest.Parser.ParseFrom(request)),
+            "ListContainerStats" or "ImageFsInfo" => new Wire.Nothing(),
+            "ListImages" => new Wire.ListImagesResponse { Images = { Images.Values } },
+            "RemoveImage" => RemoveImage(Wire.ImageRequest.Parser.ParseFrom(request).Image.Image),
             "StopPodSandbox" => Stop(Wire.PodSandboxRequest.Parser.ParseFrom(request).PodSandboxId),
             "RemovePodSandbox" => Remove(Wire.PodSandboxRequest.Parser.ParseFrom(request).PodSandboxId),
             "PodSandboxStatus" => new Wire.PodSandboxStatusResponse
@@ -151,8 +125,22 @@ internal sealed class FakeCri : IAsyncDisposable
         return new();
     }
 
-    private Wire.RunPodSandboxResponse Run(Wire.PodSandboxConfig config)
+    private Wire.Nothing Resize(Wire.UpdateContainerResourcesRequest request)
     {
+        Find(Containers, request.ContainerId).Config.Linux.Resources = request.Linux;
+        return new();
+    }
+
+    private Wire.Nothing RemoveImage(string id)
+    {
+        Images.TryRemove(Images.Single(i => i.Value.Id == id));
+        return new();
+    }
+
+    private Wire.RunPodSandboxResponse Run(Wire.RunPodSandboxRequest request)
+    {
+        LastSandbox = request;
+        var config = request.Config;
         var id = NextId();
         Sandboxes[id] = new()
         {
