@@ -36,7 +36,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
             );
 
     /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
-    public string Again =>
+    public string Flags =>
         (Name == DefaultName ? "" : $" --name {Name}")
         + (
             System.IO.Path.GetDirectoryName(Path) == System.IO.Path.GetFullPath(DefaultDataDirectory)
@@ -44,7 +44,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
                 : $" --data-dir {System.IO.Path.GetDirectoryName(Path)}"
         );
 
-    public RestoreJournals Journals => new(Path, $"\"{Name}\"", Again);
+    public RestoreJournals Journals => new(Path, $"\"{Name}\"", Flags);
 
     /// <summary>The folder of another name beside this one.</summary>
     public ClusterDirectory Named(string other) => new(System.IO.Path.GetDirectoryName(Path)!, other);
@@ -99,7 +99,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
         {
             throw new ClusterException($"{SpecFile} is damaged: {damaged.Message}")
             {
-                Hint = $"restore it from a backup, or delete the cluster with: ballast down{Again}",
+                Hint = $"restore it from a backup, or delete the cluster with: ballast down{Flags}",
             };
         }
     }

@@ -98,7 +98,7 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
         if (!directory.Processes(host).Signal(component, signal))
             throw new ClusterException($"{component} is not running on {host.Name}")
             {
-                Hint = $"see what is running: ballast status{directory.Again}",
+                Hint = $"see what is running: ballast status{directory.Flags}",
             };
     }
 
@@ -117,7 +117,7 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
     }
 
     private ClusterException NoLog(string target) =>
-        new($"{target} has not logged anything yet") { Hint = $"see what is running: ballast status{directory.Again}" };
+        new($"{target} has not logged anything yet") { Hint = $"see what is running: ballast status{directory.Flags}" };
 
     private (string Component, ClusterHost Host) Split(string target)
     {

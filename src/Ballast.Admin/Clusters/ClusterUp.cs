@@ -71,7 +71,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             if (spec.Front is null && !await readiness.EndpointAnswersAsync(cancel))
                 steps.Warn(
                     $"nothing answers at {spec.Endpoint} yet: forward it to {string.Join(", ", spec.ApiServers)}; ballast lb config "
-                        + $"haproxy{directory.Again} writes the configuration of HAProxy"
+                        + $"haproxy{directory.Flags} writes the configuration of HAProxy"
                 );
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -79,7 +79,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             throw new ClusterException($"not ready after {wait.TotalSeconds:0} s: {readiness.Waiting}")
             {
                 Hint =
-                    $"check ballast status{directory.Again}, or allow more time with --wait 5m; up keeps what it has done and can be run "
+                    $"check ballast status{directory.Flags}, or allow more time with --wait 5m; up keeps what it has done and can be run "
                     + "again",
             };
         }
@@ -142,7 +142,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         if (!directory.WasFormed && scaled.Settled.Hosts.Count != scaled.Hosts.Count)
             throw new ClusterException($"the cluster \"{spec.Name}\" has never been ready, so hosts cannot be added or removed yet")
             {
-                Hint = $"ballast up{directory.Again}",
+                Hint = $"ballast up{directory.Flags}",
             };
         directory.Save(scaled);
         return scaled;
@@ -179,7 +179,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
                     2
                 )
                 {
-                    Hint = $"leave out {option}, choose another --name, or delete this cluster first: ballast down{directory.Again}",
+                    Hint = $"leave out {option}, choose another --name, or delete this cluster first: ballast down{directory.Flags}",
                 };
             }
         }
@@ -201,10 +201,10 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
                 Hint =
                     lost.Length <= (spec.EtcdHosts.Count() - 1) / 2
                         ? "put the folder back, or give the host a new member while the others are running: ballast etcd replace "
-                            + $"{lost[0].Name}{directory.Again}"
+                            + $"{lost[0].Name}{directory.Flags}"
                     : spec.EtcdHosts.Except(lost).FirstOrDefault() is { } left
-                        ? $"put the folder back, or continue with what is left: ballast etcd recover --from {left.Name}{directory.Again}"
-                    : $"put the folder back, or restore a snapshot: ballast etcd snapshot restore FILE{directory.Again}",
+                        ? $"put the folder back, or continue with what is left: ballast etcd recover --from {left.Name}{directory.Flags}"
+                    : $"put the folder back, or restore a snapshot: ballast etcd snapshot restore FILE{directory.Flags}",
             };
         }
         var first = spec.ControlPlaneHosts.First();
@@ -283,7 +283,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         if (spec.HasNetwork)
             new ClusterNetwork(spec).PlugIn([.. spec.Hosts.Select(h => (h, directory.Paths(h)))]);
         foreach (var fault in spec.HasNetwork ? new ClusterNetwork(spec).Faults.All : [])
-            steps.Warn($"{fault}, until: ballast node heal{directory.Again}");
+            steps.Warn($"{fault}, until: ballast node heal{directory.Flags}");
         var running = spec.Hosts.Count(h => directory.Processes(h).List().Any(p => p.Component == "supervisor"));
         foreach (var front in spec.Fronts)
             new HostDaemons(spec, front, directory.Paths(front), program).StartPluggedIn();

@@ -50,7 +50,7 @@ public sealed record HostPaths(string Root)
     public string RestoreFolder => Path.Combine(Root, "var/lib/ballast/.restore");
 
     /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
-    public string Again => Root == "/" ? "" : $" --root-dir {Root}";
+    public string Flags => Root == "/" ? "" : $" --root-dir {Root}";
 
     /// <summary>The scripts that keep this host's daemons running.</summary>
     public string Supervisor(string daemon) => Path.Combine(Root, "usr/local/lib/ballast", daemon + ".sh");

@@ -17,7 +17,7 @@ public sealed class RestoreJournals
     /// <param name="again">What a further command must be given to mean the same.</param>
     public RestoreJournals(string folder, string called, string again) => (_folder, _called, _again) = (folder, called, again);
 
-    public static RestoreJournals Of(HostPaths host) => new(host.RestoreFolder, "this host", host.Again);
+    public static RestoreJournals Of(HostPaths host) => new(host.RestoreFolder, "this host", host.Flags);
 
     /// <summary>The restore that has to be finished; null if there is none.</summary>
     public RestoreJournal? Unfinished => Read(UnfinishedFile);

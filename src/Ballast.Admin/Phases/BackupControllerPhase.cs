@@ -31,7 +31,7 @@ public sealed class BackupControllerPhase : IPhase
         context.Steps.Warn(
             "backups are scheduled, but this control plane cannot take any: the certificates that it joined with were "
                 + "uploaded without the backup key; to add it: ballast etcd snapshot schedule --key FILE"
-                + context.Paths.Again
+                + context.Paths.Flags
         );
         return "";
     }

@@ -28,11 +28,13 @@ internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
         }
         var obstacle =
             settings.Runtime is null && paths.Root != "/" ? "a host below --root-dir runs containers only with --runtime containerd" : null;
+        // A real machine never falls back to hollow: its pods would look Ready while nothing runs.
+        var wanted = settings.Runtime ?? (obstacle is null ? PodRuntime.Containerd : null);
         return settings with
         {
             Runtime = startsKubelet
-                ? await new ContainerSupport(steps).ChooseAsync(settings.Runtime, obstacle, Path.Combine(paths.Root, "var/lib"), cancel)
-                : settings.Runtime ?? (obstacle is null ? PodRuntime.Containerd : PodRuntime.Hollow),
+                ? await new ContainerSupport(steps).ChooseAsync(wanted, obstacle, Path.Combine(paths.Root, "var/lib"), cancel)
+                : wanted ?? PodRuntime.Hollow,
         };
     }
 
@@ -42,7 +44,7 @@ internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
         if (settings.Runtime is { } asked && asked != kept.Runtime)
             throw new ClusterException($"this host was set up with --runtime {$"{kept.Runtime}".ToLowerInvariant()}", 2)
             {
-                Hint = $"leave out --runtime, or take the host out first: ballast reset{paths.Again}",
+                Hint = $"leave out --runtime, or take the host out first: ballast reset{paths.Flags}",
             };
         return kept;
     }

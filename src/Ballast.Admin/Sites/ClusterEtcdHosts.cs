@@ -35,7 +35,7 @@ public sealed class ClusterEtcdHosts(ClusterDirectory directory, string program,
 
     public RestoreJournals Journals => directory.Journals;
 
-    public string Again => directory.Again;
+    public string Flags => directory.Flags;
 
     private IEnumerable<ClusterHost> ControlPlane => _spec.EtcdHosts.Union(_spec.ControlPlaneHosts);
 
@@ -66,7 +66,7 @@ public sealed class ClusterEtcdHosts(ClusterDirectory directory, string program,
                     + "touched"
             )
             {
-                Hint = $"start it, or if its data is lost: ballast etcd replace {dead.Called}{Again}",
+                Hint = $"start it, or if its data is lost: ballast etcd replace {dead.Called}{Flags}",
             };
         }
         return [.. Hosts.Where(h => !members.Any(m => !m.Learner && m.Name == h.Name))];
@@ -108,7 +108,7 @@ public sealed class ClusterEtcdHosts(ClusterDirectory directory, string program,
                 $"the data is restored, but not everything is ready after {Patience.TotalSeconds:0} s: {readiness.Waiting}"
             )
             {
-                Hint = $"ballast status{Again}",
+                Hint = $"ballast status{Flags}",
             };
         }
     }
@@ -145,7 +145,7 @@ public sealed class ClusterEtcdHosts(ClusterDirectory directory, string program,
             host,
             new HostFiles(_spec.Configuration, host, time),
             () => daemons.EnsureRunning(),
-            Again,
+            Flags,
             steps,
             time
         ).RunAsync(cancel);

@@ -19,7 +19,7 @@ public sealed class ClusterSite(ClusterDirectory directory, string program, Time
 
     public bool IsWhole => true;
 
-    public string Again => directory.Again;
+    public string Flags => directory.Flags;
 
     public string Kubeconfig => directory.OperatorKubeconfig(_spec);
 
@@ -64,7 +64,7 @@ public sealed class ClusterSite(ClusterDirectory directory, string program, Time
                 First.Pki("ca.crt"),
                 [.. _spec.ControlPlaneHosts.Select(h => h.IPAddress)],
                 () => directory.ConnectEtcd(_spec, time),
-                $"ballast status{Again}"
+                $"ballast status{Flags}"
             )
         );
 

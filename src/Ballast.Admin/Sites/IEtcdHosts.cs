@@ -33,7 +33,7 @@ public interface IEtcdHosts
     RestoreJournals Journals { get; }
 
     /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
-    string Again { get; }
+    string Flags { get; }
 
     /// <summary>Prevents other commands from changing these hosts until it is disposed.</summary>
     /// <exception cref="ClusterException">Another command holds the lock.</exception>

@@ -21,7 +21,7 @@ public interface ISite
     IEnumerable<string> Elsewhere(string todo) => IsWhole ? [] : [todo];
 
     /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
-    string Again { get; }
+    string Flags { get; }
 
     /// <summary>What commands ask the API with.</summary>
     string Kubeconfig { get; }

@@ -55,7 +55,7 @@ public sealed class MachineEtcdHosts : IEtcdHosts
 
     public RestoreJournals Journals => RestoreJournals.Of(Paths);
 
-    public string Again => Paths.Again;
+    public string Flags => Paths.Flags;
 
     private HostPaths Paths => _host.Paths;
 
@@ -73,7 +73,7 @@ public sealed class MachineEtcdHosts : IEtcdHosts
                 $"{Names(members)} have a quorum, but the member of {_host.Name} is not a healthy part of it; nothing was touched"
             )
             {
-                Hint = $"run the command on one of those, or give this host a new member first: ballast etcd replace{Again}",
+                Hint = $"run the command on one of those, or give this host a new member first: ballast etcd replace{Flags}",
             };
     }
 
@@ -105,7 +105,7 @@ public sealed class MachineEtcdHosts : IEtcdHosts
             ? []
             : throw new ClusterException($"etcd has a quorum ({Names(members)}): there is nothing to recover, and nothing was touched")
             {
-                Hint = $"give this host a new member: ballast etcd replace{Again}",
+                Hint = $"give this host a new member: ballast etcd replace{Flags}",
             };
     }
 

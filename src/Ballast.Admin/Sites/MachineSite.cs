@@ -19,7 +19,7 @@ public sealed class MachineSite(HostPaths paths, string program, TimeProvider ti
 
     public bool IsWhole => false;
 
-    public string Again => paths.Again;
+    public string Flags => paths.Flags;
 
     /// <summary>A control plane acts as an administrator; a worker has its kubelet's rights, which suffice for its own node.</summary>
     public string Kubeconfig => paths.Kubeconfig(HostIdentity.IsControlPlane(paths) ? "admin.conf" : "kubelet.conf");

@@ -42,7 +42,7 @@ public sealed class ReachedHosts(ClusterDirectory directory, TimeProvider time) 
             [
                 .. await endpoint is { } silent ? new[] { silent } : [],
                 .. hosts.SelectMany(Trouble),
-                .. _faults.Select(fault => $"{fault}, until ballast node heal{directory.Again}"),
+                .. _faults.Select(fault => $"{fault}, until ballast node heal{directory.Flags}"),
             ],
         };
     }

@@ -185,7 +185,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
             if (time.GetElapsedTime(start) > Patience)
                 throw new ClusterException($"the data is restored, but etcd is not healthy after {Patience.TotalSeconds:0} s: {trouble}")
                 {
-                    Hint = $"ballast etcd health{site.Again}",
+                    Hint = $"ballast etcd health{site.Flags}",
                 };
             await Task.Delay(PollEvery, time, cancel);
         }

@@ -105,8 +105,8 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
             throw new ClusterException($"{host.Name} has no readable etcd data; nothing was touched")
             {
                 Hint = site.Hosts.Where(h => PresentStore.RevisionOn(h) is not null).MaxBy(PresentStore.RevisionOn) is { } other
-                    ? $"{other.Name} has some: ballast etcd recover --from {other.Name}{site.Again}"
-                    : $"use a snapshot: ballast etcd recover --from FILE{site.Again}",
+                    ? $"{other.Name} has some: ballast etcd recover --from {other.Name}{site.Flags}"
+                    : $"use a snapshot: ballast etcd recover --from FILE{site.Flags}",
             };
         }
         preparation.RequireSpace(PresentStore.BytesOn(host), [host.Name]);

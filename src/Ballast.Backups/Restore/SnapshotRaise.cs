@@ -36,7 +36,7 @@ public sealed class SnapshotRaise(ISite site, ISteps steps, TimeProvider time)
         if (!site.HasExternalEtcd)
             throw new ClusterException("etcd runs on the control planes, and their restore raises the revision itself", 2)
             {
-                Hint = $"ballast etcd snapshot restore {file}{site.Again}",
+                Hint = $"ballast etcd snapshot restore {file}{site.Flags}",
             };
         if (File.Exists(raised))
             throw new ClusterException($"{raised} already exists: snapshots are never overwritten") { Hint = "choose another name" };

@@ -29,7 +29,7 @@ internal sealed class ClusterSelection
     public string Name(ParseResult result) => result.GetValue(_name)!;
 
     /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
-    public string Again(ParseResult result, string name) => Directory(result).Named(name).Again;
+    public string Flags(ParseResult result, string name) => Directory(result).Named(name).Flags;
 
     /// <summary>Did the user say which cluster?</summary>
     public bool IsGiven(ParseResult result) =>

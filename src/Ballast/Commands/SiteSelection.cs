@@ -34,9 +34,9 @@ internal sealed class SiteSelection
     public ISite? Find(ParseResult result) => Machine(result) is null && !_cluster.Directory(result).Exists ? null : Of(result);
 
     /// <summary>What a further command must be given to mean the same.</summary>
-    public string Again(ParseResult result) =>
+    public string Flags(ParseResult result) =>
         result.GetValue(_root) is { } root ? $" --root-dir {root}"
-        : Machine(result) is null ? _cluster.Directory(result).Again
+        : Machine(result) is null ? _cluster.Directory(result).Flags
         : "";
 
     private HostPaths? Machine(ParseResult result)

@@ -130,7 +130,7 @@ internal static class UpCommand
                 var start = TimeProvider.System.GetTimestamp();
                 var up = new ClusterUp(directory, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
                 var spec = await up.RunAsync(options, given, patience, cancel);
-                Tell(spec, directory, cluster.Again(result, spec.Name), TimeProvider.System.GetElapsedTime(start));
+                Tell(spec, directory, cluster.Flags(result, spec.Name), TimeProvider.System.GetElapsedTime(start));
                 return 0;
 
                 T Given<T>(T fromCommandLine, T otherwise, string option)

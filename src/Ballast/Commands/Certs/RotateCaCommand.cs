@@ -51,7 +51,7 @@ internal static class RotateCaCommand
                     Upload = result.GetValue(upload),
                     IsWanted = hosts => result.GetValue(yes) || Confirmed(hosts),
                 }.RunAsync(cancel);
-                Console.WriteLine(outcome is null ? "Nothing was touched." : new RotationReport(outcome, site.Again).Text);
+                Console.WriteLine(outcome is null ? "Nothing was touched." : new RotationReport(outcome, site.Flags).Text);
                 return 0;
             }
         );

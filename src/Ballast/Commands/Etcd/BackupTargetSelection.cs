@@ -53,7 +53,7 @@ internal sealed class BackupTargetSelection
             {
                 Hint =
                     "--target /var/backups/etcd, or: ballast etcd snapshot schedule \"0 */6 * * *\" --target /var/backups/etcd --key "
-                    + $"FILE{_scope.Again(result)}",
+                    + $"FILE{_scope.Flags(result)}",
             };
     }
 }

@@ -28,7 +28,7 @@ internal static class CompactCommand
                         Console.WriteLine(
                             "Compacted to revision "
                                 + $"{await new EtcdUpkeep(etcd, TimeProvider.System).CompactAsync(result.GetValue(revision), cancel)}. "
-                                + $"To free the disk space: ballast etcd defrag{cluster.Again(result)}"
+                                + $"To free the disk space: ballast etcd defrag{cluster.Flags(result)}"
                         ),
                     cancel
                 )

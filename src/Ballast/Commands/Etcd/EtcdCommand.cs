@@ -32,7 +32,7 @@ internal static class EtcdCommand
     )
     {
         using var etcd = await scope.Of(result).ConnectEtcdAsync(cancel);
-        return await OrSentenceAsync(() => run(etcd), scope.Again(result));
+        return await OrSentenceAsync(() => run(etcd), scope.Flags(result));
     }
 
     /// <summary>Turns etcd errors into one-sentence messages.</summary>

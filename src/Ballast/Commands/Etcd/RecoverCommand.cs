@@ -35,13 +35,13 @@ internal static class RecoverCommand
                         var done = await recovery.RunAsync(result.GetValue(from)!, plan => confirmation.Given(result, plan), cancel);
                         Console.WriteLine(
                             done
-                                ? $"etcd has its quorum again. Check with: ballast etcd member list{scope.Again(result)}"
+                                ? $"etcd has its quorum again. Check with: ballast etcd member list{scope.Flags(result)}"
                                 : "Nothing was touched."
                         );
                         if (done)
                             Output.WriteLines(site.Elsewhere(RestoreCommand.Others));
                     },
-                    scope.Again(result)
+                    scope.Flags(result)
                 )
         );
         return command;

@@ -28,10 +28,10 @@ internal static class ReplaceCommand
                             .EtcdHosts.ReplaceMemberAsync(result.GetValue(host), new ConsoleSteps(TimeProvider.System), cancel);
                         Console.WriteLine(
                             $"{result.GetValue(host) ?? "This host"} has a new etcd member. Check with: ballast etcd member "
-                                + $"list{scope.Again(result)}"
+                                + $"list{scope.Flags(result)}"
                         );
                     },
-                    scope.Again(result)
+                    scope.Flags(result)
                 )
         );
         return command;

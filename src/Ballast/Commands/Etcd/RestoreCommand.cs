@@ -50,9 +50,9 @@ internal static class RestoreCommand
                                 + "longer need it."
                         );
                         Output.WriteLines(site.Elsewhere(Others));
-                        Console.WriteLine($"Check with: ballast etcd health{scope.Again(result)}");
+                        Console.WriteLine($"Check with: ballast etcd health{scope.Flags(result)}");
                     },
-                    scope.Again(result)
+                    scope.Flags(result)
                 )
         );
         return command;

@@ -39,7 +39,7 @@ internal static class SnapshotRaiseCommand
                             )
                         );
                     },
-                    scope.Again(result)
+                    scope.Flags(result)
                 )
         );
         return command;

@@ -90,7 +90,7 @@ internal static class SnapshotScheduleCommand
                             + "snapshot schedule --key FILE"
                     )
             );
-            Console.WriteLine($"Check with: ballast etcd snapshot list{scope.Again(result)}");
+            Console.WriteLine($"Check with: ballast etcd snapshot list{scope.Flags(result)}");
         }
 
         void Show(ParseResult result, BackupSettings? settings)
@@ -98,7 +98,7 @@ internal static class SnapshotScheduleCommand
             if (settings is null)
                 throw new ClusterException("no backups are scheduled")
                 {
-                    Hint = "ballast etcd snapshot schedule \"0 */6 * * *\" --target /var/backups/etcd --key FILE" + scope.Again(result),
+                    Hint = "ballast etcd snapshot schedule \"0 */6 * * *\" --target /var/backups/etcd --key FILE" + scope.Flags(result),
                 };
             output.Write(
                 result,

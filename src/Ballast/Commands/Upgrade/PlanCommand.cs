@@ -41,7 +41,7 @@ internal static class PlanCommand
                 if (!output.IsJson(result))
                     Console.WriteLine(
                         plan.Any(c => c.IsNeeded)
-                            ? $"\nTo apply it, with the same flags: ballast upgrade apply{scope.Again(result)}"
+                            ? $"\nTo apply it, with the same flags: ballast upgrade apply{scope.Flags(result)}"
                             : "\nNothing to change."
                     );
                 return 0;
