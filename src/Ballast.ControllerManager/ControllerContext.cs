@@ -24,6 +24,8 @@ public sealed record ControllerContext(
     ControllerManagerOptions Options
 )
 {
+    internal ControllerMetrics Metrics { get; init; } = new(Prometheus.Metrics.DefaultRegistry);
+
     /// <summary>Workers over a queue of keys, named as upstream names them in metrics.</summary>
     public ControllerLoop<TKey> Loop<TKey>(string name, Func<TKey, CancellationToken, Task> sync, FairShare<TKey>? share = null)
         where TKey : notnull => new(name, sync, Time, Logs.CreateLogger(name), share);

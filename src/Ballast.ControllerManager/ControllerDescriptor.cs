@@ -12,4 +12,7 @@ public sealed record ControllerDescriptor(string Name, string Alias, string Iden
 
     /// <summary>Runs only where it is named; <c>*</c> does not mean it.</summary>
     public bool IsOffByDefault { get; init; }
+
+    /// <summary>The feature gate without which it does not run; null if it needs none.</summary>
+    public string? Gate { get; init; }
 }

@@ -10,6 +10,7 @@ using Ballast.ControllerManager.Credentials;
 using Ballast.ControllerManager.Options;
 using k8s.Exceptions;
 using Microsoft.Extensions.Logging;
+using Prometheus;
 
 namespace Ballast.ControllerManager;
 
@@ -18,13 +19,20 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
 {
     private const string Component = "kube-controller-manager";
 
+    private static readonly Gauge Running = Metrics.CreateGauge(
+        "running_managed_controllers",
+        "The controllers that this process runs.",
+        "manager",
+        "name"
+    );
+
     private readonly ILogger _logger = context.Logs.CreateLogger<ControllerManager>();
 
     /// <returns>The exit code: 0 after a signal, 1 after leadership was lost.</returns>
     public async Task<int> RunAsync(CancellationToken cancel)
     {
         var options = flags.Options;
-        var controllers = KnownControllers.Select(flags.Controllers.Value);
+        var controllers = KnownControllers.Select(flags.Controllers.Value, options.Gates);
         var election = flags.LeaderElection.Configuration;
         using var client = Connect(flags.Kubeconfig.Value);
         await using var process = new ElectedProcess(election, client, context);
@@ -84,6 +92,8 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
         {
             await informers.WaitForSyncAsync(stop.Token);
             logger.LogInformation("Caches are synced; starting {Count} controllers", controllers.Count);
+            foreach (var (name, _) in controllers)
+                Running.WithLabels(Component, name).Set(1);
             await Parts.RunAsync(controllers, logger, stop.Token);
         }
         finally

@@ -42,6 +42,10 @@ internal sealed class ControllerManagerFlags
     private readonly Flag<double> _unhealthyZone;
     private readonly Flag<int> _podGc;
     private readonly Flag<bool> _gc;
+    private readonly Flag<int> _finishedJobs;
+    private readonly Flag<bool> _noForceDetach;
+    private readonly Flag<bool> _provisioning;
+    private readonly Flag<IReadOnlyDictionary<string, string>> _gates;
     private readonly Flag<string> _bindAddress;
     private readonly SigningFlags _signing;
     private readonly AutoscalingFlags _autoscaling;
@@ -237,13 +241,37 @@ internal sealed class ControllerManagerFlags
             "Enables the generic garbage collector. MUST be synced with the corresponding flag of the kube-apiserver."
         );
 
+        _finishedJobs = flags.Int(
+            "concurrent-ttl-after-finished-syncs",
+            defaults.ConcurrentTtlAfterFinishedSyncs,
+            "The number of finished Jobs that are deleted concurrently."
+        );
+        _noForceDetach = flags.Bool(
+            "disable-force-detach-on-timeout",
+            defaults.DisableForceDetachOnTimeout,
+            "Keep volumes attached to a lost node until it has the out-of-service taint."
+        );
+        _provisioning = flags.Bool(
+            "enable-dynamic-provisioning",
+            defaults.EnableDynamicProvisioning,
+            "Hand claims without a volume over to provisioners."
+        );
+        _gates = flags.Map(
+            "feature-gates",
+            "Features to switch on, like StorageVersionMigrator=true. The other gates with an effect are ClusterTrustBundle, "
+                + "DRADeviceTaintRules, PodCertificateRequest and StorageVersionAPI."
+        );
+
         flags.Accepted("cluster-name", "it names the cluster to cloud providers.");
         flags.Accepted("pod-eviction-timeout", "evictions follow the pods' tolerations.");
         flags.Accepted("profiling", "there is no profiling endpoint.");
         flags.Accepted("kube-api-qps", "requests are not limited by the client.");
         flags.Accepted("kube-api-burst", "requests are not limited by the client.");
         flags.Accepted("authorization-always-allow-paths", "health is always readable, and nothing else is.");
-        flags.Accepted("feature-gates", "features are not gated.");
+        flags.Accepted("namespace-sync-period", "namespaces are synced when they change.");
+        flags.Accepted("pvclaimbinder-sync-period", "claims and volumes are synced when they change.");
+        flags.Accepted("attach-detach-reconcile-sync-period", "attachments are synced when they change.");
+        flags.Accepted("configure-cloud-routes", "there is no cloud provider.");
         flags.Accepted("flex-volume-plugin-dir", "volume plugins are the kubelet's.");
     }
 
@@ -306,6 +334,10 @@ internal sealed class ControllerManagerFlags
             UnhealthyZoneThreshold = _unhealthyZone.Value,
             TerminatedPodGcThreshold = _podGc.Value,
             EnableGarbageCollector = _gc.Value,
+            ConcurrentTtlAfterFinishedSyncs = _finishedJobs.Value,
+            DisableForceDetachOnTimeout = _noForceDetach.Value,
+            EnableDynamicProvisioning = _provisioning.Value,
+            Gates = FeatureGates.Parse(_gates.Value),
             Signing = _signing.Options,
             Autoscaling = _autoscaling.Options,
             PodRanges = _podRanges.Options,

@@ -1,4 +1,5 @@
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.AdmissionPolicies;
 using Ballast.ControllerManager.AttachDetach;
 using Ballast.ControllerManager.BootstrapSigning;
@@ -24,18 +25,23 @@ using Ballast.ControllerManager.Namespaces;
 using Ballast.ControllerManager.NodeIpam;
 using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.NodeTtl;
+using Ballast.ControllerManager.PodCertificateCleaning;
 using Ballast.ControllerManager.PodGarbageCollection;
 using Ballast.ControllerManager.ReplicaSets;
 using Ballast.ControllerManager.ReplicationControllers;
 using Ballast.ControllerManager.ResourceClaims;
 using Ballast.ControllerManager.ResourceQuotas;
 using Ballast.ControllerManager.RootCertificates;
+using Ballast.ControllerManager.SELinuxWarnings;
 using Ballast.ControllerManager.ServiceAccounts;
 using Ballast.ControllerManager.ServiceAccountTokens;
 using Ballast.ControllerManager.ServiceCidrs;
 using Ballast.ControllerManager.StatefulSets;
+using Ballast.ControllerManager.StorageMigration;
+using Ballast.ControllerManager.StorageVersions;
 using Ballast.ControllerManager.TaintEviction;
 using Ballast.ControllerManager.TokenCleaning;
+using Ballast.ControllerManager.TrustBundles;
 using Ballast.ControllerManager.TtlAfterFinished;
 using Ballast.ControllerManager.VolumeAttributesClasses;
 using Ballast.ControllerManager.VolumeBinding;
@@ -143,6 +149,46 @@ public static class KnownControllers
         new("ttl-controller", "ttl", "ttl-controller", c => new NodeTtlController(c)),
         new("bootstrap-signer-controller", "bootstrapsigner", "bootstrap-signer", c => new BootstrapSigner(c)) { IsOffByDefault = true },
         new("token-cleaner-controller", "tokencleaner", "token-cleaner", c => new TokenCleaner(c)) { IsOffByDefault = true },
+        new("selinux-warning-controller", "selinux-warning-controller", "selinux-warning-controller", c => new SELinuxWarningController(c))
+        {
+            IsOffByDefault = true,
+        },
+        new(
+            "storage-version-migrator-controller",
+            "storage-version-migrator-controller",
+            "storage-version-migrator-controller",
+            c => new StorageVersionMigrator(c)
+        )
+        {
+            Gate = FeatureGates.StorageVersionMigrator,
+        },
+        new(
+            "storageversion-garbage-collector-controller",
+            "storage-version-gc",
+            "storage-version-garbage-collector",
+            c => new StorageVersionCollector(c)
+        )
+        {
+            Gate = FeatureGates.StorageVersionApi,
+        },
+        new(
+            "podcertificaterequest-cleaner-controller",
+            "podcertificaterequest-cleaner-controller",
+            "podcertificaterequestcleaner",
+            c => new PodCertificateCleaner(c)
+        )
+        {
+            Gate = FeatureGates.PodCertificateRequest,
+        },
+        new(
+            "kube-apiserver-serving-clustertrustbundle-publisher-controller",
+            "kube-apiserver-serving-clustertrustbundle-publisher-controller",
+            "kube-apiserver-serving-clustertrustbundle-publisher",
+            c => c.Options.RootCertificates is { } pem ? new TrustBundlePublisher(c, pem) : null
+        )
+        {
+            Gate = FeatureGates.ClusterTrustBundle,
+        },
     ];
 
     /// <summary>The controllers that need a cloud: their names may be in manifests, and they do not run here.</summary>
@@ -156,29 +202,21 @@ public static class KnownControllers
         "service",
     };
 
-    /// <summary>The controllers that upstream's 1.36 does not run either unless its feature gates are changed, or that are off where nobody
-    /// names them.</summary>
-    public static readonly IReadOnlySet<string> OffUpstream = new HashSet<string>
-    {
-        "kube-apiserver-serving-clustertrustbundle-publisher-controller",
-        "podcertificaterequest-cleaner-controller",
-        "selinux-warning-controller",
-        "storage-version-migrator-controller",
-        "storageversion-garbage-collector-controller",
-        "storage-version-gc",
-    };
-
     /// <summary>The controllers that the flag's list selects: <c>*</c> (all that are on by default), names, and names with a
     /// minus.</summary>
     /// <exception cref="UsageException">A name that no controller has.</exception>
-    public static IReadOnlyList<ControllerDescriptor> Select(IReadOnlyList<string> flag)
+    public static IReadOnlyList<ControllerDescriptor> Select(IReadOnlyList<string> flag, FeatureGates gates)
     {
         foreach (var item in flag.Select(Bare))
         {
-            if (item != "*" && !NotHere.Contains(item) && !OffUpstream.Contains(item) && !All.Any(d => d.Name == item || d.Alias == item))
+            if (item != "*" && !NotHere.Contains(item) && !All.Any(d => d.Name == item || d.Alias == item))
                 throw new UsageException($"\"{item}\" is not in the list of known controllers", 2);
         }
-        return [.. All.Where(d => !Names(d, "-") && ((flag.Contains("*") && !d.IsOffByDefault) || Names(d, "")))];
+        return
+        [
+            .. All.Where(d => d.Gate is null || gates.IsEnabled(d.Gate))
+                .Where(d => !Names(d, "-") && ((flag.Contains("*") && !d.IsOffByDefault) || Names(d, ""))),
+        ];
 
         bool Names(ControllerDescriptor d, string prefix) => flag.Contains(prefix + d.Name) || flag.Contains(prefix + d.Alias);
     }

@@ -20,12 +20,13 @@ public abstract class ObjectController<T> : IController
     /// <param name="context">What it works with.</param>
     /// <param name="name">As upstream names its queue in metrics.</param>
     /// <param name="workers">How many objects it syncs at once.</param>
-    private protected ObjectController(ControllerContext context, string name, int workers)
+    /// <param name="isOptional">The API may not serve the kind: the other controllers start without it.</param>
+    private protected ObjectController(ControllerContext context, string name, int workers, bool isOptional = false)
     {
         (Context, _workers) = (context, workers);
         Client = context.Client.Resources<T>();
         _loop = context.Loop<ObjectKey>(name, SyncAsync);
-        var informer = context.Informers.For<T>();
+        var informer = isOptional ? context.Informers.ForOptional<T>() : context.Informers.For<T>();
         Items = informer.Store;
         informer.AddHandler(added => Changed(null, added), Changed, gone => Queue.Add(ObjectKey.Of(gone)));
     }

@@ -8,6 +8,20 @@ namespace Ballast.ControllerManager;
 /// <summary>How controllers say what they found.</summary>
 internal static class StatusReports
 {
+    /// <summary>The conditions with this one set. Its transition time changes only with its status.</summary>
+    public static IList<V1Condition> With(this IList<V1Condition>? conditions, V1Condition condition, DateTime now)
+    {
+        var known = conditions?.FirstOrDefault(c => c.Type == condition.Type && c.Status == condition.Status);
+        return
+        [
+            .. (conditions ?? []).Where(c => c.Type != condition.Type),
+            condition with
+            {
+                LastTransitionTime = known?.LastTransitionTime ?? now,
+            },
+        ];
+    }
+
     /// <summary>Writes the object's status. Where it was deleted meanwhile nobody is left to tell.</summary>
     public static async Task ReportAsync<T>(this ResourceClient<T> client, T item, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta>

@@ -36,6 +36,8 @@ internal sealed class ClusterEventHandlers(SchedulerCache cache, SchedulingQueue
         On<Resourcev1ResourceClaim>(ClusterEvents.ResourceClaim);
         On<V1ResourceSlice>(ClusterEvents.ResourceSlice);
         On<V1DeviceClass>(ClusterEvents.DeviceClass);
+        if (awaited.HasFlag(ClusterEvents.DeviceTaintRule))
+            informers.For<V1beta2DeviceTaintRule>().AddHandler(rule => queue.Move(new(ClusterEvents.DeviceTaintRule, Object: rule)));
         if (awaited.HasFlag(ClusterEvents.VolumeAttachmentDeleted))
             informers
                 .For<V1VolumeAttachment>()

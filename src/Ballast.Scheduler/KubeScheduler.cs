@@ -2,6 +2,7 @@ using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Flags;
 using Ballast.Scheduler.Cache;
 using Ballast.Scheduler.Configuration;
 using Ballast.Scheduler.Extenders;
@@ -34,7 +35,8 @@ internal sealed class KubeScheduler : IDisposable
         IEventRecorder events,
         Random random,
         TimeProvider time,
-        ILoggerFactory logs
+        ILoggerFactory logs,
+        FeatureGates? gates = null
     )
     {
         _logger = logs.CreateLogger<KubeScheduler>();
@@ -46,6 +48,7 @@ internal sealed class KubeScheduler : IDisposable
         var context = new PluginContext(client, _informers, nominator, statuses, events, random, time, logs)
         {
             Extenders = _extenders,
+            Gates = gates ?? new(),
             Background = _background,
             Activate = uid => _queue!.Activate(uid),
         };

@@ -4,6 +4,7 @@ using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.LeaderElection;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Serving;
 using Ballast.Scheduler.Configuration;
 using Microsoft.Extensions.Logging;
@@ -28,6 +29,7 @@ public static class KubeSchedulerCommand
             );
             var key = flags.String("tls-private-key-file", "", "File containing the x509 private key matching --tls-cert-file.");
             var clientCa = flags.String("client-ca-file", "", "Clients with a certificate signed by this CA may read /metrics.");
+            var gates = flags.Map("feature-gates", "Features to switch on. Only DRADeviceTaintRules=true has an effect.");
             var election = new LeaderElectionFlags(flags, Component);
             flags.Accepted("authentication-kubeconfig", "clients are recognized by their certificate.");
             flags.Accepted("authorization-kubeconfig", "a client whose certificate is trusted may read /metrics.");
@@ -52,6 +54,7 @@ public static class KubeSchedulerCommand
                 var authority = clientCa.Value.Length > 0 ? CertificateAuthorities.FromFlag(clientCa.Name, clientCa.Value, context) : null;
                 return await RunAsync(
                     configuration,
+                    FeatureGates.Parse(gates.Value),
                     path,
                     configuration.LeaderElection?.ToConfiguration() ?? election.Configuration,
                     serving,
@@ -64,6 +67,7 @@ public static class KubeSchedulerCommand
 
     private static async Task<int> RunAsync(
         SchedulerConfiguration configuration,
+        FeatureGates gates,
         string kubeconfig,
         LeaderElectionConfiguration election,
         SecureServing serving,
@@ -78,7 +82,7 @@ public static class KubeSchedulerCommand
             await using var process = new ElectedProcess(election, candidate, context);
             using var leader = ClientFactory.Create(kubeconfig, Component, process.Fence);
             var events = new EventRecorder(leader, "default-scheduler", "", context.Time, context.Logs.CreateLogger<EventRecorder>());
-            using var scheduler = new KubeScheduler(configuration, leader, events, Random.Shared, context.Time, context.Logs);
+            using var scheduler = new KubeScheduler(configuration, leader, events, Random.Shared, context.Time, context.Logs, gates);
             var server = new ComponentServer(serving, [process.Health], http => clients?.Trusts(http) == true);
 
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);

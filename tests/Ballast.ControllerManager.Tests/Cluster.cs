@@ -1,6 +1,7 @@
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.DaemonSets;
 using Ballast.ControllerManager.Options;
 using Ballast.Testing;
@@ -31,6 +32,15 @@ public sealed class Cluster : IAsyncDisposable
     }
 
     public static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public static FeatureGates AllGates { get; } =
+        new(
+            FeatureGates.ClusterTrustBundle,
+            FeatureGates.DeviceTaintRules,
+            FeatureGates.PodCertificateRequest,
+            FeatureGates.StorageVersionApi,
+            FeatureGates.StorageVersionMigrator
+        );
 
     public TimeProvider Time { get; }
 

@@ -74,6 +74,14 @@ internal static class Requests
             },
         };
 
+    public static string SelfSigned(ECDsa key, bool isAuthority, TimeSpan lifetime)
+    {
+        var request = new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, true));
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow + lifetime);
+        return certificate.ExportCertificatePem() + "\n";
+    }
+
     public static V1Secret Token(string id, string secret, DateTime? expiration, bool signs = true)
     {
         var data = new Dictionary<string, byte[]>

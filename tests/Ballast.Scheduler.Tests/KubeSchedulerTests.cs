@@ -46,7 +46,7 @@ public sealed class KubeSchedulerTests : IAsyncDisposable
         Start();
         await CreateAsync(Make.Pod("p", "500m"));
         const string Why =
-            "0/5 nodes are available: 2 Insufficient cpu, 3 node(s) had untolerated taint {node-role.kubernetes.io/control-plane: }. "
+            "0/5 nodes are available: 2 Insufficient cpu, 3 node(s) had untolerated taint(s). "
             + "no new claims to deallocate, preemption: 0/5 nodes are available: 2 No preemption victims found for incoming pod, 3 Preemption is not helpful for "
             + "scheduling.";
         await EventAsync("FailedScheduling", Why);
@@ -170,7 +170,7 @@ public sealed class KubeSchedulerTests : IAsyncDisposable
         await Eventually.TrueAsync(async () => (await PodAsync("bold"))!.Spec.NodeName == "a");
         await EventAsync(
             "FailedScheduling",
-            "0/1 nodes are available: 1 node(s) had untolerated taint {k: v}. no new claims to deallocate, preemption: 0/1 nodes are available: 1 Preemption is not "
+            "0/1 nodes are available: 1 node(s) had untolerated taint(s). no new claims to deallocate, preemption: 0/1 nodes are available: 1 Preemption is not "
                 + "helpful for scheduling."
         );
         Assert.Null((await PodAsync("theirs"))!.Spec.NodeName);

@@ -39,7 +39,7 @@ public static class AdmissionPlugins
         new("RuntimeClass", true, p => new RuntimeClass(p.Objects)),
         new("CertificateApproval", true, p => new CertificateApproval(p.Authorization.Authorizer)),
         new("CertificateSigning", true, p => new CertificateSigning(p.Authorization.Authorizer)),
-        new("ClusterTrustBundleAttest", true, null),
+        new("ClusterTrustBundleAttest", true, p => new ClusterTrustBundleAttest(p.Authorization.Authorizer)),
         new("CertificateSubjectRestriction", true, _ => new CertificateSubjectRestriction()),
         new("DefaultIngressClass", true, p => new DefaultIngressClass(p.Objects)),
         new("PodTopologyLabels", true, p => new PodTopologyLabels(p.Objects)),

@@ -48,6 +48,7 @@ internal static class BuiltIn
             "" => $"io.k8s.api.core.{version.Version}.{kind}",
             "apiextensions.k8s.io" => $"io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.{version.Version}.{kind}",
             "apiregistration.k8s.io" => $"io.k8s.kube-aggregator.pkg.apis.apiregistration.{version.Version}.{kind}",
+            "internal.apiserver.k8s.io" => $"io.k8s.api.apiserverinternal.{version.Version}.{kind}",
             var group => $"io.k8s.api.{group.Split('.')[0]}.{version.Version}.{kind}",
         };
 

@@ -113,7 +113,8 @@ public sealed class ApiServer : IAsyncDisposable
                 )
         );
         var builtIn = BuiltInResources.All(_catalog, handlers, builtInOptions, _storage.Raw, context.Time);
-        builtIn = [.. builtIn, .. MetricsApi.Definitions(_catalog, _connections.Kubelets, context)];
+        var optional = OptionalApis.Select(options.RuntimeConfig, context.Time);
+        builtIn = [.. builtIn, .. optional, .. MetricsApi.Definitions(_catalog, _connections.Kubelets, context)];
         _catalog.Serve(builtIn);
         _customResources = new CustomResourceController(
             builtIn,
@@ -125,7 +126,7 @@ public sealed class ApiServer : IAsyncDisposable
         );
 
         _bootstrap = new BootstrapHooks(
-            BootstrapParts.All(options.ServiceClusterIpRanges, context.Time.GetUtcNow()),
+            [.. BootstrapParts.All(options.ServiceClusterIpRanges, context.Time.GetUtcNow()), .. OptionalApiObjects.For(optional)],
             context.Time,
             context.Logs.CreateLogger<BootstrapHooks>()
         );
@@ -190,6 +191,14 @@ public sealed class ApiServer : IAsyncDisposable
         _background = Task.WhenAll(
             Observed("authorization", () => _authorization.RunAsync(stop)),
             Observed("bootstrap", () => _bootstrap.RunAsync(_catalog, stop)),
+            Observed("storage versions", () =>
+                new StorageVersionPublisher(
+                    _options,
+                    _catalog,
+                    _context.Time,
+                    _context.Logs.CreateLogger<StorageVersionPublisher>()
+                ).RunAsync(stop)
+            ),
             Observed("custom resources", () => _customResources.RunAsync(stop)),
             Observed("service allocations", () => _serviceAllocations.RunAsync(stop))
         );

@@ -43,6 +43,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<bool> _allowPrivileged;
     private readonly Flag<bool> _anonymous;
     private readonly Flag<TimeSpan> _eventTtl;
+    private readonly Flag<IReadOnlyList<string>> _runtimeConfig;
     private readonly Flag<TimeSpan> _requestTimeout;
     private readonly Flag<int> _minRequestTimeout;
     private readonly Flag<int> _maxInFlight;
@@ -164,6 +165,11 @@ internal sealed class ApiServerFlags
                 + "nothing else."
         );
         _eventTtl = flags.Duration("event-ttl", TimeSpan.FromHours(1), "Amount of time to retain events.");
+        _runtimeConfig = flags.StringSlice(
+            "runtime-config",
+            [],
+            "Alpha and beta APIs to serve, like storagemigration.k8s.io/v1beta1=true or api/all=true."
+        );
         _requestTimeout = flags.Duration(
             "request-timeout",
             TimeSpan.FromMinutes(1),
@@ -202,7 +208,6 @@ internal sealed class ApiServerFlags
         flags.Accepted("proxy-client-key-file", "there is no aggregation layer that would use it.");
         flags.Accepted("profiling", "there is no profiler on the serving port.");
         flags.Accepted("feature-gates", "no feature is behind a gate.");
-        flags.Accepted("runtime-config", "every version is served that is built in.");
         flags.Accepted("storage-backend", "etcd3 is the only one.");
         flags.Accepted("storage-media-type", "objects are stored as JSON.");
         flags.Accepted("watch-cache", "every resource has one.");
@@ -260,6 +265,7 @@ internal sealed class ApiServerFlags
             AllowPrivileged = _allowPrivileged.Value,
             AnonymousAuth = _anonymous.Value,
             EventTtl = Positive(_eventTtl),
+            RuntimeConfig = _runtimeConfig.Value,
             RequestTimeout = Positive(_requestTimeout),
             MinRequestTimeout = TimeSpan.FromSeconds(Math.Max(1, _minRequestTimeout.Value)),
             MaxRequestsInFlight = NotNegative(_maxInFlight),

@@ -75,6 +75,9 @@ public sealed record ApiServerOptions
 
     public TimeSpan EventTtl { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>Which alpha and beta APIs to serve, as <c>--runtime-config</c> has them.</summary>
+    public IReadOnlyList<string> RuntimeConfig { get; init; } = [];
+
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     public TimeSpan MinRequestTimeout { get; init; } = TimeSpan.FromMinutes(30);

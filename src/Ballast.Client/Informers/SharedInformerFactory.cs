@@ -8,10 +8,11 @@ namespace Ballast.Client.Informers;
 /// all.</summary>
 public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, ILoggerFactory logs)
 {
-    private readonly Lock _lock = new(); // guards both collections
+    private readonly Lock _lock = new(); // guards the collections
     private readonly Dictionary<(Type, ListScope), IInformer> _informers = [];
     private readonly List<Task> _running = [];
     private readonly HashSet<IInformer> _started = [];
+    private readonly HashSet<IInformer> _optional = [];
 
     /// <summary>The informer for a kind; made on the first call, started by the next <see cref="Start"/>.</summary>
     public Informer<T> For<T>(ListScope? scope = null)
@@ -28,6 +29,16 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
         }
     }
 
+    /// <summary>As <see cref="For"/>, for a kind that the API may not serve: <see cref="WaitForSyncAsync"/> does not wait for it.</summary>
+    public Informer<T> ForOptional<T>(ListScope? scope = null)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var informer = For<T>(scope);
+        lock (_lock)
+            _optional.Add(informer);
+        return informer;
+    }
+
     /// <summary>Starts every informer that was asked for and does not run yet. They end with <paramref name="cancel"/>.</summary>
     public void Start(CancellationToken cancel)
     {
@@ -42,7 +53,7 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
     public Task WaitForSyncAsync(CancellationToken cancel)
     {
         lock (_lock)
-            return Task.WhenAll(_started.Select(i => i.WaitForSyncAsync(cancel)));
+            return Task.WhenAll(_started.Except(_optional).Select(i => i.WaitForSyncAsync(cancel)));
     }
 
     /// <summary>Ends when every informer has, after the token given to <see cref="Start"/> was cancelled.</summary>

@@ -5,7 +5,9 @@ using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.Pods;
+using Ballast.ControllerManager.VolumeBinding;
 using k8s.Models;
+using Prometheus;
 
 namespace Ballast.ControllerManager.AttachDetach;
 
@@ -21,6 +23,7 @@ public sealed class AttachDetachController : IController
     /// <summary>When to look again at a volume that went to another node and that the cache does not show there yet.</summary>
     private static readonly TimeSpan CacheLag = TimeSpan.FromSeconds(1);
 
+    private readonly Counter _forced;
     private readonly ControllerContext _context;
     private readonly ResourceClient<V1VolumeAttachment> _client;
     private readonly ResourceClient<V1Node> _nodeClient;
@@ -58,6 +61,40 @@ public sealed class AttachDetachController : IController
         claims.AddHandler(c => WakeUsers(c.Metadata.NamespaceProperty, c.Metadata.Name));
         volumes.AddHandler(WakeUsers, deleted: v => _attacher.Forget(v.Metadata.Name));
         attachments.AddHandler(a => _loop.Queue.Add(a.Spec.NodeName), OnAnswer, OnDetached);
+        _forced = context.Metrics.Counter(
+            "attach_detach_controller_attachdetach_controller_forced_detaches",
+            "Number of volumes that were detached while a node still used them.",
+            "reason"
+        );
+        Measure(attachments.Store);
+    }
+
+    private void Measure(Store<V1VolumeAttachment> attachments)
+    {
+        _context.Metrics.Gauge(
+            "storage_count_attachable_volumes_in_use",
+            "Number of volumes that pods use.",
+            ["node", "volume_plugin"],
+            () => Wanted().Select(w => new Sample(1, w.Node, w.Plugin))
+        );
+        _context.Metrics.Gauge(
+            "attachdetach_controller_total_volumes",
+            "Number of volumes that should be attached, and that are.",
+            ["plugin_name", "state"],
+            () =>
+                [
+                    .. Wanted().Select(w => new Sample(1, w.Plugin, "desired_state_of_world")),
+                    .. attachments
+                        .List()
+                        .Where(a => a.Status?.Attached == true)
+                        .Select(a => new Sample(1, "kubernetes.io/csi:" + a.Spec.Attacher, "actual_state_of_world")),
+                ]
+        );
+
+        IEnumerable<(string Node, string Plugin)> Wanted() =>
+            from node in _nodes.List()
+            from wanted in WantedOn(node.Name()).DistinctBy(w => w.Volume.UniqueName)
+            select (node.Name(), VolumeMetrics.PluginOf(wanted.Volume.Volume));
     }
 
     /// <inheritdoc/>
@@ -141,8 +178,12 @@ public sealed class AttachDetachController : IController
         if (node is not null)
             node = await ReportAsync(node, attachments.Except(leaving.Select(l => l.Attachment)), cancel);
         // The kubelet mounts nothing that is not reported. What it began before the report shows in the answer to it, and stays.
-        foreach (var (attachment, _) in leaving.Where(l => MayDetach(node, l)))
-            await _client.TryDeleteAsync(null, attachment.Metadata.Name, attachment.Metadata.Uid, cancel);
+        foreach (var (attachment, volume) in leaving.Where(l => MayDetach(node, l)))
+        {
+            var isDeleted = await _client.TryDeleteAsync(null, attachment.Metadata.Name, attachment.Metadata.Uid, cancel);
+if (isDeleted && attachment.Metadata.DeletionTimestamp is null && node?.Status?.VolumesInUse?.Contains(volume) == true)
+                _forced.WithLabels(IsOutOfService(node) ? "out-of-service" : "timeout").Inc();
+        }
         foreach (var (key, (volume, pod)) in wanted.Where(w => node is not null && !attachments.Exists(a => a.Metadata.Name == w.Key)))
             await AttachAsync(volume, pod, name, cancel);
     }
@@ -193,8 +234,10 @@ public sealed class AttachDetachController : IController
         if (attachment.Metadata.DeletionTimestamp is not null)
             return true;
         var isInUse = volume is null || node?.Status?.VolumesInUse?.Contains(volume) == true;
-        if ((node is not null && !isInUse) || node?.Spec?.Taints?.Any(t => t.Key == OutOfService) == true)
+        if ((node is not null && !isInUse) || IsOutOfService(node))
             return true;
+        if (_context.Options.DisableForceDetachOnTimeout)
+            return false;
         var waited = _context.Time.GetElapsedTime(_unwantedSince.GetOrAdd(attachment.Metadata.Uid, _ => _context.Time.GetTimestamp()));
         if (waited >= ForceAfter)
             return node?.IsReady != true;
@@ -221,6 +264,8 @@ public sealed class AttachDetachController : IController
             "status"
         );
     }
+
+    private static bool IsOutOfService(V1Node? node) => node?.Spec?.Taints?.Any(t => t.Key == OutOfService) == true;
 
     /// <summary>Nothing of the pod runs any more, nor will.</summary>
     private static bool HasEnded(V1Pod pod) =>

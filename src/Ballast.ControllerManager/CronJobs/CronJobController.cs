@@ -94,15 +94,26 @@ public sealed class CronJobController : ObjectController<V1CronJob>
     /// <summary>Null for one that can never be due; its owner is told why.</summary>
     private CronSchedule? ScheduleOf(V1CronJob cronJob)
     {
-        var zone = Context.Time.LocalTimeZone;
-        if (cronJob.Spec.TimeZone is { } name && !TimeZoneInfo.TryFindSystemTimeZoneById(name, out zone))
+        var (zone, name, text) = (Context.Time.LocalTimeZone, cronJob.Spec.TimeZone, cronJob.Spec.Schedule ?? "");
+        // The API refuses this form, but a cluster that came from upstream may still have it.
+        if (text.Split(['=', ' '], 3) is ["TZ" or "CRON_TZ", var named, var rest])
+        {
+            Tell(
+                cronJob,
+                EventType.Warning,
+                "UnsupportedSchedule",
+                $"CRON_TZ or TZ used in schedule \"{text}\" is not officially supported"
+            );
+            (name, text) = (named, rest);
+        }
+        if (name is not null && !TimeZoneInfo.TryFindSystemTimeZoneById(name, out zone))
         {
             Tell(cronJob, EventType.Warning, "UnknownTimeZone", $"invalid timeZone: \"{name}\": unknown time zone {name}");
             return null;
         }
         try
         {
-            return CronSchedule.Parse(cronJob.Spec.Schedule ?? "", zone);
+            return CronSchedule.Parse(text, zone);
         }
         catch (FormatException e)
         {
@@ -125,6 +136,8 @@ public sealed class CronJobController : ObjectController<V1CronJob>
             var sleep = next - now + TimeSpan.FromMilliseconds(100);
             Queue.AddAfter(ObjectKey.Of(cronJob), sleep < LongestSleep ? sleep : LongestSleep);
         }
+        else
+            Tell(cronJob, EventType.Warning, "InvalidSchedule", $"invalid schedule: {cronJob.Spec.Schedule} : that time never comes");
         if (schedule.Last(since, now) is not { } due || IsTooLate(cronJob, schedule, since, due, now))
             return (status, null);
         var active = status.Active ?? [];

@@ -3,6 +3,7 @@ using Ballast.Client.Events;
 using Ballast.ControllerManager.Ownership;
 using k8s.Autorest;
 using k8s.Models;
+using Prometheus;
 
 namespace Ballast.ControllerManager.CronJobs;
 
@@ -10,6 +11,11 @@ namespace Ballast.ControllerManager.CronJobs;
 internal sealed class JobControl(ControllerContext context)
 {
     private readonly ResourceClient<V1Job> _jobs = context.Client.Resources<V1Job>();
+    private readonly Histogram _skew = context.Metrics.Histogram(
+        "cronjob_controller_job_creation_skew_duration_seconds",
+        "Time from when a Job was due to its creation.",
+        (1, 10)
+    );
 
     /// <summary>The Job as the server has it; null where it is gone.</summary>
     public async Task<V1Job?> FindAsync(V1CronJob cronJob, V1ObjectReference reference, CancellationToken cancel) =>
@@ -26,6 +32,7 @@ internal sealed class JobControl(ControllerContext context)
         try
         {
             var job = await _jobs.CreateAsync(wanted, cancel);
+            _skew.Observe((context.Now - due).TotalSeconds);
             context.Events.Event(cronJob, EventType.Normal, "SuccessfulCreate", $"Created job {job.Metadata.Name}");
             return job;
         }

@@ -3,10 +3,11 @@ using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.Ownership;
 using Ballast.ControllerManager.Pods;
+using Ballast.ControllerManager.TaintEviction;
 using k8s.Models;
-using Prometheus;
 
 namespace Ballast.ControllerManager.DeviceTaintEviction;
 
@@ -16,18 +17,9 @@ public sealed class DeviceTaintEvictionController : IController
     /// <summary>The longest a pod is left without another look: a toleration may last for years.</summary>
     private static readonly TimeSpan LookAgain = TimeSpan.FromDays(1);
 
-    private static readonly Counter Deletions = Metrics.CreateCounter(
-        "device_taint_eviction_controller_pod_deletions_total",
-        "Total number of Pods deleted by DeviceTaintEvictionController since its start."
-    );
-    private static readonly Histogram Latency = Metrics.CreateHistogram(
-        "device_taint_eviction_controller_pod_deletion_duration_seconds",
-        "Latency, in seconds, between the time when a device taint effect has been activated and a Pod's deletion via "
-            + "DeviceTaintEvictionController.",
-        new HistogramConfiguration { Buckets = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 30, 60, 120, 180, 240] }
-    );
-
     private readonly ControllerContext _context;
+    private readonly EvictionMetrics _metrics;
+    private readonly TaintRuleReporter? _reporter;
     private readonly ResourceClient<V1Pod> _client;
     private readonly Store<V1Pod> _pods;
     private readonly Store<Resourcev1ResourceClaim> _claims;
@@ -47,7 +39,13 @@ public sealed class DeviceTaintEvictionController : IController
         _claimsByPool = _claims.AddIndex("pools", c =>
             (c.Status?.Allocation?.Devices?.Results ?? []).Select(d => DeviceTaints.PoolOf(d.Driver, d.Pool)).Distinct()
         );
-        _taints = new(slices.Store);
+        var rules = context.Options.Gates.IsEnabled(FeatureGates.DeviceTaintRules)
+            ? context.Informers.ForOptional<V1beta2DeviceTaintRule>()
+            : null;
+        rules?.AddHandler(OnRule);
+        _reporter = rules is null ? null : new(context);
+        _taints = new(slices.Store, rules?.Store);
+        _metrics = new(context.Metrics, "device_taint_eviction_controller");
         _loop = context.Loop<ObjectKey>("device_taint_eviction", SyncAsync);
         pods.AddHandler(OnPod, OnPodUpdated, Forget);
         claims.AddHandler(WakeUsers, OnClaimUpdated, WakeUsers);
@@ -55,7 +53,14 @@ public sealed class DeviceTaintEvictionController : IController
     }
 
     /// <inheritdoc/>
-    public Task RunAsync(CancellationToken cancel) => _loop.RunAsync(workers: 10, cancel);
+    public Task RunAsync(CancellationToken cancel) =>
+        Task.WhenAll(_loop.RunAsync(workers: 10, cancel), _reporter?.RunAsync(cancel) ?? Task.CompletedTask);
+
+    private void OnRule(V1beta2DeviceTaintRule rule)
+    {
+        foreach (var claim in _claims.List().Where(c => DeviceTaints.Hits(rule, c)))
+            WakeUsers(claim);
+    }
 
     private void OnPod(V1Pod pod)
     {
@@ -134,8 +139,7 @@ public sealed class DeviceTaintEvictionController : IController
             _evicted.TryRemove(pod.Metadata.Uid, out _); // it is tried again
             throw;
         }
-        Deletions.Inc();
-        Latency.Observe((_context.Now - due).TotalSeconds);
+        _metrics.Deleted(_context.Now - due);
     }
 
     /// <summary>The claims that the pod uses: those that are reserved for it.</summary>

@@ -16,6 +16,7 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
     /// <summary>An eviction that was granted and whose pod is still here after so long has failed.</summary>
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromMinutes(2);
 
+    private readonly StaleDisruptions _stale;
     private readonly Store<V1Pod> _pods;
     private readonly ScaleOfController _scales;
 
@@ -23,8 +24,12 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
         : base(context, "disruption", Workers)
     {
         _scales = new ScaleOfController(context);
+        _stale = new StaleDisruptions(context);
         _pods = WakeOn<V1Pod>(BudgetsOf).Store;
     }
+
+    /// <inheritdoc/>
+    public override Task RunAsync(CancellationToken cancel) => Task.WhenAll(base.RunAsync(cancel), _stale.RunAsync(cancel));
 
     private IEnumerable<ObjectKey> BudgetsOf(V1Pod pod) =>
         Items.InNamespace(pod.Metadata.NamespaceProperty).Selecting(b => LabelSelector.From(b.Spec.Selector), pod.Metadata.Labels);
@@ -96,7 +101,15 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
                 continue;
             var remaining = since + DeletionTimeout - Context.Now;
             if (remaining <= TimeSpan.Zero)
+            {
+                Context.Events.Event(
+                    pod,
+                    EventType.Warning,
+                    "NotDeleted",
+                    $"Pod was expected by PDB {ObjectKey.Of(budget)} to be deleted but it wasn't"
+                );
                 continue;
+            }
             disrupted[pod.Metadata.Name] = since;
             Queue.AddAfter(ObjectKey.Of(budget), remaining);
         }
@@ -107,20 +120,28 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
     {
         if (budget.Spec.MaxUnavailable is { Value: not null } unavailable)
         {
-            var expected = await ExpectedAsync(pods, cancel);
+            var expected = await ExpectedAsync(budget, pods, cancel);
             return (expected, Math.Max(0, expected - PodShare.Of(unavailable, expected, roundUp: true)));
         }
         if (budget.Spec.MinAvailable is not { Value: not null } available)
             return (pods.Count, 0);
-        var all = available.Value.EndsWith('%') ? await ExpectedAsync(pods, cancel) : pods.Count;
+        var all = available.Value.EndsWith('%') ? await ExpectedAsync(budget, pods, cancel) : pods.Count;
         return (all, PodShare.Of(available, all, roundUp: true));
     }
 
     /// <summary>The sizes of all controllers of the pods: pods that are missing count too.</summary>
-    private async Task<int> ExpectedAsync(List<V1Pod> pods, CancellationToken cancel)
+    private async Task<int> ExpectedAsync(V1PodDisruptionBudget budget, List<V1Pod> pods, CancellationToken cancel)
     {
+        var managed = pods.FindAll(p => p.Metadata.ControllerReference is not null);
+        if (managed.Count < pods.Count)
+            Context.Events.Event(
+                budget,
+                EventType.Warning,
+                "UnmanagedPods",
+                "Pods selected by this PodDisruptionBudget were found to be unmanaged. To count them, set .spec.minAvailable to a number."
+            );
         var scales = new Dictionary<string, int>();
-        foreach (var pod in pods)
+        foreach (var pod in managed)
         {
             var found = await _scales.FindAsync(pod, cancel)
                 ?? throw new CannotCount($"found no controllers for pod \"{pod.Metadata.Name}\"");
@@ -131,18 +152,15 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
 
     private IList<V1Condition> Conditions(V1PodDisruptionBudget budget, string reason, string status, string message)
     {
-        const string type = "DisruptionAllowed";
-        var known = budget.Status?.Conditions?.FirstOrDefault(c => c.Type == type);
-        var next = new V1Condition
+        var condition = new V1Condition
         {
-            Type = type,
+            Type = "DisruptionAllowed",
             Status = status,
             Reason = reason,
             Message = message,
             ObservedGeneration = budget.Metadata.Generation,
-            LastTransitionTime = known?.Status == status ? known.LastTransitionTime : Context.Now,
         };
-        return [.. (budget.Status?.Conditions ?? []).Where(c => c.Type != type), next];
+        return (budget.Status?.Conditions).With(condition, Context.Now);
     }
 
     private sealed class CannotCount(string message) : Exception(message);

@@ -25,6 +25,7 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
         "kubectl.kubernetes.io/last-applied-configuration",
     ];
 
+    private readonly SliceMetrics _metrics;
     private readonly ResourceClient<V1EndpointSlice> _sliceClient;
     private readonly Store<V1Service> _services;
     private readonly IIndex<V1EndpointSlice> _slices;
@@ -38,6 +39,9 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
         var slices = context.Informers.For<V1EndpointSlice>();
         _slices = slices.Store.AddIndex("mirrored", s => OwnerOf(s) is { } key ? [key.ToString()] : []);
         _unseen = new UnseenWrites(slices.Store, context.Time);
+        _metrics = new(context.Metrics, "endpoint_slice_mirroring_controller", () =>
+            slices.Store.List().Where(s => OwnerOf(s) is not null)
+        );
         slices.AddHandler(slice =>
         {
             if (!_unseen.Saw(slice) && OwnerOf(slice) is { } key)
@@ -61,7 +65,11 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
                 await WriteAsync(slice, existing[SliceGroup.KeyOf(slice.AddressType, slice.Ports)].FirstOrDefault(), cancel);
             var kept = wanted.Select(s => existing[SliceGroup.KeyOf(s.AddressType, s.Ports)].FirstOrDefault()).ToList();
             foreach (var slice in existing.SelectMany(g => g).Except(kept).OfType<V1EndpointSlice>())
+            {
                 await _sliceClient.TryDeleteAsync(key.Namespace, slice.Metadata.Name, slice.Metadata.Uid, cancel);
+                _metrics.Wrote("delete");
+            }
+            _metrics.Synced(existing.SelectMany(g => g), wanted.SelectMany(s => s.Endpoints));
         }
         catch (HttpOperationException e) when (e.IsNamespaceTerminating)
         {
@@ -78,7 +86,10 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
     private async Task WriteAsync(V1EndpointSlice wanted, V1EndpointSlice? existing, CancellationToken cancel)
     {
         if (existing is null)
+        {
             _unseen.Wrote(await _sliceClient.CreateAsync(wanted, cancel));
+            _metrics.Wrote("create");
+        }
         else if (
             !Json.Same(existing.Endpoints, wanted.Endpoints)
             || !Json.Same(existing.Metadata.Labels, wanted.Metadata.Labels)
@@ -87,6 +98,7 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
         {
             var metadata = existing.Metadata with { Labels = wanted.Metadata.Labels, Annotations = wanted.Metadata.Annotations };
             _unseen.Wrote(await _sliceClient.UpdateAsync(existing with { Metadata = metadata, Endpoints = wanted.Endpoints }, cancel));
+            _metrics.Wrote("update");
         }
     }
 

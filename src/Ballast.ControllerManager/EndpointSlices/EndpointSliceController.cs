@@ -1,10 +1,14 @@
 using Ballast.Client;
 using Ballast.Client.Controllers;
+using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.Ownership;
+using Ballast.ControllerManager.Pods;
 using Ballast.ControllerManager.Services;
 using k8s.Autorest;
 using k8s.Models;
+using Prometheus;
 
 namespace Ballast.ControllerManager.EndpointSlices;
 
@@ -17,12 +21,16 @@ public sealed class EndpointSliceController : IController
     private static readonly TimeSpan Batch = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan CacheWait = TimeSpan.FromMilliseconds(20);
 
+    private readonly SliceMetrics _metrics;
+    private readonly Counter _syncs;
     private readonly ControllerContext _context;
     private readonly ResourceClient<V1EndpointSlice> _client;
     private readonly Informer<V1Service> _services;
     private readonly Informer<V1Pod> _pods;
     private readonly Informer<V1Node> _nodes;
     private readonly IIndex<V1EndpointSlice> _slicesByService;
+    private readonly IIndex<V1Service> _apportioned;
+    private readonly IIndex<V1Pod> _podsByNode;
     private readonly ControllerLoop<ObjectKey> _loop;
 
     private readonly UnseenWrites _unseen;
@@ -34,6 +42,8 @@ public sealed class EndpointSliceController : IController
         _services = context.Informers.For<V1Service>();
         _pods = context.Informers.For<V1Pod>();
         _nodes = context.Informers.For<V1Node>();
+        _podsByNode = _pods.ByNode;
+        _apportioned = _services.Store.AddIndex("topologyMode", s => TopologyHints.IsAuto(s) ? ["auto"] : []);
         var slices = context.Informers.For<V1EndpointSlice>();
         _unseen = new UnseenWrites(slices.Store, context.Time);
         _slicesByService = slices.Store.AddIndex(ServiceNameLabel, s => ServiceOf(s) is { } key ? [key.ToString()] : []);
@@ -51,6 +61,9 @@ public sealed class EndpointSliceController : IController
             Enqueue
         );
         slices.AddHandler(Seen, (_, now) => Seen(now), Gone);
+        _nodes.AddHandler(_ => WakeApportioned(), OnNode, _ => WakeApportioned());
+        _metrics = new(context.Metrics, "endpoint_slice_controller", () => slices.Store.List().Where(s => ServiceOf(s) is not null));
+        _syncs = context.Metrics.Counter("endpoint_slice_controller_syncs", "Number of syncs.", "result");
     }
 
     public Task RunAsync(CancellationToken cancel) => _loop.RunAsync(_context.Options.ConcurrentServiceEndpointSyncs, cancel);
@@ -59,6 +72,24 @@ public sealed class EndpointSliceController : IController
     {
         foreach (var service in ServiceSelection.Selecting(_services.Store, pod.Metadata.NamespaceProperty, pod.Metadata.Labels))
             _loop.Queue.AddAfter(service, Batch);
+    }
+
+    private void OnNode(V1Node old, V1Node now)
+    {
+        if (old.GetLabel(TopologyHints.ZoneLabel) != now.GetLabel(TopologyHints.ZoneLabel))
+        {
+            foreach (var pod in _podsByNode[now.Metadata.Name])
+                Enqueue(pod);
+        }
+        else if (old.IsReady == now.IsReady)
+            return;
+        WakeApportioned();
+    }
+
+    private void WakeApportioned()
+    {
+        foreach (var service in _apportioned["auto"])
+            _loop.Queue.AddAfter(ObjectKey.Of(service), Batch);
     }
 
     private void Seen(V1EndpointSlice slice)
@@ -84,13 +115,49 @@ public sealed class EndpointSliceController : IController
             return;
         if (_unseen.AnyOf(key))
         {
+            _syncs.WithLabels("stale").Inc();
             _loop.Queue.AddAfter(key, CacheWait);
             return;
         }
         // Read after that question: a slice that arrives in between would be missing here, and be made again.
         var existing = _slicesByService[key.ToString()];
         var desired = DesiredEndpoints.Of(service, ServiceSelection.SelectedBy(_pods.Store, service), _nodes.Store);
-        var plan = SlicePlan.For(desired, existing, _context.Options.MaxEndpointsPerSlice, type => Empty(service, type));
+        AddHints(service, desired, existing);
+        var plan = SlicePlan.For(
+            desired,
+            existing,
+            _context.Options.MaxEndpointsPerSlice,
+            type => Empty(service, type),
+            service.Spec.IpFamilies?.FirstOrDefault() ?? "IPv4"
+        );
+        await WriteAsync(service, plan, cancel);
+        _metrics.Synced(existing, desired.SelectMany(g => g.Endpoints.Values));
+        _syncs.WithLabels("success").Inc();
+    }
+
+    private void AddHints(V1Service service, List<SliceGroup> desired, IReadOnlyList<V1EndpointSlice> existing)
+    {
+        if (!TopologyHints.IsAuto(service))
+        {
+            TopologyHints.Distribute(service.Spec.TrafficDistribution, desired.SelectMany(g => g.Endpoints.Values));
+            return;
+        }
+        foreach (var family in desired.GroupBy(g => g.AddressType))
+        {
+            if (TopologyHints.Apportion(family.SelectMany(g => g.Endpoints.Values), _nodes.Store.List()) is { } problem)
+                _context.Events.Event(service, EventType.Warning, "TopologyAwareHintsDisabled", $"{problem}, addressType: {family.Key}");
+            else if (existing.SelectMany(s => s.Endpoints ?? []).All(e => e.Hints is null))
+                _context.Events.Event(
+                    service,
+                    EventType.Normal,
+                    "TopologyAwareHintsEnabled",
+                    $"Topology Aware Hints has been enabled, addressType: {family.Key}"
+                );
+        }
+    }
+
+    private async Task WriteAsync(V1Service service, SlicePlan plan, CancellationToken cancel)
+    {
         try
         {
             foreach (var slice in plan.Create)
@@ -99,10 +166,24 @@ public sealed class EndpointSliceController : IController
                 _unseen.Wrote(await _client.UpdateAsync(slice, cancel));
             foreach (var slice in plan.Delete)
                 await _client.TryDeleteAsync(slice.Metadata.NamespaceProperty, slice.Metadata.Name, slice.Metadata.Uid, cancel);
+            _metrics.Wrote("create", plan.Create.Count);
+            _metrics.Wrote("update", plan.Update.Count);
+            _metrics.Wrote("delete", plan.Delete.Count);
         }
         catch (HttpOperationException e) when (e.IsNamespaceTerminating)
         {
             // The namespace is going away, and these with it.
+        }
+        catch (Exception e) when (e is HttpOperationException or HttpRequestException)
+        {
+            _syncs.WithLabels("error").Inc();
+            _context.Events.Event(
+                service,
+                EventType.Warning,
+                "FailedToUpdateEndpointSlices",
+                $"Error updating Endpoint Slices for Service {ObjectKey.Of(service)}: {e.ApiMessage}"
+            );
+            throw;
         }
     }
 

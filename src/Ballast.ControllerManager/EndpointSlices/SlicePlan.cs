@@ -13,11 +13,13 @@ internal sealed record SlicePlan(List<V1EndpointSlice> Create, List<V1EndpointSl
     /// <param name="existing">Its slices.</param>
     /// <param name="max">Endpoints a slice.</param>
     /// <param name="make">An empty slice of the service, for an address type; also says what labels an existing one must have.</param>
+    /// <param name="family">The address type of the slice that a service without pods has.</param>
     public static SlicePlan For(
         IReadOnlyList<SliceGroup> desired,
         IReadOnlyList<V1EndpointSlice> existing,
         int max,
-        Func<string, V1EndpointSlice> make
+        Func<string, V1EndpointSlice> make,
+        string family
     )
     {
         var plan = new SlicePlan([], [], []);
@@ -27,7 +29,7 @@ internal sealed record SlicePlan(List<V1EndpointSlice> Create, List<V1EndpointSl
         var wanted = desired.Select(g => g.Key).ToHashSet();
         plan.Delete.AddRange(existing.Where(s => !wanted.Contains(SliceGroup.KeyOf(s.AddressType, s.Ports))));
         if (desired.Count == 0)
-            plan.KeepOneEmpty(make);
+            plan.KeepOneEmpty(make, family);
         return plan;
     }
 
@@ -78,12 +80,12 @@ internal sealed record SlicePlan(List<V1EndpointSlice> Create, List<V1EndpointSl
         };
 
     /// <summary>A service without pods keeps one slice: whoever watches sees that it is known.</summary>
-    private void KeepOneEmpty(Func<string, V1EndpointSlice> make)
+    private void KeepOneEmpty(Func<string, V1EndpointSlice> make, string family)
     {
         var slice = Delete.FirstOrDefault();
         if (slice is null)
         {
-            Create.Add(make("IPv4") with { Ports = [], Endpoints = [] });
+            Create.Add(make(family) with { Ports = [], Endpoints = [] });
             return;
         }
         Delete.Remove(slice);

@@ -44,7 +44,8 @@ public sealed class EndpointsController : IController
             },
             Enqueue
         );
-        _endpoints.AddHandler(deleted: e => _loop.Queue.Add(ObjectKey.Of(e)));
+        // Those that are there at the start may have lost their Service while nobody was leading.
+        _endpoints.AddHandler(added: e => _loop.Queue.Add(ObjectKey.Of(e)), deleted: e => _loop.Queue.Add(ObjectKey.Of(e)));
     }
 
     public Task RunAsync(CancellationToken cancel) => _loop.RunAsync(_context.Options.ConcurrentEndpointSyncs, cancel);

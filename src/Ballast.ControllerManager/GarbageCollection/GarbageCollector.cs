@@ -1,10 +1,12 @@
 using Ballast.Client;
 using Ballast.Client.Controllers;
+using Ballast.Client.Events;
 using Ballast.ComponentBase.Sharing;
 using Ballast.ControllerManager.Discovery;
 using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
+using Prometheus;
 
 namespace Ballast.ControllerManager.GarbageCollection;
 
@@ -17,6 +19,7 @@ public sealed class GarbageCollector : IController
     private static readonly TimeSpan DiscoveryPeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SyncPatience = TimeSpan.FromSeconds(30);
 
+    private readonly Counter _discoveryErrors;
     private readonly ControllerContext _context;
     private readonly ILogger _logger;
     private readonly Graph _graph;
@@ -29,6 +32,10 @@ public sealed class GarbageCollector : IController
     public GarbageCollector(ControllerContext context)
     {
         _context = context;
+        _discoveryErrors = context.Metrics.Counter(
+            "garbagecollector_controller_resources_sync_error_total",
+            "Number of times that discovery failed."
+        );
         _logger = context.Logs.CreateLogger<GarbageCollector>();
         // Whoever may write in one namespace can make work without end; the others' goes on.
         var share = new FairShare<Node>(node => node.Identity.Namespace, Math.Max(1, context.Options.ConcurrentGarbageCollectorSyncs / 2));
@@ -79,6 +86,7 @@ public sealed class GarbageCollector : IController
         }
         catch (Exception e) when (e is HttpOperationException or HttpRequestException)
         {
+            _discoveryErrors.Inc();
             _logger.LogWarning("Garbage collector could not discover resources, going on with those it knows: {Message}", e.ApiMessage);
         }
     }
@@ -137,6 +145,12 @@ public sealed class GarbageCollector : IController
         CancellationToken cancel
     )
     {
+        if (owners.FirstOrDefault(o => IsOutOfReach(o, node.Identity.Namespace)) is { } invalid)
+        {
+            WarnOf(invalid, node.Identity);
+            if (node.Identity.Namespace.Length == 0)
+                return; // the reference does not say where to look, so the owner can never be known to be gone
+        }
         if (await ClassifyAsync(node.Identity.Namespace, owners, cancel) is not var (solid, waiting, dangling))
         {
             WaitForKind(node);
@@ -180,6 +194,28 @@ public sealed class GarbageCollector : IController
         }
         return (solid, waiting, dangling);
     }
+
+    /// <summary>A namespaced owner must be in the namespace of its dependent.</summary>
+    private bool IsOutOfReach(V1OwnerReference owner, string ns) =>
+        ns.Length == 0
+            ? _monitors.ResourceOf(IdentityOf(owner, ns).GroupKind)?.IsNamespaced == true
+            : _graph.NamespaceOf(owner.Uid) is { Length: > 0 } home && home != ns;
+
+    private void WarnOf(V1OwnerReference owner, Identity dependent) =>
+        _context.Events.Event(
+            new V1ObjectReference
+            {
+                ApiVersion = dependent.ApiVersion,
+                Kind = dependent.Kind,
+                NamespaceProperty = dependent.Namespace,
+                Name = dependent.Name,
+                Uid = dependent.Uid,
+            },
+            EventType.Warning,
+            "OwnerRefInvalidNamespace",
+            $"ownerRef [{owner.ApiVersion}/{owner.Kind}, namespace: {dependent.Namespace}, name: {owner.Name}, uid: {owner.Uid}] "
+                + $"does not exist in namespace \"{dependent.Namespace}\""
+        );
 
     private static Identity IdentityOf(V1OwnerReference owner, string ns) => new(owner.ApiVersion, owner.Kind, ns, owner.Name, owner.Uid);
 

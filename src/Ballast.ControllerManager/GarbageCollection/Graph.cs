@@ -72,6 +72,13 @@ internal sealed class Graph(Action<Node> delete, Action<Node> orphan)
         }
     }
 
+    /// <summary>The namespace in which the object was seen; null if it was not.</summary>
+    public string? NamespaceOf(string uid)
+    {
+        lock (_lock)
+            return _nodes.GetValueOrDefault(uid) is { IsVirtual: false } node ? node.Identity.Namespace : null;
+    }
+
     public bool Contains(string uid)
     {
         lock (_lock)

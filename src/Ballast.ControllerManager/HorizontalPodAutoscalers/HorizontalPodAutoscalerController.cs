@@ -14,6 +14,7 @@ namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
 /// <summary>Gives workloads as many replicas as their metrics ask for.</summary>
 public sealed class HorizontalPodAutoscalerController : ObjectController<V2HorizontalPodAutoscaler>
 {
+    private readonly AutoscalerMetrics _monitor;
     private readonly KindLookup _kinds;
     private readonly MetricReader _metrics;
     private readonly Store<V1Pod> _pods;
@@ -24,6 +25,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         : base(context, "horizontalpodautoscaler", context.Options.Autoscaling.ConcurrentSyncs)
     {
         _kinds = new KindLookup(context.Client);
+        _monitor = new AutoscalerMetrics(context.Metrics, Items, context.Time);
         _metrics = new MetricReader(new MetricsApi(context.Client, _kinds), context.Options.Autoscaling);
         _pods = context.Informers.For<V1Pod>().Store;
     }
@@ -41,10 +43,20 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
     private protected override async Task SyncAsync(V2HorizontalPodAutoscaler scaler, CancellationToken cancel)
     {
         var report = new StatusReport(scaler, Context.Now);
+        var started = Context.Time.GetTimestamp();
         var status = await ScaleAsync(scaler, report, cancel);
+        _monitor.Synced(status, started);
         Queue.AddAfter(ObjectKey.Of(scaler), Context.Options.Autoscaling.SyncPeriod);
-        if (!Json.Same(scaler.Status, status))
-            await Client.ReportAsync(scaler with { Status = status }, cancel);
+        try
+        {
+            if (!Json.Same(scaler.Status, status))
+                await Client.ReportAsync(scaler with { Status = status }, cancel);
+        }
+        catch (HttpOperationException e) when (!e.IsConflict)
+        {
+            Tell(scaler, EventType.Warning, "FailedUpdateStatus", e.Words);
+            throw;
+        }
     }
 
     private async Task<V2HorizontalPodAutoscalerStatus> ScaleAsync(
@@ -146,14 +158,17 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         (string Reason, string Message)? problem = null;
         foreach (var metric in scaler.Spec.Metrics ?? [])
         {
+            var started = Context.Time.GetTimestamp();
             try
             {
                 var reading = await _metrics.ReadAsync(scaler, metric, scale, pods, Context.Now, cancel);
+                _monitor.Read(metric.Type, reading.Replicas - (scale.Spec?.Replicas ?? 0), started);
                 statuses.Add(reading.Status);
                 highest = highest is null || reading.Replicas > highest.Replicas ? reading : highest;
             }
             catch (MetricException e)
             {
+                _monitor.Read(metric.Type, null, started);
                 statuses.Add(new() { Type = metric.Type });
                 problem ??= ($"FailedGet{metric.Type}Metric", e.Message);
                 Tell(scaler, EventType.Warning, $"FailedGet{metric.Type}Metric", e.Message);

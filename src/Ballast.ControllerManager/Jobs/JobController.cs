@@ -11,11 +11,12 @@ namespace Ballast.ControllerManager.Jobs;
 /// <summary>Runs each Job's pods until enough have succeeded, or too many have failed.</summary>
 public sealed class JobController : ObjectController<V1Job>
 {
-    private const string Name = "kubernetes.io/job-controller";
+    internal const string Name = "kubernetes.io/job-controller";
 
     /// <summary>Deadlines may be centuries away.</summary>
     private const double LongestWaitSeconds = 24 * 60 * 60;
 
+    private readonly JobMetrics _metrics;
     private readonly ResourceClient<V1Pod> _podClient;
     private readonly ControllerExpectations _expectations;
     private readonly OwnedPods<V1Job> _pods;
@@ -31,6 +32,8 @@ public sealed class JobController : ObjectController<V1Job>
         _control = new PodControl(context, _expectations);
         _pods = new OwnedPods<V1Job>(context, job => LabelSelector.From(job.Spec.Selector), Queue, TrackingFinalizer.Name);
         _abandoned = new AbandonedPods(context);
+        _metrics = new JobMetrics(context.Metrics);
+        _metrics.Watch(context.Informers.For<V1Job>(), context.Informers.For<V1Pod>());
         _replaced = new ReplacedVersions<V1Job>(context.Informers.For<V1Job>(), Queue);
     }
 
@@ -52,30 +55,52 @@ public sealed class JobController : ObjectController<V1Job>
             await ReleaseAsync([.. _pods[job].Where(p => p.IsTracked)], cancel); // nothing is counted any more
             return;
         }
+        var started = Context.Time.GetTimestamp();
+        string? action = null;
+        try
+        {
+            action = await ManageAsync(job, cancel);
+        }
+        finally
+        {
+            _metrics.Synced(job, action ?? "reconciling", succeeded: action is not null, Context.Time.GetElapsedTime(started));
+        }
+    }
+
+    /// <returns>What it did, as the metrics call it.</returns>
+    private async Task<string> ManageAsync(V1Job job, CancellationToken cancel)
+    {
         if (!await _expectations.AreSatisfiedAsync(job, cancel) || _replaced.Contains(job))
-            return; // what the cache does not show yet brings the next sync
+            return "reconciling"; // what the cache does not show yet brings the next sync
         // An orphan that has ended may have been counted before.
         var pods = await _pods.ClaimAsync(job, p => p.IsActive || p.Metadata.IsControlledBy(job), cancel);
         var tally = new Tally(job, pods);
         var outcome = Outcome.Of(tally, Context.Now);
-        var (created, failure) = outcome is null ? await GoOnAsync(tally, cancel) : (0, await EndAsync(tally, cancel));
-        var accounts = Accounts.Of(tally, outcome, created, Context.Now);
+        var step = outcome is null ? Step.Next(tally, Context.Now) : null;
+        var failure = step is null ? await EndAsync(tally, cancel) : await GoOnAsync(tally, step, cancel);
+        var accounts = Accounts.Of(tally, outcome, failure is null ? step?.Create.Count ?? 0 : 0, Context.Now);
         await ReportAsync(job, accounts.Status, cancel);
         await ReleaseAsync(accounts.Counted, cancel);
+
         WakeAtDeadline(job, accounts.Status);
         if (failure is not null)
             throw failure.Cause;
+        return step switch
+        {
+            { Create.Count: > 0 } => "pods_created",
+            { Surplus.Count: > 0 } => "pods_deleted",
+            _ => "tracking",
+        };
     }
 
-    /// <returns>How many pods it created, and what kept it from more.</returns>
-    private async Task<(int Created, PodFailure? Failure)> GoOnAsync(Tally tally, CancellationToken cancel)
+    private async Task<PodFailure?> GoOnAsync(Tally tally, Step step, CancellationToken cancel)
     {
-        var step = Step.Next(tally, Context.Now);
         if (step.Wait > TimeSpan.Zero)
             Queue.AddAfter(ObjectKey.Of(tally.Job), step.Wait);
         await ReleaseAsync(step.Surplus, cancel); // before their deletion, which would count as a failure
         var failure = await _control.ApplyAsync(tally.Job, step.Create, step.Surplus, cancel);
-        return (failure is null ? step.Create.Count : 0, failure);
+        _metrics.Created(tally, step.Create.Count, succeeded: failure is null);
+        return failure;
     }
 
     private Task<PodFailure?> EndAsync(Tally tally, CancellationToken cancel) =>
@@ -87,6 +112,7 @@ public sealed class JobController : ObjectController<V1Job>
             return;
         // The resourceVersion has this fail where the cache is behind: nothing is counted on what is no longer so.
         _replaced.Replaced(job, await Client.UpdateStatusAsync(job with { Status = status }, cancel));
+        _metrics.Reported(job, job with { Status = status });
         foreach (var condition in (status.Conditions ?? []).Except(job.Status?.Conditions ?? []))
             Announce(job, status, condition);
     }

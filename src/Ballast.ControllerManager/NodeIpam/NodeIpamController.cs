@@ -2,13 +2,17 @@ using System.Net;
 using System.Net.Sockets;
 using Ballast.Client;
 using Ballast.Client.Events;
+using k8s.Autorest;
 using k8s.Models;
+using Prometheus;
 
 namespace Ballast.ControllerManager.NodeIpam;
 
 /// <summary>Gives every node a range of its own for its pods, of each family that the cluster has.</summary>
 public sealed class NodeIpamController : ObjectController<V1Node>
 {
+    private readonly Counter _allocations;
+    private readonly Counter _releases;
     private readonly List<RangePool> _pools;
     private readonly Dictionary<ObjectKey, List<IPNetwork>> _given = []; // the one worker's
 
@@ -24,6 +28,17 @@ public sealed class NodeIpamController : ObjectController<V1Node>
         ];
         foreach (var reserved in ranges.Reserved)
             _pools.ForEach(p => p.Occupy(reserved));
+        const string Prefix = "node_ipam_controller_";
+        var metrics = context.Metrics;
+        _allocations = metrics.Counter(Prefix + "cidrset_cidrs_allocations_total", "Number of ranges given to nodes.", "clusterCIDR");
+        _releases = metrics.Counter(Prefix + "cidrset_cidrs_releases_total", "Number of ranges given back.", "clusterCIDR");
+        metrics.Gauge(Prefix + "cidrset_usage_cidrs", "Share of the ranges that is taken.", ["clusterCIDR"], () =>
+            _pools.Select(p => new Sample((double)p.Used / p.Count, $"{p.Range}"))
+        );
+        // The misspelling is upstream's.
+        metrics.Gauge(Prefix + "cirdset_max_cidrs", "Number of ranges.", ["clusterCIDR"], () =>
+            _pools.Select(p => new Sample(p.Count, $"{p.Range}"))
+        );
     }
 
     /// <remarks>What nodes have is known before the first gets any.</remarks>
@@ -42,6 +57,7 @@ public sealed class NodeIpamController : ObjectController<V1Node>
             return;
         foreach (var range in ranges)
             _pools.ForEach(p => p.Release(range));
+        Count(_releases, ranges);
     }
 
     private protected override async Task SyncAsync(V1Node node, CancellationToken cancel)
@@ -55,12 +71,27 @@ public sealed class NodeIpamController : ObjectController<V1Node>
         if (!_given.TryGetValue(key, out var ranges))
             _given[key] = ranges = Take(node);
         var podCIDRs = ranges.ConvertAll(r => r.ToString());
-        await Client.MergePatchAsync(
-            null,
-            key.Name,
-            new { metadata = new { uid = node.Metadata.Uid }, spec = new { podCIDR = podCIDRs[0], podCIDRs } },
-            cancel
-        );
+        try
+        {
+            await Client.MergePatchAsync(
+                null,
+                key.Name,
+                new { metadata = new { uid = node.Metadata.Uid }, spec = new { podCIDR = podCIDRs[0], podCIDRs } },
+                cancel
+            );
+            Count(_allocations, ranges);
+        }
+        catch (HttpOperationException e) when (!e.IsNotFound)
+        {
+            Context.Events.Event(node, EventType.Normal, "CIDRAssignmentFailed", $"Node {key.Name} status is now: CIDRAssignmentFailed");
+            throw;
+        }
+    }
+
+    private void Count(Counter counter, List<IPNetwork> ranges)
+    {
+        foreach (var pool in _pools.Where(p => ranges.Exists(r => p.Range.Contains(r.BaseAddress))))
+            counter.WithLabels($"{pool.Range}").Inc();
     }
 
     private List<IPNetwork> Take(V1Node node)

@@ -23,7 +23,12 @@ internal sealed class RangePool
             throw new ArgumentException($"{range} cannot be divided into parts of /{partPrefix}");
     }
 
-    private long Count => 1L << (_partPrefix - _range.PrefixLength);
+    /// <summary>How many parts are taken. Any thread may read it.</summary>
+    public int Used => _taken.Count;
+
+    public IPNetwork Range => _range;
+
+    public long Count => 1L << (_partPrefix - _range.PrefixLength);
 
     /// <summary>A part that nobody has; null where there is none. What was given back comes last: somebody may still know it.</summary>
     public IPNetwork? Take()

@@ -6,6 +6,7 @@ using Ballast.ControllerManager.Pods;
 using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
+using Prometheus;
 
 namespace Ballast.ControllerManager.Nodes;
 
@@ -17,6 +18,7 @@ public sealed class NodeLifecycleController : IController
 {
     private static readonly string[] HeartbeatConditions = ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"];
 
+    private readonly NodeMetrics _metrics;
     private readonly ControllerContext _context;
     private readonly ResourceClient<V1Node> _client;
     private readonly ResourceClient<V1Pod> _podClient;
@@ -41,6 +43,7 @@ public sealed class NodeLifecycleController : IController
         _health = new NodeHealth(context.Time, context.Options.NodeMonitorGracePeriod / 2);
         _zones = new ZoneEvictions(context.Options, context.Time);
         _taints = new TaintWriter(_client);
+        _metrics = new NodeMetrics(context.Metrics, _nodes.Store);
         _logger = context.Logs.CreateLogger<NodeLifecycleController>();
         _changed = context.Loop<string>("node_lifecycle_controller", TaintChangedAsync);
         _nodes.AddHandler(n => _changed.Queue.Add(n.Metadata.Name), (_, n) => _changed.Queue.Add(n.Metadata.Name));
@@ -67,6 +70,7 @@ public sealed class NodeLifecycleController : IController
 
     private async Task MonitorAsync(CancellationToken cancel)
     {
+        using var timed = _metrics.Rounds.NewTimer();
         var nodes = _nodes.Store.List();
         NoteComingAndGoing(nodes);
         _health.Listen();
@@ -106,6 +110,7 @@ public sealed class NodeLifecycleController : IController
 
     private async Task<V1Node> JudgeAsync(V1Node node, CancellationToken cancel)
     {
+        using var timed = _metrics.Judgements.NewTimer();
         _health.Observe(node, _leases.Store.Get("kube-node-lease", node.Metadata.Name));
         var hasReported = node.Condition("Ready") is not null;
         var grace = hasReported ? _context.Options.NodeMonitorGracePeriod : _context.Options.NodeStartupGracePeriod;
@@ -234,8 +239,12 @@ public sealed class NodeLifecycleController : IController
         };
         if (key is null || _zones.IsNoneReady)
             return null;
-        var has = node.NoExecuteTaints.Any(t => t.Key is Taints.NotReady or Taints.Unreachable);
-        return has || _zones.TryTake(node) ? key : null;
+        if (node.NoExecuteTaints.Any(t => t.Key is Taints.NotReady or Taints.Unreachable))
+            return key;
+        if (!_zones.TryTake(node))
+            return null;
+        _metrics.Evictions.WithLabels(ZoneEvictions.ZoneOf(node)).Inc();
+        return key;
     }
 
     private async Task MarkPodsNotReadyAsync(V1Node node, CancellationToken cancel)

@@ -37,7 +37,7 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
     /// that are cut off together are lost together.</param>
     public void Observe(IReadOnlyList<V1Node> nodes, Func<V1Node, bool> isHeard)
     {
-        var workers = nodes.Where(n => !n.IsReserved).ToList();
+        var workers = nodes.Where(n => !n.IsReserved && n.GetLabel("node.kubernetes.io/exclude-disruption") is null).ToList();
         var counted = workers.Count > 0 ? workers : nodes;
         IsNoneReady = !counted.Any(n => n.IsReady);
         _zones = counted
@@ -76,8 +76,9 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
         : notReady > 2 && (double)notReady / (ready + notReady) >= options.UnhealthyZoneThreshold ? ZoneState.PartialDisruption
         : ZoneState.Normal;
 
-    private static string ZoneOf(V1Node node) =>
-        $"{Label(node, "topology.kubernetes.io/region")}:{Label(node, "topology.kubernetes.io/zone")}";
+    /// <summary><c>REGION:ZONE</c>; empty for a node that has neither.</summary>
+    public static string ZoneOf(V1Node node) =>
+        $"{Label(node, "topology.kubernetes.io/region")}:{Label(node, "topology.kubernetes.io/zone")}" is var zone and not ":" ? zone : "";
 
     private static string Label(V1Node node, string key) =>
         node.Metadata.Labels is { } labels && labels.TryGetValue(key, out var value) ? value : "";

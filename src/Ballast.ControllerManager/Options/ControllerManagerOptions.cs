@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.CertificateSigning;
 using Ballast.ControllerManager.HorizontalPodAutoscalers;
 using Ballast.ControllerManager.NodeIpam;
@@ -62,6 +63,15 @@ public sealed record ControllerManagerOptions
     public double UnhealthyZoneThreshold { get; init; } = 0.55;
 
     public int TerminatedPodGcThreshold { get; init; } = 12500;
+
+    public int ConcurrentTtlAfterFinishedSyncs { get; init; } = 5;
+
+    /// <summary>A lost node keeps its volumes until it is tainted as out of service.</summary>
+    public bool DisableForceDetachOnTimeout { get; init; }
+
+    public bool EnableDynamicProvisioning { get; init; } = true;
+
+    public FeatureGates Gates { get; init; } = new();
 
     public bool EnableGarbageCollector { get; init; } = true;
 

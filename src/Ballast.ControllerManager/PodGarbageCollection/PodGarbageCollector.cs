@@ -18,13 +18,8 @@ public sealed class PodGarbageCollector : IController
     /// <summary>How long a node must have been missing: it may only be on its way back.</summary>
     private static readonly TimeSpan Quarantine = TimeSpan.FromSeconds(40);
 
-    private static readonly Counter Deleted = Metrics.CreateCounter(
-        "pod_gc_collector_force_delete_pods_total",
-        "Number of pods that are being forcefully deleted since the Pod GC Controller started.",
-        "namespace",
-        "reason"
-    );
-
+    private readonly Counter _deleted;
+    private readonly Counter _errors;
     private readonly ControllerContext _context;
     private readonly ResourceClient<V1Pod> _client;
     private readonly ResourceClient<V1Node> _nodeClient;
@@ -36,6 +31,18 @@ public sealed class PodGarbageCollector : IController
     public PodGarbageCollector(ControllerContext context)
     {
         _context = context;
+        _deleted = context.Metrics.Counter(
+            "pod_gc_collector_force_delete_pods_total",
+            "Number of pods deleted by force.",
+            "namespace",
+            "reason"
+        );
+        _errors = context.Metrics.Counter(
+            "pod_gc_collector_force_delete_pod_errors_total",
+            "Number of forced deletions that failed.",
+            "namespace",
+            "reason"
+        );
         _client = context.Client.Resources<V1Pod>();
         _nodeClient = context.Client.Resources<V1Node>();
         _pods = context.Informers.For<V1Pod>();
@@ -71,7 +78,8 @@ public sealed class PodGarbageCollector : IController
         var ended = pods.Where(p => p.IsTerminal).ToList();
         foreach (
             var pod in ended
-                .OrderBy(p => p.Metadata.CreationTimestamp)
+                .OrderByDescending(p => p.Status.Reason == "Evicted")
+                .ThenBy(p => p.Metadata.CreationTimestamp)
                 .ThenBy(p => p.Metadata.Name, StringComparer.Ordinal)
                 .Take(ended.Count - threshold)
         )
@@ -134,7 +142,7 @@ public sealed class PodGarbageCollector : IController
 
     /// <param name="pod">The pod.</param>
     /// <param name="reason">The metric's label.</param>
-    /// <param name="disruption">Where given, the pod is first marked as failed and disrupted, so that its owner counts it so.</param>
+    /// <param name="disruption">Where given, the pod is marked as disrupted, not only as failed.</param>
     /// <param name="cancel">Gives up.</param>
     private async Task DeleteAsync(V1Pod pod, string reason, string? disruption, CancellationToken cancel)
     {
@@ -142,7 +150,7 @@ public sealed class PodGarbageCollector : IController
         _logger.LogInformation("PodGC is force deleting Pod {Pod}: {Reason}", ObjectKey.Of(pod), reason);
         try
         {
-            if (disruption is not null && !pod.IsTerminal)
+            if (!pod.IsTerminal)
                 await MarkAsync(pod, disruption, cancel);
             await _client.DeleteAsync(
                 metadata.NamespaceProperty,
@@ -154,7 +162,7 @@ public sealed class PodGarbageCollector : IController
                 },
                 cancel
             );
-            Deleted.WithLabels(metadata.NamespaceProperty, reason).Inc();
+            _deleted.WithLabels(metadata.NamespaceProperty, reason).Inc();
         }
         catch (HttpOperationException e) when (e.IsNotFound || e.IsConflict)
         {
@@ -162,6 +170,7 @@ public sealed class PodGarbageCollector : IController
         }
         catch (Exception e) when (!cancel.IsCancellationRequested)
         {
+            _errors.WithLabels(metadata.NamespaceProperty, reason).Inc();
             _logger.LogWarning(
                 "PodGC could not delete Pod {Pod}, trying again in {Period}: {Message}",
                 ObjectKey.Of(pod),
@@ -171,7 +180,7 @@ public sealed class PodGarbageCollector : IController
         }
     }
 
-    private Task MarkAsync(V1Pod pod, string message, CancellationToken cancel)
+    private Task MarkAsync(V1Pod pod, string? message, CancellationToken cancel)
     {
         var condition = new V1PodCondition
         {
@@ -181,7 +190,9 @@ public sealed class PodGarbageCollector : IController
             Message = message,
             LastTransitionTime = _context.Now,
         };
-        var conditions = (pod.Status?.Conditions ?? []).Where(c => c.Type != condition.Type).Append(condition).ToArray();
+        var conditions = message is null
+            ? null
+            : (pod.Status?.Conditions ?? []).Where(c => c.Type != condition.Type).Append(condition).ToArray();
         return _client.MergePatchAsync(
             pod.Metadata.NamespaceProperty,
             pod.Metadata.Name,

@@ -6,6 +6,7 @@ using Ballast.ControllerManager.Ownership;
 using Ballast.ControllerManager.Pods;
 using k8s;
 using k8s.Models;
+using Prometheus;
 
 namespace Ballast.ControllerManager.ReplicaSets;
 
@@ -15,6 +16,7 @@ namespace Ballast.ControllerManager.ReplicaSets;
 public abstract class ReplicaController<T> : ObjectController<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
+    private readonly Histogram _ageRatios;
     private readonly IIndex<T> _itemsByController;
     private readonly ControllerExpectations _expectations;
     private readonly OwnedPods<T> _pods;
@@ -26,6 +28,11 @@ public abstract class ReplicaController<T> : ObjectController<T>
         _itemsByController = Items.AddIndex("controllerUid", s => s.Metadata.ControllerReference is { } owner ? [owner.Uid] : []);
         _expectations = new ControllerExpectations(context.Client, context.Informers.For<V1Pod>());
         _control = new PodControl(context, _expectations);
+        _ageRatios = context.Metrics.Histogram(
+            "replicaset_controller_sorting_deletion_age_ratio",
+            "Age of the ready pods that are scaled away, relative to the youngest.",
+            (0.25, 6)
+        );
         _pods = new OwnedPods<T>(context, item => LabelSelector.From(AsReplicaSet(item).Spec.Selector), Queue);
     }
 
@@ -58,7 +65,18 @@ public abstract class ReplicaController<T> : ObjectController<T>
         var count = Math.Min(Math.Abs(missing), PodControl.Burst);
         V1Pod[] create = missing <= 0 ? [] : [.. Enumerable.Repeat(PodFactory.FromTemplate(set.Spec.Template, set), count)];
         V1Pod[] delete = missing >= 0 ? [] : [.. DeletionRanking.FirstToGo(active, SiblingPods(item), Context.Now).Take(count)];
+        if (delete.Length > 0)
+            ObserveAges(delete, active);
         return _control.ApplyAsync(set, create, delete, cancel);
+    }
+
+    private void ObserveAges(V1Pod[] deleted, List<V1Pod> all)
+    {
+        var youngest = all.Where(p => p.IsReady).Select(AgeOf).DefaultIfEmpty(1).Min();
+        foreach (var pod in deleted.Where(p => p.IsReady))
+            _ageRatios.Observe(AgeOf(pod) / youngest);
+
+        double AgeOf(V1Pod pod) => Math.Max(1, (Context.Now - pod.Metadata.CreationTimestamp)?.TotalSeconds ?? 0);
     }
 
     private IEnumerable<V1Pod> SiblingPods(T item)

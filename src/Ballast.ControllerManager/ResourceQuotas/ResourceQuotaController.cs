@@ -23,6 +23,7 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
     private readonly Store<V1Pod> _pods;
     private readonly Store<V1Service> _services;
     private readonly Store<V1PersistentVolumeClaim> _claims;
+    private readonly Store<Resourcev1ResourceClaim> _devices;
     private readonly ObjectCounts _others;
 
     public ResourceQuotaController(ControllerContext context)
@@ -31,6 +32,7 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
         _pods = WakeOn<V1Pod>(QuotasBeside, Differs, Batch).Store;
         _services = WakeOn<V1Service>(QuotasBeside, null, Batch).Store;
         _claims = WakeOn<V1PersistentVolumeClaim>(QuotasBeside, null, Batch).Store;
+        _devices = WakeOn<Resourcev1ResourceClaim>(QuotasBeside, (_, _) => false, Batch).Store;
         _ = WakeOn<V1ResourceQuota>(q => [ObjectKey.Of(q)], (old, now) => !Json.Same(old.Status?.Used, now.Status?.Used), WriteTime);
         _others = new ObjectCounts(context, ns =>
         {
@@ -108,7 +110,11 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
             Sum(used, names.Where(ClaimUsage.Tracks), _claims.InNamespace(ns).Where(scopes.Has).Select(ClaimUsage.Of));
         if (names.Any(ServiceUsage.Tracks))
             Sum(used, names.Where(ServiceUsage.Tracks), (scopes.IsEmpty ? _services.InNamespace(ns) : []).Select(ServiceUsage.Of));
-        foreach (var name in names.Except(names.Where(n => PodUsage.Tracks(n) || ClaimUsage.Tracks(n) || ServiceUsage.Tracks(n))))
+        if (names.Any(DeviceUsage.Tracks))
+            Sum(used, names.Where(DeviceUsage.Tracks), (scopes.IsEmpty ? _devices.InNamespace(ns) : []).Select(DeviceUsage.Of));
+        foreach (
+            var name in names.Where(n => !(PodUsage.Tracks(n) || ClaimUsage.Tracks(n) || ServiceUsage.Tracks(n) || DeviceUsage.Tracks(n)))
+        )
         {
             if (ObjectCount.ResourceOf(name) is { } resource && await _others.CountAsync(resource, ns, cancel) is { } count)
                 used[name] = Quantity.Of(scopes.IsEmpty ? count : 0);

@@ -31,7 +31,7 @@ public sealed class RootCertificatePublisher : IController
         _maps = context.Client.Resources<V1ConfigMap>();
         _namespaces = context.Informers.For<V1Namespace>();
         _known = context.Informers.For<V1ConfigMap>(new ListScope(FieldSelector: $"metadata.name={MapName}"));
-        _loop = context.Loop<string>("root_ca_cert_publisher", SyncAsync);
+        _loop = context.Loop("root_ca_cert_publisher", PublisherMetrics.Around(SyncAsync, "root_ca_cert_publisher", context));
         _namespaces.AddHandler(n => _loop.Queue.Add(n.Metadata.Name), (_, n) => _loop.Queue.Add(n.Metadata.Name));
         _known.AddHandler(
             null,

@@ -27,7 +27,21 @@ public sealed class StatefulSetController : ObjectController<V1StatefulSet>
         _pods = new OwnedPods<V1StatefulSet>(context, set => LabelSelector.From(set.Spec.Selector), Queue);
         _claims = new VolumeClaims(context, Queue);
         _history = new RevisionHistory<V1StatefulSet>(context, "controller.kubernetes.io/hash", Queue);
+        Measure("unavailable_replicas", "Number of pods that are missing or unavailable.", set =>
+            Math.Max(0, (set.Spec.Replicas ?? 1) - (set.Status?.AvailableReplicas ?? 0))
+        );
+        Measure("max_unavailable", "Number of pods that a rollout may take down at once.", set =>
+            Math.Max(1, PodShare.Of(set.Spec.UpdateStrategy?.RollingUpdate?.MaxUnavailable ?? 1, set.Spec.Replicas ?? 1, roundUp: false))
+        );
     }
+
+    private void Measure(string name, string help, Func<V1StatefulSet, int> read) =>
+        Context.Metrics.Gauge(
+            "statefulset_controller_statefulset_" + name,
+            help,
+            ["statefulset_namespace", "statefulset_name", "pod_management_policy"],
+            () => Items.List().Select(set => new Sample(read(set), set.Namespace(), set.Name(), set.Spec.PodManagementPolicy ?? ""))
+        );
 
     private protected override void Forget(ObjectKey key) => _expectations.Forget(key);
 

@@ -14,6 +14,7 @@ public sealed class TaintEvictionController : IController
 {
     private const int Workers = 8;
 
+    private readonly EvictionMetrics _metrics;
     private readonly ControllerContext _context;
     private readonly ResourceClient<V1Pod> _client;
     private readonly Informer<V1Pod> _pods;
@@ -27,6 +28,7 @@ public sealed class TaintEvictionController : IController
     public TaintEvictionController(ControllerContext context)
     {
         _context = context;
+        _metrics = new(context.Metrics, "taint_eviction_controller");
         _client = context.Client.Resources<V1Pod>();
         _pods = context.Informers.For<V1Pod>();
         _nodes = context.Informers.For<V1Node>();
@@ -80,19 +82,15 @@ public sealed class TaintEvictionController : IController
             _loop.Queue.AddAfter(key, remaining);
             return;
         }
-        await EvictAsync(pod, cancel);
+        await EvictAsync(pod, _context.Now + remaining, cancel);
     }
 
-    private async Task EvictAsync(V1Pod pod, CancellationToken cancel)
+    private async Task EvictAsync(V1Pod pod, DateTime due, CancellationToken cancel)
     {
         Tell(pod, $"Marking for deletion Pod {ObjectKey.Of(pod)}");
-        await _client.TryDisruptAsync(
-            pod,
-            "DeletionByTaintManager",
-            "Taint manager: deleting due to NoExecute taint",
-            _context.Now,
-            cancel
-        );
+        const string Message = "Taint manager: deleting due to NoExecute taint";
+        if (await _client.TryDisruptAsync(pod, "DeletionByTaintManager", Message, _context.Now, cancel))
+            _metrics.Deleted(_context.Now - due);
         _since.TryRemove(pod.Metadata.Uid, out _);
     }
 

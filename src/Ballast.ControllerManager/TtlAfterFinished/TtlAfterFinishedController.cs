@@ -3,14 +3,14 @@ using Ballast.Client.Controllers;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Jobs;
 using k8s.Models;
+using Prometheus;
 
 namespace Ballast.ControllerManager.TtlAfterFinished;
 
 /// <summary>Deletes Jobs, and their pods with them, <c>ttlSecondsAfterFinished</c> after they finished.</summary>
 public sealed class TtlAfterFinishedController : IController
 {
-    private const int Workers = 5;
-
+    private readonly Histogram _delays;
     private readonly ControllerContext _context;
     private readonly ResourceClient<V1Job> _client;
     private readonly Informer<V1Job> _jobs;
@@ -19,13 +19,18 @@ public sealed class TtlAfterFinishedController : IController
     public TtlAfterFinishedController(ControllerContext context)
     {
         _context = context;
+        _delays = context.Metrics.Histogram(
+            "ttl_after_finished_controller_job_deletion_duration_seconds",
+            "Time from when a Job expired to its deletion.",
+            (0.1, 14)
+        );
         _client = context.Client.Resources<V1Job>();
         _jobs = context.Informers.For<V1Job>();
         _loop = context.Loop<ObjectKey>("ttl_jobs_to_delete", SyncAsync);
         _jobs.AddHandler(Enqueue, (_, now) => Enqueue(now));
     }
 
-    public Task RunAsync(CancellationToken cancel) => _loop.RunAsync(Workers, cancel);
+    public Task RunAsync(CancellationToken cancel) => _loop.RunAsync(_context.Options.ConcurrentTtlAfterFinishedSyncs, cancel);
 
     private void Enqueue(V1Job job)
     {
@@ -43,8 +48,12 @@ public sealed class TtlAfterFinishedController : IController
             return;
         }
         // The cache may be behind: somebody may have given it more time.
-        if (await _client.FindAsync(key.Namespace, key.Name, cancel) is { } fresh && Due(fresh) <= _context.Now)
-            await _client.TryDeleteAsync(key.Namespace, key.Name, fresh.Metadata.Uid, cancel, PropagationPolicy.Foreground);
+        if (
+            await _client.FindAsync(key.Namespace, key.Name, cancel) is { } fresh
+            && Due(fresh) <= _context.Now
+            && await _client.TryDeleteAsync(key.Namespace, key.Name, fresh.Metadata.Uid, cancel, PropagationPolicy.Foreground)
+        )
+            _delays.Observe((_context.Now - due).TotalSeconds);
     }
 
     /// <summary>When the job is to go; null where it has no limit, is not finished or is going already.</summary>

@@ -98,6 +98,8 @@ internal sealed class ClaimBinder : ObjectController<V1PersistentVolumeClaim>
     /// <summary>Hands the claim over to whoever makes volumes of its class.</summary>
     private async Task ProvisionAsync(V1PersistentVolumeClaim claim, string className, CancellationToken cancel)
     {
+        if (!Context.Options.EnableDynamicProvisioning)
+            return;
         if (_classes.Get("", className) is not { } storageClass)
         {
             Tell(claim, EventType.Warning, ("ProvisioningFailed", $"storageclass.storage.k8s.io \"{className}\" not found"));

@@ -14,6 +14,7 @@ public sealed class VolumeBinder : IController
 
     public VolumeBinder(ControllerContext context)
     {
+        VolumeMetrics.Register(context);
         var bindings = new Bindings(context);
         _claims = new ClaimBinder(context, bindings);
         _volumes = new VolumeReleaser(context, bindings);

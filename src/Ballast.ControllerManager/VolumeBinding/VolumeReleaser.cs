@@ -1,6 +1,8 @@
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.ControllerManager.Pods;
+using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.VolumeBinding;
@@ -8,7 +10,11 @@ namespace Ballast.ControllerManager.VolumeBinding;
 /// <summary>Says of each volume whether it is free, bound or released, and has released ones reclaimed.</summary>
 internal sealed class VolumeReleaser : ObjectController<V1PersistentVolume>
 {
+    private static readonly TimeSpan RecyclePeriod = TimeSpan.FromSeconds(5);
+
     private readonly Bindings _bindings;
+    private readonly Recycler _recycler;
+    private readonly IIndex<V1Pod> _podsByClaim;
     private readonly ResourceClient<V1PersistentVolumeClaim> _claimClient;
     private readonly IIndex<V1PersistentVolume> _byClaim;
 
@@ -16,6 +22,8 @@ internal sealed class VolumeReleaser : ObjectController<V1PersistentVolume>
         : base(context, "volumes", workers: 1)
     {
         _bindings = bindings;
+        _recycler = new(context.Client);
+        _podsByClaim = context.Informers.For<V1Pod>().ByClaim;
         _claimClient = context.Client.Resources<V1PersistentVolumeClaim>();
         _byClaim = context.Informers.For<V1PersistentVolume>().ByClaimRef;
         WakeOn<V1PersistentVolumeClaim>(claim => _byClaim[ObjectKey.Of(claim).ToString()].Select(v => ObjectKey.Of(v)));
@@ -25,13 +33,13 @@ internal sealed class VolumeReleaser : ObjectController<V1PersistentVolume>
     {
         volume = _bindings.Volumes[ObjectKey.Of(volume)] ?? volume;
         if (volume.Spec.ClaimRef is not { Uid.Length: > 0 } owner)
-            await _bindings.SetPhaseAsync(volume, "Available", "", cancel);
+            await KeepAsync(volume, "Available", cancel);
         else if (await FindAsync(owner, cancel) is not { } claim)
             await ReleaseAsync(volume, cancel);
         else if (string.IsNullOrEmpty(claim.Spec.VolumeName))
             TellMismatch(volume, claim); // else the claim's sync completes the binding
         else if (claim.Spec.VolumeName == volume.Metadata.Name)
-            await _bindings.SetPhaseAsync(volume, "Bound", "", cancel);
+            await KeepAsync(volume, "Bound", cancel);
         else if (
             volume.Metadata.Annotation(StorageAnnotations.ProvisionedBy) is not null
             && volume.Spec.PersistentVolumeReclaimPolicy == "Delete"
@@ -48,6 +56,12 @@ internal sealed class VolumeReleaser : ObjectController<V1PersistentVolume>
         if (known?.Metadata.Uid != owner.Uid)
             known = await _claimClient.FindAsync(owner.NamespaceProperty, owner.Name, cancel);
         return known?.Metadata.Uid == owner.Uid ? known : null;
+    }
+
+    private async Task KeepAsync(V1PersistentVolume volume, string phase, CancellationToken cancel)
+    {
+        await _recycler.DismissAsync(volume, cancel);
+        await _bindings.SetPhaseAsync(volume, phase, "", cancel);
     }
 
     private async Task ReleaseAsync(V1PersistentVolume volume, CancellationToken cancel)
@@ -69,12 +83,44 @@ internal sealed class VolumeReleaser : ObjectController<V1PersistentVolume>
                     cancel
                 );
                 break;
+            case "Recycle" when Recycler.Handles(volume):
+                await RecycleAsync(volume, cancel);
+                break;
             case "Recycle":
                 await FailAsync(volume, "VolumeFailedRecycle", "No recycler plugin found for the volume!", cancel);
                 break;
             default:
                 await FailAsync(volume, "VolumeUnknownReclaimPolicy", "Volume has unrecognized PersistentVolumeReclaimPolicy", cancel);
                 break;
+        }
+    }
+
+    private async Task RecycleAsync(V1PersistentVolume volume, CancellationToken cancel)
+    {
+        Queue.AddAfter(ObjectKey.Of(volume), RecyclePeriod);
+        var claim = new ObjectKey(volume.Spec.ClaimRef.NamespaceProperty, volume.Spec.ClaimRef.Name);
+        // If there is a new claim of that name, the pods are waiting for that one.
+        if (_bindings.Claims[claim] is null && _podsByClaim[claim.ToString()].FirstOrDefault(p => !p.IsTerminal) is { } user)
+        {
+            Context.Events.Event(volume, EventType.Normal, "VolumeFailedRecycle", $"Volume is used by pods: {ObjectKey.Of(user)}");
+            return;
+        }
+        try
+        {
+            switch (await _recycler.RunAsync(volume, cancel))
+            {
+                case { Phase: "Succeeded" }:
+                    await _bindings.UnbindAsync(volume, cancel);
+                    Context.Events.Event(volume, EventType.Normal, "VolumeRecycled", "Volume recycled");
+                    break;
+                case { } failure:
+                    await FailAsync(volume, "VolumeFailedRecycle", $"Recycle failed: {failure.Message ?? "the pod failed"}", cancel);
+                    break;
+            }
+        }
+        catch (HttpOperationException e) when (e.IsForbidden || e.IsInvalid)
+        {
+            await FailAsync(volume, "VolumeFailedRecycle", $"Recycle failed: {e.Words}", cancel);
         }
     }
 

@@ -1,6 +1,7 @@
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Flags;
 using Ballast.Scheduler.Configuration;
 using Ballast.Scheduler.Queue;
 using Microsoft.Extensions.Logging;
@@ -22,6 +23,11 @@ internal sealed record PluginContext(
 {
     /// <summary>Of the profile that the plugin is made for.</summary>
     public PluginArguments Arguments { get; init; } = new();
+
+    /// <summary>Whether that profile runs DynamicResources.</summary>
+    public bool AllocatesDevices { get; init; }
+
+    public FeatureGates Gates { get; init; } = new();
 
     /// <summary>Asked by preemption, when all else has found a node.</summary>
     public IReadOnlyList<Extenders.HttpExtender> Extenders { get; init; } = [];

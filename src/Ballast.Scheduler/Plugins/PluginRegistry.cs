@@ -1,4 +1,5 @@
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Flags;
 using Ballast.Scheduler.Configuration;
 using Ballast.Scheduler.Framework;
 using Ballast.Scheduler.Plugins.DefaultBinder;
@@ -37,7 +38,10 @@ internal static class PluginRegistry
         Plugin("TaintToleration", 3, _ => new TaintTolerationPlugin()),
         Plugin("NodeAffinity", 2, c => new NodeAffinityPlugin(c.Arguments.NodeAffinity)),
         Plugin("NodePorts", 0, _ => new NodePortsPlugin()),
-        Plugin("NodeResourcesFit", 1, c => new FitPlugin(c.Arguments.NodeResourcesFit)),
+        Plugin("NodeResourcesFit", 1, c => new FitPlugin(
+            c.Arguments.NodeResourcesFit,
+            c.AllocatesDevices ? new(c.Informers.For<V1DeviceClass>().Store) : null
+        )),
         Plugin("VolumeRestrictions", 0, c => new VolumeRestrictionsPlugin(c.Informers.For<V1PersistentVolumeClaim>().Store)),
         Plugin("NodeVolumeLimits", 0, c => new NodeVolumeLimitsPlugin(c.Informers)),
         Plugin("VolumeBinding", 0, c => new VolumeBindingPlugin(
@@ -58,13 +62,14 @@ internal static class PluginRegistry
         )),
         Plugin("InterPodAffinity", 2, c => new InterPodAffinityPlugin(c.Arguments.InterPodAffinity)),
         // Devices that nobody uses are given back before a pod is evicted.
-        Plugin("DynamicResources", 0, c => new DynamicResourcesPlugin(
+        Plugin("DynamicResources", 2, c => new DynamicResourcesPlugin(
             c.Client,
             c.Informers,
             new CelDeviceSelector(),
             c.Events,
             c.Arguments.DynamicResources,
-            c.Time
+            c.Time,
+            c.Gates.IsEnabled(FeatureGates.DeviceTaintRules)
         )),
         Plugin("DefaultPreemption", 0, c => new DefaultPreemptionPlugin(
             c.Arguments.DefaultPreemption,
@@ -110,7 +115,11 @@ internal static class PluginRegistry
             );
         if (order[typeof(IBindPlugin)].Count == 0)
             throw new UsageException($"at least one bind plugin is needed for profile with scheduler name \"{profile.SchedulerName}\"");
-        var own = context with { Arguments = profile.Arguments };
+        var own = context with
+        {
+            Arguments = profile.Arguments,
+            AllocatesDevices = order[typeof(IFilterPlugin)].Contains("DynamicResources"),
+        };
         var needed = order.Values.SelectMany(names => names).ToHashSet();
         var plugins = All.Where(p => needed.Contains(p.Default.Name)).ToDictionary(p => p.Default.Name, p => p.Create(own));
         return new(

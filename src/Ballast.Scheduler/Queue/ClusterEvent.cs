@@ -33,6 +33,9 @@ public enum ClusterEvents
     ResourceSlice = 1 << 19,
     DeviceClass = 1 << 20,
 
+    /// <summary>One was changed or deleted.</summary>
+    DeviceTaintRule = 1 << 21,
+
     NodeDeleted = 1 << 29,
 
     AnyNode = NodeAdded | NodeAllocatable | NodeLabels | NodeTaints | NodeConditions,

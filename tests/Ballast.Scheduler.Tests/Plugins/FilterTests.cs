@@ -38,9 +38,9 @@ public class FilterTests
     [InlineData("k", null, "v", null, "")]
     [InlineData("k", "Exists", null, null, "")]
     [InlineData(null, "Exists", null, null, "")]
-    [InlineData("k", "Equal", "other", "NoSchedule", "node(s) had untolerated taint {k: v} !")]
-    [InlineData("other", "Exists", null, "NoSchedule", "node(s) had untolerated taint {k: v} !")]
-    [InlineData("k", "Exists", null, "NoExecute", "node(s) had untolerated taint {k: v} !")]
+    [InlineData("k", "Equal", "other", "NoSchedule", "node(s) had untolerated taint(s) !")]
+    [InlineData("other", "Exists", null, "NoSchedule", "node(s) had untolerated taint(s) !")]
+    [InlineData("k", "Exists", null, "NoExecute", "node(s) had untolerated taint(s) !")]
     public void Taints_keep_out_who_does_not_tolerate_them(string? key, string? op, string? value, string? effect, string expected) =>
         Assert.Equal(
             expected,
@@ -48,9 +48,9 @@ public class FilterTests
         );
 
     [Fact]
-    public void Taints_are_named_as_upstream_does_and_mild_ones_keep_nobody_out() =>
+    public void Taints_are_not_named_and_mild_ones_keep_nobody_out() =>
         Assert.Equal(
-            "node(s) had untolerated taint {node-role.kubernetes.io/control-plane: } ! | ",
+            "node(s) had untolerated taint(s) ! | ",
             Make.Filter(
                 new TaintTolerationPlugin(),
                 Make.Pod("p"),

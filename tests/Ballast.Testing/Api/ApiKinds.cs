@@ -8,7 +8,7 @@ namespace Ballast.Testing.Api;
 public sealed record ApiKind(GroupVersionResource Resource, string Kind, bool IsNamespaced);
 
 /// <summary>The built-in kinds, read from KubernetesClient's models.</summary>
-internal static class ApiKinds
+public static class ApiKinds
 {
     private static readonly HashSet<string> ClusterScoped =
     [
@@ -38,6 +38,16 @@ internal static class ApiKinds
         "DeviceClass",
         "VolumeAttributesClass",
         "ResourceSlice",
+    ];
+
+    /// <summary>Those that a server has only with <c>--runtime-config</c>.</summary>
+    public static readonly IReadOnlyList<ApiKind> Optional =
+    [
+        new(new("certificates.k8s.io", "v1beta1", "clustertrustbundles"), "ClusterTrustBundle", IsNamespaced: false),
+        new(new("certificates.k8s.io", "v1beta1", "podcertificaterequests"), "PodCertificateRequest", IsNamespaced: true),
+        new(new("resource.k8s.io", "v1beta2", "devicetaintrules"), "DeviceTaintRule", IsNamespaced: false),
+        new(new("internal.apiserver.k8s.io", "v1alpha1", "storageversions"), "StorageVersion", IsNamespaced: false),
+        new(new("storagemigration.k8s.io", "v1beta1", "storageversionmigrations"), "StorageVersionMigration", IsNamespaced: false),
     ];
 
     public static readonly IReadOnlyList<ApiKind> BuiltIn =

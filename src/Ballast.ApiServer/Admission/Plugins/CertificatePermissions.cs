@@ -31,21 +31,50 @@ internal sealed class CertificateSigning(IAuthorizer authorizer) : IValidatingAd
 
     public async ValueTask ValidateAsync(AdmissionAttributes attributes, CancellationToken cancel)
     {
-        if (
-            !attributes.Is(SignerPermission.Group, "certificatesigningrequests", "status")
-            || (
-                JsonNode.DeepEquals(attributes.Document?["status"]?["certificate"], attributes.Old?["status"]?["certificate"])
-                && JsonNode.DeepEquals(FailureOf(attributes.Document), FailureOf(attributes.Old))
-            )
-        )
+        if (!Signs(attributes))
             return;
         var signer = SignerPermission.SignerOf(attributes.Old);
         if (!await SignerPermission.HasAsync(authorizer, attributes, "sign", signer, cancel))
             throw attributes.Forbid($"user not permitted to sign requests with signerName \"{signer}\"");
     }
 
+    private static bool Signs(AdmissionAttributes write) =>
+        write.Is(SignerPermission.Group, "podcertificaterequests", "status")
+        || (
+            write.Is(SignerPermission.Group, "certificatesigningrequests", "status")
+            && !(
+                JsonNode.DeepEquals(write.Document?["status"]?["certificate"], write.Old?["status"]?["certificate"])
+                && JsonNode.DeepEquals(FailureOf(write.Document), FailureOf(write.Old))
+            )
+        );
+
     private static JsonNode? FailureOf(JsonObject? request) =>
         (request?["status"]?["conditions"] as JsonArray)?.OfType<JsonObject>().FirstOrDefault(c => c.StringAt("type") == "Failed");
+}
+
+/// <summary>Writing a signer's trust anchors needs the verb <c>attest</c> on that signer.</summary>
+internal sealed class ClusterTrustBundleAttest(IAuthorizer authorizer) : IValidatingAdmission
+{
+    public string Name => "ClusterTrustBundleAttest";
+
+    public bool Handles(AdmissionOperation operation) => operation is AdmissionOperation.Create or AdmissionOperation.Update;
+
+    public async ValueTask ValidateAsync(AdmissionAttributes attributes, CancellationToken cancel)
+    {
+        if (
+            !attributes.Is(SignerPermission.Group, "clustertrustbundles")
+            || SignerPermission.SignerOf(attributes.Document) is not { Length: > 0 } signer
+        )
+            return;
+        // Pods select bundles by label. Other metadata is open to the garbage collector and the storage migrator.
+        if (
+            JsonNode.DeepEquals(attributes.Document?["spec"], attributes.Old?["spec"])
+            && JsonNode.DeepEquals(attributes.Document?.Labels, attributes.Old?.Labels)
+        )
+            return;
+        if (!await SignerPermission.HasAsync(authorizer, attributes, "attest", signer, cancel))
+            throw attributes.Forbid($"user not permitted to attest for signerName \"{signer}\"");
+    }
 }
 
 /// <summary>The resource <c>signers</c> of certificates.k8s.io exists only to be named in rules.</summary>

@@ -79,6 +79,7 @@ internal static class NodeGraphEdges
         }
         foreach (var status in Items(Child(pod, "status"), "resourceClaimStatuses").Concat(Items(spec, "resourceClaims")))
             yield return (NodeObject.ResourceClaim, status.StringAt("resourceClaimName"));
+        yield return (NodeObject.ResourceClaim, Child(Child(pod, "status"), "extendedResourceClaimStatus").StringAt("resourceClaimName"));
     }
 
     private static IEnumerable<(NodeObject Kind, string? Name)> ObjectsOfVolume(JsonObject pod, JsonObject volume)

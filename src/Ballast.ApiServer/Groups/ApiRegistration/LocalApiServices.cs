@@ -30,8 +30,13 @@ public static class LocalApiServices
         ("flowcontrol.apiserver.k8s.io", "v1", 16100, 21),
     ];
 
-    public static IEnumerable<JsonObject> All =>
-        Served.Select(s => new JsonObject
+    public static IEnumerable<JsonObject> All => Served.Select(Document);
+
+    /// <summary>That of an alpha or beta version, which comes after the stable ones.</summary>
+    public static JsonObject Optional(string group, string version) => Document((group, version, 15800, 9));
+
+    private static JsonObject Document((string Group, string Version, int GroupPriority, int VersionPriority) s) =>
+        new()
         {
             ["apiVersion"] = "apiregistration.k8s.io/v1",
             ["kind"] = "APIService",
@@ -47,5 +52,5 @@ public static class LocalApiServices
                 ["groupPriorityMinimum"] = s.GroupPriority,
                 ["versionPriority"] = s.VersionPriority,
             },
-        });
+        };
 }

@@ -136,7 +136,9 @@ internal static class CertificateConditions
     }
 
     /// <summary>Certificates in PEM, and nothing beside them.</summary>
-    public static string? CertificateProblem(byte[] pem)
+    /// <param name="pem">The text.</param>
+    /// <param name="check">Says what else is wrong with a certificate; null if nothing.</param>
+    public static string? CertificateProblem(byte[] pem, Func<X509Certificate2, string?>? check = null)
     {
         var text = Encoding.ASCII.GetString(pem).AsSpan();
         var found = 0;
@@ -148,6 +150,8 @@ internal static class CertificateConditions
             try
             {
                 using var certificate = X509CertificateLoader.LoadCertificate(Convert.FromBase64String(text[block.Base64Data].ToString()));
+                if (check?.Invoke(certificate) is { } wrong)
+                    return wrong;
             }
             catch (CryptographicException problem)
             {

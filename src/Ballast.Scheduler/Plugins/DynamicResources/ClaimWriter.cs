@@ -71,6 +71,15 @@ internal sealed class ClaimWriter(
             cancel
         );
 
+    /// <summary>Creates a claim that so far only the scheduler knows. The result keeps the devices that were found for it.</summary>
+    public async Task<Resourcev1ResourceClaim> EnsureAsync(Resourcev1ResourceClaim claim, CancellationToken cancel)
+    {
+        if (claim.Metadata.ResourceVersion is not null)
+            return claim;
+        var created = await api.CreateAsync(claim with { Metadata = claim.Metadata with { Uid = null }, Status = null }, cancel);
+        return created with { Status = claim.Status };
+    }
+
     /// <summary>The pod does not need the claim for now.</summary>
     public Task ReleaseAsync(Resourcev1ResourceClaim claim, PodInfo pod, CancellationToken cancel) =>
         api.StrategicMergePatchAsync(

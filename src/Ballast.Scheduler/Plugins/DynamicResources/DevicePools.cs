@@ -104,16 +104,20 @@ internal sealed class DevicePool
     public override string ToString() => $"{Driver}/{Name}";
 }
 
-/// <summary>All pools of the cluster. They are put together again only after a ResourceSlice has changed. Thread-safe.</summary>
+/// <summary>All pools of the cluster. They are put together again only after a slice or a rule has changed. Thread-safe.</summary>
 internal sealed class DevicePools
 {
     private readonly Store<V1ResourceSlice> _slices;
+    private readonly Store<V1beta2DeviceTaintRule>? _rules;
     private int _changes;
     private (int Changes, Pools Pools) _current = (-1, new([]));
 
     /// <param name="slices">Not running yet.</param>
-    public DevicePools(Informer<V1ResourceSlice> slices)
+    /// <param name="rules">Likewise; null if DeviceTaintRules are off.</param>
+    public DevicePools(Informer<V1ResourceSlice> slices, Informer<V1beta2DeviceTaintRule>? rules)
     {
+        _rules = rules?.Store;
+        rules?.AddHandler(_ => Interlocked.Increment(ref _changes));
         _slices = slices.Store;
         slices.AddHandler(_ => Interlocked.Increment(ref _changes));
     }
@@ -126,16 +130,24 @@ internal sealed class DevicePools
             lock (_slices)
             {
                 if (_current.Changes != changes)
-                    _current = (changes, new(PutTogether()));
+                    _current = (changes, new(PutTogether(_rules?.List() ?? [])));
                 return _current.Pools;
             }
         }
     }
 
-    private IEnumerable<DevicePool> PutTogether() =>
+    private static V1ResourceSliceSpec Tainted(V1ResourceSliceSpec slice, IReadOnlyList<V1beta2DeviceTaintRule> rules)
+    {
+        return rules.Count == 0 ? slice : slice with { Devices = [.. (slice.Devices ?? []).Select(d => d with { Taints = TaintsOf(d) })] };
+
+        V1DeviceTaint[] TaintsOf(V1Device device) =>
+            [.. device.Taints ?? [], .. rules.Where(r => r.Selects(slice.Driver, slice.Pool.Name, device.Name)).Select(r => r.Taint)];
+    }
+
+    private IEnumerable<DevicePool> PutTogether(IReadOnlyList<V1beta2DeviceTaintRule> rules) =>
         _slices
             .List()
-            .Select(s => s.Spec)
+            .Select(s => Tainted(s.Spec, rules))
             .GroupBy(s => (s.Driver, s.Pool.Name))
             .Select(pool => pool.GroupBy(s => s.Pool.Generation).MaxBy(g => g.Key)!)
             .Select(newest => new DevicePool([.. newest]))

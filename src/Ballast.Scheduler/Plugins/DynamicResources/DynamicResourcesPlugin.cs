@@ -15,6 +15,8 @@ internal sealed class DynamicResourcesPlugin
         IPreFilterPlugin,
         IFilterPlugin,
         IPostFilterPlugin,
+        IPreScorePlugin,
+        INormalizeScorePlugin,
         IReservePlugin,
         IPreBindPlugin,
         IEnqueueExtensions
@@ -24,12 +26,17 @@ internal sealed class DynamicResourcesPlugin
     /// <summary>As many pods can share a claim.</summary>
     private const int MaxConsumers = 256;
 
+    /// <summary>As many alternatives can a request have.</summary>
+    private const int MaxAlternatives = 8;
+
     private static readonly Status NotReachable = Status.Unresolvable(PluginName, "resourceclaim not available on the node");
     private static readonly Status NoDevices = Status.Unresolvable(PluginName, "cannot allocate all claims");
     private static readonly Status GivenUp = Status.Unresolvable(PluginName, "timed out trying to allocate devices");
 
     private readonly PodClaims _claims;
     private readonly DevicePools _pools;
+    private readonly ExtendedResources _extended;
+    private readonly ResourceClient<V1Pod> _pods;
     private readonly Store<V1DeviceClass> _classes;
     private readonly Store<V1Node> _nodes;
     private readonly IIndex<Resourcev1ResourceClaim> _byDevice;
@@ -46,14 +53,16 @@ internal sealed class DynamicResourcesPlugin
         IDeviceSelector selector,
         IEventRecorder events,
         DynamicResourcesArgs arguments,
-        TimeProvider time
+        TimeProvider time,
+        bool hasTaintRules = false
     )
     {
         var claims = informers.For<Resourcev1ResourceClaim>();
         (_claims, _pending) = (new(claims.Store), new(claims));
         _byDevice = DeviceUse.IndexOn(claims.Store);
-        _pools = new(informers.For<V1ResourceSlice>());
+        _pools = new(informers.For<V1ResourceSlice>(), hasTaintRules ? informers.For<V1beta2DeviceTaintRule>() : null);
         _classes = informers.For<V1DeviceClass>().Store;
+        (_extended, _pods) = (new(_classes), client.Resources<V1Pod>());
         _nodes = informers.For<V1Node>().Store;
         _writer = new(client.Resources<Resourcev1ResourceClaim>(), claims.Store, arguments.BindingTimeout, time);
         (_selector, _events, _time) = (selector, events, time);
@@ -63,7 +72,11 @@ internal sealed class DynamicResourcesPlugin
             new(ClusterEvents.NodeAdded | ClusterEvents.NodeLabels | ClusterEvents.NodeAllocatable),
             QueueingHint.On<Resourcev1ResourceClaim>(ClusterEvents.ResourceClaim, IsHelpedBy),
             new(ClusterEvents.PodUpdated, (_, e) => _claims.Of(e.Pod!).Problem is null),
-            new(ClusterEvents.DeviceClass | ClusterEvents.ResourceSlice),
+            new(
+                ClusterEvents.DeviceClass
+                    | ClusterEvents.ResourceSlice
+                    | (hasTaintRules ? ClusterEvents.DeviceTaintRule : ClusterEvents.None)
+            ),
         ];
     }
 
@@ -77,12 +90,13 @@ internal sealed class DynamicResourcesPlugin
 
     public Status? PreFilter(CycleState state, PodInfo pod, Snapshot snapshot)
     {
-        if (pod.Pod.Spec.ResourceClaims is null or { Count: 0 })
+        var hasExtended = _extended.AreRequestedBy(pod);
+        if (pod.Pod.Spec.ResourceClaims is null or { Count: 0 } && !hasExtended)
             return Status.Skip;
         var (claims, problem) = _claims.Of(pod);
         if (problem is not null)
             return Status.Unresolvable(Name, problem);
-        if (claims.Count == 0)
+        if (claims.Count == 0 && !hasExtended)
             return Status.Skip;
         var pending = _pending.List();
         var (ready, open) = (new List<Resourcev1ResourceClaim>(), new List<OpenClaim>());
@@ -107,7 +121,7 @@ internal sealed class DynamicResourcesPlugin
 
     public Status? Filter(CycleState state, PodInfo pod, NodeInfo node)
     {
-        var devices = state.Read<PodDevices>();
+        var devices = OnNode(state.Read<PodDevices>(), pod, node.Allocatable);
         foreach (var claim in devices.Ready)
             if (!IsUsable(claim, node.Name, node.Labels))
                 return NotReachable;
@@ -125,21 +139,45 @@ internal sealed class DynamicResourcesPlugin
     {
         if (state.Find<PodDevices>() is not { } devices)
             return new(null, "no new claims to deallocate");
-        var refusing = snapshot.Nodes.Where(n => nodeStatuses.GetValueOrDefault(n.Name) == NotReachable).ToArray();
-        var idle = devices.Ready.FirstOrDefault(c =>
-            (c.Status.ReservedFor ?? []).All(r => r.Uid == pod.Uid) && refusing.Any(n => !IsUsable(c, n.Name, n.Labels))
-        );
+        var refusing = snapshot.Nodes.Where(n => nodeStatuses.GetValueOrDefault(n.Name) == NotReachable);
+        var idle = refusing
+            .SelectMany(n => OnNode(devices, pod, n.Allocatable).Ready.Where(c => !IsUsable(c, n.Name, n.Labels)))
+            .FirstOrDefault(c => (c.Status.ReservedFor ?? []).All(r => r.Uid == pod.Uid));
         if (idle is null)
             return new(null, "still not schedulable");
         await _writer.DeallocateAsync(idle, cancel);
         return new(null, "deallocation of ResourceClaim completed");
     }
 
+    public Status? PreScore(CycleState state, PodInfo pod, Snapshot snapshot, IReadOnlyList<NodeInfo> nodes) =>
+        state.Find<PodDevices>()?.Open.Any(claim => claim.Requests.Any(alternatives => alternatives.Count > 1)) == true
+            ? null
+            : Status.Skip;
+
+    /// <summary>The earlier the alternatives that a node can satisfy, the better (KEP-4816).</summary>
+    public long Score(CycleState state, PodInfo pod, NodeInfo node)
+    {
+        if (state.Find<PodDevices>() is not { } devices)
+            return 0;
+        var chosen = Search(OnNode(devices, pod, node.Allocatable), node.Name, node.Labels).Chosen ?? [];
+        return devices
+            .Open.SelectMany(claim => claim.Requests)
+            .SelectMany(alternatives => alternatives.Index())
+            .Where(a => a.Item.Alternative is not null && chosen.Any(c => ReferenceEquals(c.Request, a.Item)))
+            .Sum(a => MaxAlternatives - a.Index);
+    }
+
+    public void NormalizeScore(CycleState state, PodInfo pod, IReadOnlyList<NodeInfo> nodes, Span<long> scores) =>
+        Scores.Normalize(scores, reverse: false);
+
     public Status? Reserve(CycleState state, PodInfo pod, string nodeName)
     {
-        if (state.Find<PodDevices>() is not { Open.Count: > 0 } devices)
+        if (state.Find<PodDevices>() is not { } anywhere)
             return null;
-        var labels = _nodes.Get("", nodeName)?.Metadata.Labels ?? new Dictionary<string, string>();
+        var node = _nodes.Get("", nodeName);
+        var devices = OnNode(anywhere, pod, Resources.From(node?.Status?.Allocatable));
+        state.Write(devices);
+        var labels = node?.Metadata.Labels ?? new Dictionary<string, string>();
         var (chosen, refusal) = Search(devices, nodeName, labels);
         if (chosen is null)
             return refusal;
@@ -175,12 +213,15 @@ internal sealed class DynamicResourcesPlugin
         {
             foreach (var claim in devices.Held)
             {
-                var written = await _writer.ReserveAsync(claim, isNew: true, pod, cancel);
+                var written = await _writer.ReserveAsync(await _writer.EnsureAsync(claim, cancel), isNew: true, pod, cancel);
                 _pending.Written(written);
+                _pending.Remove(claim); // one that was just created had a provisional uid
                 reserved.Add(written);
             }
             foreach (var claim in devices.Ready)
                 reserved.Add(IsReserved(claim, pod) ? claim : await _writer.ReserveAsync(claim, isNew: false, pod, cancel));
+            if (!Json.Same(devices.Extended, pod.Pod.Status?.ExtendedResourceClaimStatus))
+                await ReportAsync(pod, devices.Extended, cancel);
             if (reserved.Any(HasConditions))
             {
                 _events.Event(
@@ -201,6 +242,25 @@ internal sealed class DynamicResourcesPlugin
                 await _writer.ReleaseAsync(claim, pod, cancel);
             throw;
         }
+    }
+
+    /// <summary>Tells the kubelet which claim holds the pod's extended resources; null takes back what an earlier attempt said.</summary>
+    private Task<V1Pod> ReportAsync(PodInfo pod, V1PodExtendedResourceClaimStatus? extended, CancellationToken cancel)
+    {
+        var status = new Dictionary<string, object?> { ["extendedResourceClaimStatus"] = extended };
+        return _pods.MergePatchAsync(pod.Namespace, pod.Key.Name, new { metadata = new { uid = pod.Uid }, status }, cancel, "status");
+    }
+
+    /// <summary>The pod's claims, and one for the extended resources that a node does not get from a device plugin.</summary>
+    private PodDevices OnNode(PodDevices devices, PodInfo pod, Resources allocatable)
+    {
+        if (pod.Requests.Scalars is null || ExtendedResourceClaim.For(pod.Pod, r => _extended.ClassOf(r, allocatable)) is not { } wanted)
+            return devices;
+        var claim = _claims.Own(pod, wanted.Claim.Metadata.Name) ?? wanted.Claim;
+        if (claim.Status?.Allocation is not null)
+            return devices with { Ready = [.. devices.Ready, claim], Extended = wanted.Status };
+        var open = Open(claim, out var problem) ?? throw new PluginException(problem!);
+        return devices with { Open = [.. devices.Open, open], Extended = wanted.Status };
     }
 
     private (IReadOnlyList<ChosenDevice>? Chosen, Status? Refusal) Search(

@@ -8,6 +8,10 @@ namespace Ballast.Scheduler.Plugins.DynamicResources;
 /// <summary>Finds the ResourceClaims of a pod.</summary>
 internal sealed class PodClaims(Store<Resourcev1ResourceClaim> claims)
 {
+    /// <summary>The claim of that name, if it was made for the pod and is not being deleted.</summary>
+    public Resourcev1ResourceClaim? Own(PodInfo pod, string name) =>
+        claims.Get(pod.Namespace, name) is { Metadata.DeletionTimestamp: null } claim && IsOwner(pod, claim) ? claim : null;
+
     /// <summary>The claims, or why the pod has to wait for them.</summary>
     public (IReadOnlyList<Resourcev1ResourceClaim> Claims, string? Problem) Of(PodInfo pod)
     {
@@ -29,10 +33,13 @@ internal sealed class PodClaims(Store<Resourcev1ResourceClaim> claims)
                 return ([], $"could not find v1.ResourceClaim \"{pod.Namespace}/{name}\"");
             if (claim.Metadata.DeletionTimestamp is not null)
                 return ([], $"resourceclaim \"{name}\" is being deleted");
-            if (isGenerated && (claim.Metadata.OwnerReferences ?? []).All(o => o.Controller != true || o.Uid != pod.Uid))
+            if (isGenerated && !IsOwner(pod, claim))
                 return ([], $"ResourceClaim {ObjectKey.Of(claim)} was not created for pod {pod.Key} (pod is not owner)");
             found.Add(claim);
         }
         return (found, null);
     }
+
+    private static bool IsOwner(PodInfo pod, Resourcev1ResourceClaim claim) =>
+        claim.Metadata.OwnerReferences?.Any(o => o.Controller == true && o.Uid == pod.Uid) == true;
 }

@@ -15,6 +15,9 @@ internal sealed record PodDevices(IReadOnlyList<Resourcev1ResourceClaim> Ready, 
     /// <summary>What the open claims get on the node that the pod was given; empty before.</summary>
     public IReadOnlyList<Resourcev1ResourceClaim> Held { get; set; } = [];
 
+    /// <summary>Names the claim among them that is for the pod's extended resources. It depends on the node.</summary>
+    public V1PodExtendedResourceClaimStatus? Extended { get; init; }
+
     public ICycleData Copy() => this;
 
     /// <summary>Whether the devices of a claim can be used on the node.</summary>

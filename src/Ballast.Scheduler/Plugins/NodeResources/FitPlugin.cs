@@ -1,12 +1,16 @@
 using Ballast.Scheduler.Configuration;
 using Ballast.Scheduler.Framework;
+using Ballast.Scheduler.Plugins.DynamicResources;
 using Ballast.Scheduler.Queue;
 
 namespace Ballast.Scheduler.Plugins.NodeResources;
 
 /// <summary>A node must have what the pod asks for. Which of several is preferred is the strategy's matter; by default the one with more
 /// left.</summary>
-internal sealed class FitPlugin(NodeResourcesFitArgs args) : IFilterPlugin, IScorePlugin, IEnqueueExtensions
+internal sealed class FitPlugin(NodeResourcesFitArgs args, ExtendedResources? devices = null)
+    : IFilterPlugin,
+        IScorePlugin,
+        IEnqueueExtensions
 {
     private static readonly string[] Common =
     [
@@ -30,6 +34,7 @@ internal sealed class FitPlugin(NodeResourcesFitArgs args) : IFilterPlugin, ISco
         [
             new(ClusterEvents.NodeAdded | ClusterEvents.NodeAllocatable, HelpsByNode),
             new(ClusterEvents.AssignedPodDeleted),
+            new(ClusterEvents.DeviceClass, (pod, _) => devices?.AreRequestedBy(pod) == true),
             new(ClusterEvents.AssignedPodUpdated | ClusterEvents.PodUpdated, HelpsByShrinking),
         ];
 
@@ -44,7 +49,7 @@ internal sealed class FitPlugin(NodeResourcesFitArgs args) : IFilterPlugin, ISco
         if (wanted.Scalars is not null)
             foreach (var (name, amount) in wanted.Scalars)
             {
-                if (amount == 0 || amount <= has[name] - used[name] || IsIgnored(name))
+                if (amount == 0 || amount <= has[name] - used[name] || IsIgnored(name) || devices?.ClassOf(name, has) is not null)
                     continue;
                 (others ??= []).Add($"Insufficient {name}");
                 hopeless |= amount > has[name];

@@ -52,7 +52,9 @@ internal sealed class SpreadConstraint
             node => HasAll(node, required) && Includes(owner, node) ? CountOn(node, owner) : -1
         );
 
-    public bool Counts(PodInfo pod, PodInfo owner) => pod.Namespace == owner.Namespace && !pod.IsTerminating && Matches(pod);
+    /// <summary>As upstream, an empty selector counts no pods.</summary>
+    public bool Counts(PodInfo pod, PodInfo owner) =>
+        !_selector.IsEverything && pod.Namespace == owner.Namespace && !pod.IsTerminating && Matches(pod);
 
     public static bool HasAll(NodeInfo node, IReadOnlyList<string> labels)
     {

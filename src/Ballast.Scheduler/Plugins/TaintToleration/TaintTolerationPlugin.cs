@@ -8,7 +8,8 @@ namespace Ballast.Scheduler.Plugins.TaintToleration;
 /// <summary>Keeps pods off nodes with taints they do not tolerate, and prefers nodes with fewer of the mild kind.</summary>
 internal sealed class TaintTolerationPlugin : IFilterPlugin, IPreScorePlugin, INormalizeScorePlugin, IEnqueueExtensions
 {
-    private (V1Taint Taint, Status Status)? _last; // many nodes have the same taint
+    // It names no taint: whoever reads a pod may not be allowed to read nodes.
+    private static readonly Status Rejected = Status.Unresolvable("TaintToleration", "node(s) had untolerated taint(s)");
 
     public string Name => "TaintToleration";
 
@@ -21,14 +22,7 @@ internal sealed class TaintTolerationPlugin : IFilterPlugin, IPreScorePlugin, IN
         new(ClusterEvents.PodUpdated, (_, e) => e.OldPod?.Pod.Spec.Tolerations?.Count != e.Pod?.Pod.Spec.Tolerations?.Count),
     ];
 
-    public Status? Filter(CycleState state, PodInfo pod, NodeInfo node)
-    {
-        if (FindUntolerated(pod, node) is not { } taint)
-            return null;
-        if (_last is not { } last || last.Taint.Key != taint.Key || last.Taint.Value != taint.Value)
-            _last = last = (taint, Status.Unresolvable(Name, $"node(s) had untolerated taint {{{taint.Key}: {taint.Value}}}"));
-        return last.Status;
-    }
+    public Status? Filter(CycleState state, PodInfo pod, NodeInfo node) => FindUntolerated(pod, node) is null ? null : Rejected;
 
     public Status? PreScore(CycleState state, PodInfo pod, Snapshot snapshot, IReadOnlyList<NodeInfo> nodes)
     {

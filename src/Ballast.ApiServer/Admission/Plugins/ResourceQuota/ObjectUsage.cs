@@ -33,6 +33,8 @@ internal sealed record ObjectUsage(Func<string, bool> Tracks, IReadOnlyDictionar
         }
         if (resource == new GroupResource("", "services"))
             return new(ServiceUsage.Tracks, ServiceUsage.Of(document.Deserialize<V1Service>()!), scopes => scopes.IsEmpty);
+        if (resource == new GroupResource("resource.k8s.io", "resourceclaims"))
+            return new(DeviceUsage.Tracks, DeviceUsage.Of(document.Deserialize<Resourcev1ResourceClaim>()!), scopes => scopes.IsEmpty);
         return new(name => ObjectCount.ResourceOf(name) == resource, ObjectCount.Of(resource), scopes => scopes.IsEmpty);
     }
 }

@@ -1,0 +1,41 @@
+using Prometheus;
+
+namespace Ballast.ControllerManager;
+
+/// <summary>Where controllers declare their metrics, under upstream's names and with its labels and buckets.</summary>
+internal sealed class ControllerMetrics(CollectorRegistry registry)
+{
+    private readonly MetricFactory _factory = Metrics.WithCustomRegistry(registry);
+
+    public Counter Counter(string name, string help, params string[] labels) => _factory.CreateCounter(name, help, labels);
+
+    public Histogram Histogram(string name, string help, double[] buckets, params string[] labels) =>
+        _factory.CreateHistogram(name, help, labels, new() { Buckets = buckets });
+
+    /// <summary>Each bucket is twice as large as the one before.</summary>
+    public Histogram Histogram(string name, string help, (double First, int Count) buckets, params string[] labels) =>
+        Histogram(name, help, Prometheus.Histogram.ExponentialBuckets(buckets.First, 2, buckets.Count), labels);
+
+    /// <summary>
+    /// A gauge that is read at each scrape, on the scraper's thread. It costs nothing in between, and a series ends with its object.
+    /// Samples with the same labels add up.
+    /// </summary>
+    public void Gauge(string name, string help, string[] labels, Func<IEnumerable<Sample>> read)
+    {
+        var (gauge, turn) = (_factory.CreateGauge(name, help, labels), new Lock());
+        registry.AddBeforeCollectCallback(() =>
+        {
+            lock (turn)
+            {
+                var series = read().ToLookup(sample => string.Join('\n', sample.Labels));
+                foreach (var gone in gauge.GetAllLabelValues().Where(values => !series.Contains(string.Join('\n', values))).ToList())
+                    gauge.RemoveLabelled(gone);
+                foreach (var samples in series)
+                    gauge.WithLabels(samples.First().Labels).Set(samples.Sum(s => s.Value));
+            }
+        });
+    }
+}
+
+/// <summary>A value of a gauge, and the values of its labels.</summary>
+internal readonly record struct Sample(double Value, params string[] Labels);

@@ -1,0 +1,111 @@
+using Ballast.ApiMachinery.Objects;
+using Ballast.Client;
+using Ballast.ControllerManager.Discovery;
+using k8s.Autorest;
+using k8s.Models;
+
+namespace Ballast.ControllerManager.StorageMigration;
+
+/// <summary>
+/// Writes every object of a resource again, unchanged, so that etcd has it in the current version and under the current key (KEP-4192).
+/// </summary>
+/// <remarks>The status holds the resourceVersion of the start. Whatever was written later is done, so a new leader resumes.</remarks>
+public sealed class StorageVersionMigrator(ControllerContext context)
+    : ObjectController<V1beta1StorageVersionMigration>(context, "storage-version-migrator-controller", workers: 2, isOptional: true)
+{
+    /// <summary>A new custom resource takes a moment to appear in discovery.</summary>
+    private static readonly TimeSpan DiscoveryPatience = TimeSpan.FromMinutes(1);
+
+    private protected override async Task SyncAsync(V1beta1StorageVersionMigration migration, CancellationToken cancel)
+    {
+        if (migration.Status?.Conditions?.Any(c => c is { Type: "Succeeded" or "Failed", Status: "True" }) == true)
+            return;
+        var target = new GroupResource(migration.Spec.Resource.Group ?? "", migration.Spec.Resource.Resource);
+        var discovered = await new ResourceDiscovery(Context.Client).DiscoverAsync(cancel);
+        if (discovered.Resources.FirstOrDefault(r => r.Resource.GroupResource == target && r.Can("list", "patch")) is { } found)
+            await MigrateAsync(migration, Context.Client.MetadataOf(found.Resource), cancel);
+        else if (
+            Context.Now - migration.Metadata.CreationTimestamp < DiscoveryPatience
+            || discovered.Failures.Keys.Any(v => GroupVersion.Parse(v).Group == target.Group)
+        )
+            Queue.AddAfter(ObjectKey.Of(migration), TimeSpan.FromSeconds(5));
+        else
+            await EndAsync(migration, "Failed", $"the resource {target} does not exist, or cannot be listed and patched", cancel);
+    }
+
+    private async Task MigrateAsync(
+        V1beta1StorageVersionMigration migration,
+        ResourceClient<PartialObjectMetadata> objects,
+        CancellationToken cancel
+    )
+    {
+        var list = await objects.ListAsync(ListScope.All, cancel);
+        if (string.IsNullOrEmpty(migration.Status?.ResourceVersion))
+            migration = await Client.UpdateStatusAsync(
+                migration with
+                {
+                    Status = new()
+                    {
+                        ResourceVersion = list.Metadata.ResourceVersion,
+                        Conditions = [Condition("Running", "True", "InProgress")],
+                    },
+                },
+                cancel
+            );
+        var start = ResourceVersions.Parse(migration.Status.ResourceVersion);
+        foreach (var item in list.Items.Where(i => ResourceVersions.Parse(i.Metadata.ResourceVersion) <= start))
+        {
+            if (Items.Get(ObjectKey.Of(migration))?.Metadata.Uid != migration.Metadata.Uid)
+                return; // deleting a migration stops it
+            if (await RewriteAsync(objects, item.Metadata, cancel) is { } refusal)
+            {
+                await EndAsync(migration, "Failed", $"{ObjectKey.Of(item)} could not be migrated: {refusal}", cancel);
+                return;
+            }
+        }
+        await EndAsync(migration, "Succeeded", "", cancel);
+    }
+
+    /// <returns>Why the server refuses the object; null if it is done. Failures that may pass are thrown.</returns>
+    private static async Task<string?> RewriteAsync(
+        ResourceClient<PartialObjectMetadata> objects,
+        V1ObjectMeta item,
+        CancellationToken cancel
+    )
+    {
+        try
+        {
+            await objects.MergePatchAsync(
+                item.NamespaceProperty,
+                item.Name,
+                new { metadata = new { resourceVersion = item.ResourceVersion } },
+                cancel
+            );
+            return null;
+        }
+        catch (HttpOperationException e) when (e.IsConflict || (e.IsNotFound && e.Status?.Details?.Name == item.Name))
+        {
+            return null; // somebody else wrote or deleted it; a 404 without its name is from a server that lacks the resource
+        }
+        catch (HttpOperationException e) when (e.IsInvalid || e.IsForbidden || e.Code == 400)
+        {
+            return e.Words;
+        }
+    }
+
+    private Task EndAsync(V1beta1StorageVersionMigration migration, string end, string message, CancellationToken cancel)
+    {
+        V1Condition[] conditions = [Condition("Running", "False", end), Condition(end, "True", end) with { Message = message }];
+        return Client.ReportAsync(migration with { Status = (migration.Status ?? new()) with { Conditions = conditions } }, cancel);
+    }
+
+    private V1Condition Condition(string type, string status, string reason) =>
+        new()
+        {
+            Type = type,
+            Status = status,
+            Reason = "StorageVersionMigration" + reason,
+            Message = "",
+            LastTransitionTime = Context.Now,
+        };
+}

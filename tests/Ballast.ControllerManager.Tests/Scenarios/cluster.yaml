@@ -1,0 +1,136 @@
+Pods leave a node that is not ready:
+  controllers: [nodelifecycle, taint-eviction-controller, ttl]
+  tick: 20ms
+  given:
+  - create nodes/well: {spec: {}, status: {conditions: [{type: Ready, status: "True"}]}}
+  - create nodes/ill: {spec: {}, status: {conditions: [{type: Ready, status: "False"}]}}
+  - create pods/web: {spec: {nodeName: ill}}
+  outcome:
+  - until pods/web: {metadata: {deletionTimestamp: 2*}, status: {conditions: [{reason: DeletionByTaintManager}]}}
+  - until nodes/ill: {metadata: {annotations: {node.alpha.kubernetes.io/ttl: "0"}}, spec: {taints: [{effect: NoSchedule}, {effect: NoExecute}]}}
+  reports: ['node_collector_zone_health{zone=""} 50', 'node_collector_evictions_total{zone=""} 1']
+
+A namespace is furnished:
+  controllers: [serviceaccount, root-ca-cert-publisher, serviceaccount-token]
+  given: [create namespaces/default: {status: {phase: Active}}]
+  steps:
+  - until serviceaccounts/default: {}
+  - create secrets/token: &token
+      metadata: {annotations: {kubernetes.io/service-account.name: default}}
+      type: kubernetes.io/service-account-token
+  outcome:
+  - until configmaps/kube-root-ca.crt: {data: {ca.crt: the CA}}
+  - until secrets/token: {data: {token: ZXl*}}
+  reports: ['root_ca_cert_publisher_sync_total{code="200"} 1']
+
+A deleted namespace is emptied before it goes:
+  controllers: [namespace]
+  tick: 2s
+  given: [create namespaces/default: {}, create configmaps/a: {}, create pods/b: {spec: {}}, delete namespaces/default: {}]
+  outcome: [until namespaces: [], until configmaps: [], until pods: []]
+
+Dependents are deleted or orphaned as asked:
+  controllers: [garbagecollector]
+  given:
+  - create configmaps/waits as WAITS:
+  - create configmaps/leaves as LEAVES:
+  - create secrets/goes: {metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: waits, uid: $WAITS, blockOwnerDeletion: true}]}}
+  - create secrets/stays: {metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: leaves, uid: $LEAVES}]}}
+  - delete configmaps/waits: {propagationPolicy: Foreground}
+  - delete configmaps/leaves: {propagationPolicy: Orphan}
+  outcome:
+  - until configmaps: []
+  - until secrets: [{metadata: {name: stays, ownerReferences: []}}]
+
+A cluster-scoped object with a namespaced owner is never collected:
+  controllers: [garbagecollector]
+  given:
+  - create configmaps/owner as OWNER:
+  - create persistentvolumes/precious: {metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: owner, uid: $OWNER}]}}
+  - create secrets/garbage: {metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: gone, uid: gone}]}}
+  outcome: [until secrets: [], until persistentvolumes: [{}]]
+  reports: [Warning OwnerRefInvalidNamespace]
+
+A quota counts pods and the most devices that claims can get:
+  controllers: [resourcequota]
+  given:
+  - create pods/web: {spec: {containers: []}}
+  - create resourceclaims/gpus:
+      spec:
+        devices:
+          requests:
+          - {name: all, exactly: {deviceClassName: gpu, allocationMode: All}}
+          - {name: some, firstAvailable: [{name: one, deviceClassName: gpu, count: 1}, {name: two, deviceClassName: gpu, count: 2}]}
+  - create resourcequotas/all: {spec: {hard: {pods: "5", gpu.deviceclass.resource.k8s.io/devices: "50"}}}
+  outcome: [until resourcequotas/all: {status: {used: {pods: "1", gpu.deviceclass.resource.k8s.io/devices: "34"}}}]
+
+Roles are aggregated and policies checked:
+  controllers: [clusterrole-aggregation, validatingadmissionpolicy-status-controller]
+  given:
+  - create clusterroles/part: {metadata: {labels: {to: all}}, rules: [{verbs: [get]}]}
+  - create clusterroles/all: {aggregationRule: {clusterRoleSelectors: [{matchLabels: {to: all}}]}}
+  - create validatingadmissionpolicies/policy: {spec: {validations: [{expression: "true"}]}}
+  outcome:
+  - until clusterroles/all: {rules: [{verbs: [get]}]}
+  - until validatingadmissionpolicies/policy: {status: {observedGeneration: 1}}
+
+A kubelet gets its certificate:
+  controllers: [csrapproving, csrsigning, csrcleaner]
+  given:
+  - create certificatesigningrequests/node:
+      spec: &request {request: $CSR, signerName: kubernetes.io/kube-apiserver-client-kubelet, usages: [digital signature, client auth], username: a}
+  - create certificatesigningrequests/old:
+      spec: *request
+      status: {conditions: [{type: Denied, status: "True", lastUpdateTime: "2030-01-01T00:00:00Z"}]}
+  outcome: [until certificatesigningrequests: [{status: {certificate: LS0*, conditions: [{type: Approved}]}}]]
+
+Old tokens are deleted:
+  controllers: [legacy-service-account-token-cleaner, tokencleaner]
+  namespace: kube-system
+  tick: 12h
+  given:
+  - create configmaps/kube-apiserver-legacy-service-account-token-tracking: {data: {since: "2030-01-01"}}
+  - create serviceaccounts/default: {secrets: [{name: token}]}
+  - create secrets/token: *token
+  - create secrets/bootstrap-token-abcdef:
+      type: bootstrap.kubernetes.io/token
+      data: {token-id: YWJjZGVm, token-secret: MDEyMzQ1Njc4OWFiY2RlZg==, expiration: MjAzMC0wMS0wMVQwMDowMDowMFo=}
+  outcome: [until secrets: []]
+
+A signature goes with its bootstrap token:
+  controllers: [bootstrapsigner]
+  namespace: kube-public
+  given: [create configmaps/cluster-info: {data: {kubeconfig: text, jws-kubeconfig-abcdef: old}}]
+  outcome: [until configmaps/cluster-info: {data: {kubeconfig: text, jws-kubeconfig-abcdef: null}}]
+
+A new CA replaces the old trust bundle:
+  controllers: [kube-apiserver-serving-clustertrustbundle-publisher-controller]
+  given:
+  - create clustertrustbundles/old: {spec: {signerName: kubernetes.io/kube-apiserver-serving, trustBundle: the old CA}}
+  - create clustertrustbundles/other: {spec: {trustBundle: another CA}}
+  outcome: [until clustertrustbundles: [{spec: {trustBundle: the CA}}, {metadata: {name: other}}]]
+
+Migrations come to an end:
+  controllers: [storage-version-migrator-controller]
+  tick: 30s
+  given:
+  - create secrets/a:
+  - create secrets/b:
+  - create storageversionmigrations/secrets: {spec: {resource: {resource: secrets}}}
+  - create storageversionmigrations/typo: {spec: {resource: {resource: secerts}}}
+  outcome:
+  - until storageversionmigrations/secrets: {status: {conditions: [{type: Succeeded, status: "True"}]}}
+  - until storageversionmigrations/typo: {status: {conditions: [{type: Failed, message: the resource secerts does not exist*}]}}
+
+The servers agree on a storage version once the old one is gone:
+  controllers: [storage-version-gc]
+  namespace: kube-system
+  given:
+  - create leases/old: &identity {metadata: {labels: {apiserver.kubernetes.io/identity: kube-apiserver}}}
+  - create leases/new: *identity
+  - create storageversions/apps.relics: {status: {storageVersions: [{apiServerID: older, encodingVersion: v1}]}}
+  - create storageversions/apps.things: {status: {storageVersions: [{apiServerID: old, encodingVersion: v1}, {apiServerID: new, encodingVersion: v2}]}}
+  steps:
+  - until storageversions: [{status: {commonEncodingVersion: null}}]
+  - delete leases/old:
+  outcome: [until storageversions: [{status: {commonEncodingVersion: v2, conditions: [{status: "True"}]}}]]

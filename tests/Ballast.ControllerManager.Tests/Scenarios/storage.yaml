@@ -1,0 +1,150 @@
+.anchors:
+- &volume {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, persistentVolumeReclaimPolicy: Retain, storageClassName: ""}
+- &claim {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, storageClassName: ""}
+- &bound {status: {phase: Bound}}
+- &disk
+  create persistentvolumes/disk: {spec: {<<: *volume, csi: {driver: d, volumeHandle: h}, claimRef: {namespace: default, name: data}}}
+- &data
+  create persistentvolumeclaims/data: {<<: *bound, spec: {<<: *claim, volumeName: disk}}
+- &user {containers: [{name: app, volumeMounts: [{name: v, mountPath: /v}]}], volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}
+- &node {metadata: {annotations: {volumes.kubernetes.io/controller-managed-attach-detach: "true"}}, spec: {}}
+
+Each claim gets one volume, and no volume is lost:
+  controllers: [persistentvolume-binder]
+  given:
+  - create persistentvolumes/a: {spec: *volume}
+  - create persistentvolumes/b: {spec: *volume}
+  - create persistentvolumes/c: {spec: *volume}
+  - create persistentvolumeclaims/one: {spec: *claim}
+  - create persistentvolumeclaims/two: {spec: *claim}
+  steps:
+  - until persistentvolumeclaims: [*bound, *bound]
+  - delete persistentvolumeclaims/two:
+  outcome:
+  - until persistentvolumes:
+    - {spec: {claimRef: {name: one}}, status: {phase: Bound}}
+    - {spec: {claimRef: {name: two}}, status: {phase: Released}}
+    - {spec: {claimRef: null}, status: {phase: Available}}
+  reports:
+  - pv_collector_bound_pv_count{storage_class=""} 1
+  - pv_collector_unbound_pv_count{storage_class=""} 2
+
+A released volume is recycled:
+  controllers: [persistentvolume-binder]
+  tick: 2s
+  given:
+  - create persistentvolumes/nfs:
+      metadata: {annotations: {pv.kubernetes.io/bound-by-controller: "yes"}}
+      spec: {<<: *volume, persistentVolumeReclaimPolicy: Recycle, nfs: {server: s, path: /p}, claimRef: {namespace: default, name: gone, uid: gone}}
+  steps:
+  - until pods/recycler-for-nfs: {spec: {volumes: [{nfs: {path: /p}}]}}
+  - until persistentvolumes/nfs: {status: {phase: Released}}
+  - patch pods/recycler-for-nfs/status: {status: {phase: Succeeded}}
+  outcome:
+  - until persistentvolumes/nfs: {spec: {claimRef: null}, status: {phase: Available}}
+  - until pods: []
+  reports: [Normal VolumeRecycled]
+
+A volume follows its pod from a node that is out of service:
+  controllers: [attachdetach]
+  tick: 1s
+  given: [*disk, *data, create nodes/a: *node, create nodes/b: *node, create pods/first: {spec: {<<: *user, nodeName: a}}]
+  steps:
+  - until volumeattachments: [{spec: {nodeName: a}}]
+  - patch volumeattachments[]/status: {status: {attached: true}}
+  - until nodes/a: {status: {volumesAttached: [{}]}}
+  - patch nodes/a/status: {status: {volumesInUse: [kubernetes.io/csi/d^h]}}
+  - patch nodes/a: {spec: {taints: [{key: node.kubernetes.io/out-of-service, effect: NoExecute}]}}
+  - delete pods/first: {gracePeriodSeconds: 0}
+  - create pods/second: {spec: {<<: *user, nodeName: b}}
+  outcome:
+  - until volumeattachments: [{spec: {nodeName: b}}]
+  - until nodes/a: {status: {volumesAttached: []}}
+  reports:
+  - attach_detach_controller_attachdetach_controller_forced_detaches{reason="out-of-service"} 1
+  - storage_count_attachable_volumes_in_use{node="b",volume_plugin="kubernetes.io/csi:d"} 1
+
+Without forced detaches a lost node keeps its volume:
+  controllers: [attachdetach, podcertificaterequest-cleaner-controller]
+  disableForceDetach: true
+  tick: 2m
+  given:
+  - *disk
+  - create nodes/a: {<<: *node, status: {volumesInUse: [kubernetes.io/csi/d^h]}}
+  - create volumeattachments/disk: {spec: {attacher: d, nodeName: a, source: {persistentVolumeName: disk}}, status: {attached: true}}
+  - create podcertificaterequests/expires-after-15-minutes: {spec: {}}
+  outcome:
+  - until podcertificaterequests: []
+  - until volumeattachments: [{}]
+
+A claim that grows is handed to the resizer:
+  controllers: [persistentvolume-expander]
+  given:
+  - create persistentvolumeclaims/data as CLAIM:
+      spec: {<<: *claim, volumeName: disk, resources: {requests: {storage: 2Gi}}}
+      status: {phase: Bound, capacity: {storage: 1Gi}}
+  - create persistentvolumes/disk: {spec: {<<: *volume, gcePersistentDisk: {pdName: d}, claimRef: {namespace: default, name: data, uid: $CLAIM}}}
+  outcome: [until persistentvolumeclaims/data: {metadata: {annotations: {volume.kubernetes.io/storage-resizer: pd.csi.storage.gke.io}}}]
+
+What nobody uses loses its protection:
+  controllers: [pv-protection, pvc-protection, volumeattributesclass-protection-controller]
+  given: [*disk, *data, create volumeattributesclasses/fast: {driverName: d}]
+  steps:
+  - until persistentvolumes/disk: &protected {metadata: {finalizers: [kubernetes.io/*]}}
+  - until persistentvolumeclaims/data: *protected
+  - until volumeattributesclasses/fast: *protected
+  - delete persistentvolumes:
+  - delete persistentvolumeclaims:
+  - delete volumeattributesclasses:
+  outcome: [until persistentvolumes: [], until persistentvolumeclaims: [], until volumeattributesclasses: []]
+
+An ephemeral volume gets one claim:
+  controllers: [ephemeral-volume]
+  given: [create pods/web: {spec: {volumes: [{name: tmp, ephemeral: {volumeClaimTemplate: {spec: *claim}}}]}}]
+  outcome: [until persistentvolumeclaims: [{metadata: {name: web-tmp}}]]
+
+Pods that need a volume labelled differently are warned:
+  controllers: [selinux-warning-controller]
+  given:
+  - *disk
+  - create csidrivers/d: {spec: {seLinuxMount: true}}
+  - create pods/one: {spec: {<<: *user, securityContext: {seLinuxOptions: {level: "s0:c1"}}}}
+  - create pods/two: {spec: {<<: *user, securityContext: {seLinuxOptions: {level: "s0:c2"}}}}
+  - create pods/old: {spec: {<<: *user, securityContext: {seLinuxChangePolicy: Recursive}}}
+  reports:
+  - Normal SELinuxLabelConflict SELinuxLabel ":::s0:c1" conflicts with pod two
+  - Normal SELinuxChangePolicyConflict SELinuxChangePolicy "MountOption" conflicts with pod old
+  - selinux_warning_controller_selinux_volume_conflict{property="SELinuxLabel",pod1_namespace="default",pod1_name="two",pod1_value=":::s0:c2",pod2_namespace="default",pod2_name="one",pod2_value=":::s0:c1"} 1
+
+A pod has one ResourceClaim, until it has finished:
+  controllers: [resourceclaim-controller]
+  given:
+  - create resourceclaimtemplates/gpu: {spec: {spec: {devices: {}}}}
+  - create pods/trainer as POD: {spec: {resourceClaims: [{name: gpu, resourceClaimTemplateName: gpu}]}}
+  steps:
+  - until pods/trainer: {status: {resourceClaimStatuses: [{}]}}
+  - patch resourceclaims[]: {metadata: {finalizers: [resource.kubernetes.io/delete-protection]}}
+  - patch resourceclaims[]/status: {status: {allocation: {}, reservedFor: [{resource: pods, name: trainer, uid: $POD}]}}
+  - patch pods/trainer/status: {status: {phase: Succeeded}}
+  outcome: [until resourceclaims: []]
+
+A DeviceTaintRule evicts after a dry run:
+  controllers: [device-taint-eviction-controller]
+  tick: 5s
+  given:
+  - create pods/trainer as POD: {spec: {nodeName: a, resourceClaims: [{name: gpu, resourceClaimName: gpu}]}}
+  - create resourceclaims/gpu:
+      spec: {}
+      status:
+        allocation: {devices: {results: [{driver: d, pool: a, device: gpu-0, request: r}]}}
+        reservedFor: [{resource: pods, name: trainer, uid: $POD}]
+  - create devicetaintrules/elsewhere: {spec: {deviceSelector: {pool: b}, taint: {key: broken, effect: NoExecute}}}
+  - create devicetaintrules/broken: {spec: {deviceSelector: {driver: d, pool: a}, taint: {key: broken, effect: None}}}
+  steps:
+  - until devicetaintrules/broken: {status: {conditions: [{message: 1 pod(s) in 1 namespace(s) would be evicted*}]}}
+  - until pods/trainer: {metadata: {deletionTimestamp: null}}
+  - patch devicetaintrules/broken: {spec: {taint: {effect: NoExecute}}}
+  outcome:
+  - until pods/trainer: {metadata: {deletionTimestamp: 2*}, status: {conditions: [{reason: DeletionByDeviceTaintManager}]}}
+  - until devicetaintrules/broken: {status: {conditions: [{type: EvictionInProgress, status: "False", reason: Completed}]}}
+  reports: [device_taint_eviction_controller_pod_deletions_total 1]
