@@ -181,7 +181,7 @@ public sealed class AttachDetachController : IController
         foreach (var (attachment, volume) in leaving.Where(l => MayDetach(node, l)))
         {
             var isDeleted = await _client.TryDeleteAsync(null, attachment.Metadata.Name, attachment.Metadata.Uid, cancel);
-if (isDeleted && attachment.Metadata.DeletionTimestamp is null && node?.Status?.VolumesInUse?.Contains(volume) == true)
+            if (isDeleted && attachment.Metadata.DeletionTimestamp is null && node?.Status?.VolumesInUse?.Contains(volume) == true)
                 _forced.WithLabels(IsOutOfService(node) ? "out-of-service" : "timeout").Inc();
         }
         foreach (var (key, (volume, pod)) in wanted.Where(w => node is not null && !attachments.Exists(a => a.Metadata.Name == w.Key)))

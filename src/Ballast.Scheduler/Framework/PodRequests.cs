@@ -39,8 +39,22 @@ internal static class PodRequests
         foreach (var (name, quantity) in spec.Resources?.Requests ?? new Dictionary<string, ResourceQuantity>())
             running[name] = Resources.Amount(name, quantity);
         running.Add(Resources.From(spec.Overhead));
+        if (withDefaults && spec.Resources?.Requests is { Count: > 0 })
+        {
+            // With pod-level requests, defaults stand in only for a resource that the pod does not request at all.
+            var requested = Of(spec, withDefaults: false);
+            foreach (var name in NamedIn(spec))
+                running[name] = requested[name];
+        }
         return running;
     }
+
+    private static IEnumerable<string> NamedIn(V1PodSpec spec) =>
+        (spec.Containers ?? [])
+            .Concat(spec.InitContainers ?? [])
+            .Select(c => c.Resources?.Requests)
+            .Append(spec.Overhead)
+            .SelectMany(r => r?.Keys ?? []);
 
     private static Resources Of(V1Container container, bool withDefaults)
     {

@@ -47,6 +47,17 @@ public class ScoreTests
         );
     }
 
+    [Theory]
+    [InlineData(null, 200)]
+    [InlineData("50m", 50)]
+    public void With_pod_level_requests_defaults_are_only_for_what_no_container_requests(string? cpu, long counted)
+    {
+        var pod = Make.Pod("p", cpu);
+        pod.Spec.Containers.Add(new() { Name = "silent" });
+        pod.Spec.Resources = new() { Requests = new Dictionary<string, ResourceQuantity> { ["memory"] = new("1Gi") } };
+        Assert.Equal(counted, pod.Info().NonZeroRequests.MilliCpu);
+    }
+
     [Fact]
     public void A_pod_that_asks_for_nothing_is_taken_to_need_a_little()
     {
