@@ -28,6 +28,7 @@ public sealed class AdmissionPluginTests : AdmissionTests
                 "RuntimeClass",
                 "CertificateApproval",
                 "CertificateSigning",
+                "ClusterTrustBundleAttest",
                 "CertificateSubjectRestriction",
                 "DefaultIngressClass",
                 "PodTopologyLabels",

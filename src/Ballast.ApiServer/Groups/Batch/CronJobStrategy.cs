@@ -21,7 +21,7 @@ internal sealed class CronJobStrategy : ResourceStrategy
         spec.SetDefault("suspend", false);
         spec.SetDefault("successfulJobsHistoryLimit", 3);
         spec.SetDefault("failedJobsHistoryLimit", 1);
-        PodSpecDefaults.ApplyToTemplate(spec.Object("jobTemplate", "spec", "template"));
+        JobStrategy.DefaultPods(spec.Object("jobTemplate", "spec"));
     }
 
     protected override void Check(Field document)

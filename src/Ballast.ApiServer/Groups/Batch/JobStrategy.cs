@@ -28,7 +28,18 @@ internal sealed class JobStrategy : ResourceStrategy
         spec.SetDefault("completionMode", "NonIndexed");
         spec.SetDefault("suspend", false);
         spec.SetDefault("podReplacementPolicy", spec.Has("podFailurePolicy") ? "Failed" : "TerminatingOrFailed");
+        DefaultPods(spec);
+    }
+
+    /// <summary>The defaults that a CronJob's template gets too.</summary>
+    public static void DefaultPods(JsonObject? spec)
+    {
         PodSpecDefaults.ApplyToTemplate(spec.Object("template"));
+        foreach (var pattern in spec.Objects("podFailurePolicy", "rules").SelectMany(rule => rule.Objects("onPodConditions")))
+        {
+            if (pattern.Text("status").Length == 0)
+                pattern["status"] = "True";
+        }
     }
 
     public override void PrepareForName(JsonObject document)
