@@ -29,7 +29,7 @@ public sealed partial class HostProcesses(HostPaths paths)
         ["kubelet", HostContainerd.Component],
         [Container],
         ["backup-controller", "kube-scheduler", "kube-controller-manager"],
-        ["virtual-address"],
+        ["virtual-address", "kube-proxy"],
         ["load-balancer"],
         ["kube-apiserver"],
         ["etcd"],
