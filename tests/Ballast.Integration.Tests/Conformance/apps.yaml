@@ -194,9 +194,9 @@ A Job survives a restart of its container and an eviction, but not a fatal exit 
 - create jobs/evicted:
     spec:
       backoffLimit: 0
-      template: {spec: {<<: *first, restartPolicy: Never}}
+      template: *task
       podFailurePolicy: {rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]}
-- until pods[job-name=evicted]: [*ready]
+- until pods[job-name=evicted]: [{}]
 - create pods[job-name=evicted]/eviction: *eviction
 - until pods[job-name=evicted]: [{metadata: {deletionTimestamp: null}}]
 - until jobs/evicted: {status: {failed: 0, active: 1, conditions: []}}
