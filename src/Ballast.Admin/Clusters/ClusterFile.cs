@@ -28,6 +28,7 @@ public static class ClusterFile
         "topology",
         "keyAlgorithm",
         "allowEvenEtcd",
+        "encryptSecrets",
         "loadBalancer",
         "controlPlaneEndpoint",
         "network",
@@ -51,6 +52,10 @@ public static class ClusterFile
                 "allowEvenEtcd" => options with
                 {
                     AllowEvenEtcd = bool.TryParse(value, out var allow) ? allow : throw Wrong(key, value, line, "true or false"),
+                },
+                "encryptSecrets" => options with
+                {
+                    EncryptSecrets = bool.TryParse(value, out var encrypt) ? encrypt : throw Wrong(key, value, line, "true or false"),
                 },
                 "topology" => options with
                 {

@@ -51,6 +51,9 @@ public sealed record ClusterSpec
 
     public required KeyAlgorithm KeyAlgorithm { get; init; }
 
+    /// <summary>Whether Secrets are encrypted in etcd.</summary>
+    public bool EncryptSecrets { get; init; }
+
     /// <summary>The third number of all addresses: <see cref="Network"/>.<see cref="Subnet"/>.N.</summary>
     public required int Subnet { get; init; }
 
@@ -90,9 +93,16 @@ public sealed record ClusterSpec
             [
                 KeyValuePair.Create("pod-cidr", $"10.244.{host.IPAddress.GetAddressBytes()[^1]}.0/24"),
                 KeyValuePair.Create("node-labels", $"topology.kubernetes.io/zone={host.Zone}"),
-                .. RunsContainers ? new[] { KeyValuePair.Create("image-pull-netns", new ClusterNetwork(this).MachineNamespace) } : [],
+                .. RunsContainers ? ContainerArguments : [],
             ],
         };
+
+    private KeyValuePair<string, string>[] ContainerArguments =>
+        [
+            new("image-pull-netns", new ClusterNetwork(this).MachineNamespace),
+            // The disk is mostly full of other things, so the defaults' percentages would evict pods for nothing.
+            new("eviction-hard", "memory.available<100Mi,nodefs.available<1Gi"),
+        ];
 
     /// <summary>Those that are to be taken out: numbers beyond what was asked for.</summary>
     [JsonIgnore]
@@ -177,6 +187,7 @@ public sealed record ClusterSpec
             Workers = options.Workers,
             Topology = options.Topology,
             Zones = options.Zones,
+            EncryptSecrets = options.EncryptSecrets,
             KeyAlgorithm = options.KeyAlgorithm,
             Subnet = subnet,
             Network = network,

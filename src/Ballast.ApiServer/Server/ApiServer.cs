@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Admission;
+using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authentication.ServiceAccounts;
 using Ballast.ApiServer.Authorization;
@@ -11,6 +12,7 @@ using Ballast.ApiServer.Bootstrap;
 using Ballast.ApiServer.CustomResources;
 using Ballast.ApiServer.CustomResources.Conversion;
 using Ballast.ApiServer.Discovery;
+using Ballast.ApiServer.FlowControl;
 using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Handlers;
@@ -20,6 +22,7 @@ using Ballast.ApiServer.OpenApi;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
+using Ballast.ApiServer.Storage.Encryption;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Metrics;
@@ -45,8 +48,12 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly ComponentContext _context;
     private readonly ILogger _log;
     private readonly EtcdClient _etcd;
+    private readonly EncryptionAtRest _encryption;
     private readonly CachedStorage _storage;
     private readonly ResourceCatalog _catalog;
+    private readonly Auditor _auditor;
+    private readonly PriorityAndFairness? _flowControl;
+    private readonly ServerAuthentication _authentication;
     private readonly ServerAuthorization _authorization;
     private readonly Connections _connections;
     private readonly ComponentHealth _componentStatuses;
@@ -68,6 +75,7 @@ public sealed class ApiServer : IAsyncDisposable
         _options = options;
         _context = context;
         _log = context.Logs.CreateLogger<ApiServer>();
+        _encryption = new(options.Storage.EncryptionConfig, options.Storage.ReloadEncryptionConfig, context);
         _etcd = new EtcdClient(EtcdOptionsOf(options), context.Time);
         _storage = new CachedStorage(
             _etcd,
@@ -75,7 +83,8 @@ public sealed class ApiServer : IAsyncDisposable
             options.EtcdCompactionInterval,
             new StorageMetrics(Prometheus.Metrics.DefaultRegistry),
             context.Time,
-            context.Logs
+            context.Logs,
+            new() { Protobuf = options.Storage.Protobuf, Encryption = () => _encryption.Current }
         );
 
         IWriteAdmission? admission = null;
@@ -90,8 +99,8 @@ public sealed class ApiServer : IAsyncDisposable
         );
         _catalog = new ResourceCatalog(makeStore);
         var security = options.ToAuthentication();
-        var authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
-        _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs);
+        _authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
+        _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs, options.Authorization);
         _extensions = new ServerExtensions(options, security.RequestHeader, _catalog, _authorization.Authorizer, context);
         admission = new AdmissionChain(
             AdmissionPlugins.Create(
@@ -110,7 +119,7 @@ public sealed class ApiServer : IAsyncDisposable
             _storage.ProbeAsync
         );
         _connections = new Connections(_catalog, KubeletConnectionOf(options, context), options.AdvertiseAddress);
-        var handlers = authentication
+        var handlers = _authentication
             .Handlers.Concat(AuthorizationHandlers.Create(_authorization))
             .Concat(_connections.Handlers)
             .Append(new("componentstatuses", _componentStatuses))
@@ -159,12 +168,14 @@ public sealed class ApiServer : IAsyncDisposable
         );
 
         var discovery = new DiscoveryEndpoints(_catalog, _extensions.Aggregator.Apis, $"{options.AdvertiseAddress}:{options.SecurePort}");
+        _auditor = new(options.Audit, context);
+        _flowControl = options.EnablePriorityAndFairness ? new(FlowControlLimitsOf(options), _catalog, context) : null;
         var chain = new HandlerChain(
-            authentication.Authenticator,
+            _authentication.Authenticator,
             new Impersonation(_authorization.Authorizer),
             _authorization.Authorizer,
             new GoAwayChance(options.GoAwayChance, Random.Shared),
-            new InFlightLimits(options.MaxRequestsInFlight, options.MaxMutatingRequestsInFlight),
+            _flowControl is null ? new InFlightLimits(options.MaxRequestsInFlight, options.MaxMutatingRequestsInFlight) : new(0, 0),
             new PathRoutes(
                 Routes(discovery, new IssuerDiscovery(security.ServiceAccounts, $"{options.AdvertiseAddress}:{options.SecurePort}")),
                 () => discovery.Paths
@@ -177,6 +188,8 @@ public sealed class ApiServer : IAsyncDisposable
             context.Logs.CreateLogger<HandlerChain>()
         )
         {
+            Auditor = _auditor,
+            FlowControl = _flowControl,
             Extensions = _extensions.Aggregator.Route,
         };
         var certificate = SecureServing.CertificateFrom(
@@ -204,7 +217,11 @@ public sealed class ApiServer : IAsyncDisposable
         _log.LogInformation("Serving securely on {Address}:{Port}", _options.BindAddress, _options.SecurePort);
         var stop = _stopBackground.Token;
         _background = Task.WhenAll(
+            Observed("audit", () => _auditor.RunAsync(stop)),
+            Observed("priority and fairness", () => _flowControl?.RunAsync(stop) ?? Task.CompletedTask),
+            Observed("authentication", () => _authentication.RunAsync(stop)),
             Observed("authorization", () => _authorization.RunAsync(stop)),
+            Observed("encryption", () => _encryption.RunAsync(stop)),
             Observed("bootstrap", () => _bootstrap.RunAsync(_catalog, stop)),
             Observed("storage versions", () =>
                 new StorageVersionPublisher(
@@ -259,13 +276,22 @@ public sealed class ApiServer : IAsyncDisposable
         _lifecycle.Abandon();
         await Task.WhenAll(_background, _registration);
         await _web.DisposeAsync();
+        await _auditor.DisposeAsync();
         _connections.Dispose();
         _componentStatuses.Dispose();
         await _storage.DisposeAsync();
         _etcd.Dispose();
+        _encryption.Dispose();
         _stopBackground.Dispose();
         _lifecycle.Dispose();
     }
+
+    private static FlowControlLimits FlowControlLimitsOf(ApiServerOptions options) =>
+        FlowControlLimits.FromFlags(
+            (long)options.MaxRequestsInFlight + options.MaxMutatingRequestsInFlight,
+            options.ListMemoryBudget,
+            options.RequestTimeout
+        );
 
     private static void ConfigureKestrel(KestrelServerOptions kestrel)
     {
@@ -282,6 +308,8 @@ public sealed class ApiServer : IAsyncDisposable
         foreach (var health in HealthRoutes())
             yield return new(health.Path, request => health.HandleAsync(request.Http), IsPrefix: true);
         yield return new("/metrics", request => MetricsEndpoint.HandleAsync(request.Http));
+        if (_flowControl is not null)
+            yield return new(DebugPages.Path, new DebugPages(_flowControl, _context.Time).ServeAsync, IsPrefix: true);
         yield return new("/version", request => Answer.DocumentAsync(request, 200, KubernetesVersion.Document));
         yield return new(IssuerDiscovery.ConfigurationPath, request => Answer.RawAsync(request, MediaTypes.Json, issuer.Configuration));
         yield return new(IssuerDiscovery.KeysPath, request => Answer.RawAsync(request, "application/jwk-set+json", issuer.Keys));
@@ -301,10 +329,14 @@ public sealed class ApiServer : IAsyncDisposable
         );
         var log = new HealthCheck("log", _ => default);
         var shutdown = new HealthCheck("shutdown", _ => new(_lifecycle.IsShuttingDown ? "process is shutting down" : null));
-        yield return new("/healthz", [HealthCheck.Ping, log, etcd, .. _bootstrap.Checks], Failed);
+        yield return new("/healthz", [HealthCheck.Ping, log, etcd, .. _encryption.Checks, .. _bootstrap.Checks], Failed);
         // A server that lost etcd must not be restarted for it, and one that is shutting down is alive: neither counts here.
         yield return new("/livez", [HealthCheck.Ping, log, .. _bootstrap.Checks], Failed);
-        yield return new("/readyz", [HealthCheck.Ping, log, etcd, etcdReady, caches, .. _bootstrap.Checks, shutdown], Failed);
+        yield return new(
+            "/readyz",
+            [HealthCheck.Ping, log, etcd, etcdReady, .. _encryption.Checks, caches, .. _bootstrap.Checks, shutdown],
+            Failed
+        );
 
         void Failed(string check, string reason) => _log.LogInformation("{Check}: {Reason}", check, reason);
     }

@@ -27,6 +27,8 @@ internal sealed class DeploymentStrategy : ResourceStrategy
         PodSpecDefaults.ApplyToTemplate(spec.Object("template"));
     }
 
+    protected override IEnumerable<string> Warn(Field document) => PodWarnings.OfWorkload(document, document["spec"]["template"]);
+
     protected override void Check(Field document)
     {
         var spec = document["spec"];

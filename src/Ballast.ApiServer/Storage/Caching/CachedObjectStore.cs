@@ -25,6 +25,8 @@ internal sealed class CachedObjectStore(
 
     public long Revision => Math.Max(feed.Revision, cache.Current.Version);
 
+    public bool IsStale(StoredObject stored) => etcd.IsStale(stored);
+
     public IObjectWriter While(IReadOnlyList<WriteCondition> conditions) => etcd.While(conditions);
 
     public Task<StoredObject> CreateAsync(string key, ReadOnlyMemory<byte> json, TimeSpan? ttl, CancellationToken cancel) =>
@@ -47,6 +49,13 @@ internal sealed class CachedObjectStore(
             return await etcd.GetAsync(key, consistency, cancel);
         var state = cache.Current;
         return state.IsFilled ? state.Objects.Find(key) : await etcd.GetAsync(key, consistency, cancel);
+    }
+
+    public (int Count, int AverageBytes) Estimate(string prefix)
+    {
+        const int Samples = 32;
+        var range = cache.Current.Objects.Under(prefix);
+        return range.Count is > 0 and var count ? (count, (int)range.Take(Math.Min(count, Samples)).Average(o => o.Json.Length)) : default;
     }
 
     public async Task<ObjectList> ListAsync(ListQuery query, CancellationToken cancel)

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Ballast.ComponentBase.Serving;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Wire = global::Cri.V1;
@@ -16,33 +17,8 @@ internal sealed class CriConnection : IDisposable
     /// <param name="socket">The socket's path.</param>
     public CriConnection(string socket)
     {
-        _channel = GrpcChannel.ForAddress(
-            "http://localhost",
-            new GrpcChannelOptions
-            {
-                HttpHandler = new SocketsHttpHandler
-                {
-                    UseProxy = false,
-                    EnableMultipleHttp2Connections = true,
-                    ConnectCallback = async (_, cancel) =>
-                    {
-                        var connection = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                        try
-                        {
-                            await connection.ConnectAsync(new UnixDomainSocketEndPoint(socket), cancel);
-                            return new NetworkStream(connection, ownsSocket: true);
-                        }
-                        catch
-                        {
-                            connection.Dispose();
-                            throw;
-                        }
-                    },
-                },
-                DisposeHttpClient = true,
-                MaxReceiveMessageSize = LargestMessage,
-            }
-        );
+        _channel = ChannelTo(socket);
+        Socket = socket;
         Runtime = new Wire.RuntimeService.RuntimeServiceClient(_channel);
         Images = new Wire.ImageService.ImageServiceClient(_channel);
     }
@@ -50,6 +26,20 @@ internal sealed class CriConnection : IDisposable
     public Wire.RuntimeService.RuntimeServiceClient Runtime { get; }
 
     public Wire.ImageService.ImageServiceClient Images { get; }
+
+    public string Socket { get; }
+
+    /// <summary>A gRPC channel to the Unix socket at this path.</summary>
+    public static GrpcChannel ChannelTo(string socket) =>
+        GrpcChannel.ForAddress(
+            "http://localhost",
+            new GrpcChannelOptions
+            {
+                HttpHandler = UnixSocket.HandlerFor(new UnixDomainSocketEndPoint(socket)),
+                DisposeHttpClient = true,
+                MaxReceiveMessageSize = LargestMessage,
+            }
+        );
 
     public void Dispose() => _channel.Dispose();
 }

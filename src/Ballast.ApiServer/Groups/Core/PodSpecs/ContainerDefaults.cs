@@ -31,20 +31,19 @@ internal static class ContainerDefaults
     /// <summary>No tag, no digest, or the tag <c>latest</c>: pulled each time.</summary>
     private static bool IsLatest(string image)
     {
-        if (image.Contains('@', StringComparison.Ordinal))
-            return false;
-        var tag = image.LastIndexOf(':');
-        return tag <= image.LastIndexOf('/') || image.AsSpan(tag + 1) is "latest";
+        var name = image.Split('@')[0];
+        var tag = name.LastIndexOf(':');
+        return tag > name.LastIndexOf('/') ? name.AsSpan(tag + 1) is "latest" : name == image;
     }
 
     private static void ApplyToProbe(JsonObject? probe)
     {
         if (probe is null)
             return;
-        SetWhereZero(probe, "timeoutSeconds", 1);
-        SetWhereZero(probe, "periodSeconds", 10);
-        SetWhereZero(probe, "successThreshold", 1);
-        SetWhereZero(probe, "failureThreshold", 3);
+        probe.SetWhereZero("timeoutSeconds", 1);
+        probe.SetWhereZero("periodSeconds", 10);
+        probe.SetWhereZero("successThreshold", 1);
+        probe.SetWhereZero("failureThreshold", 3);
         ApplyToHttp(probe.Object("httpGet"));
         probe.Object("grpc")?.SetDefault("service", "");
     }
@@ -57,11 +56,5 @@ internal static class ContainerDefaults
             action["path"] = "/";
         if (action.Text("scheme").Length == 0)
             action["scheme"] = "HTTP";
-    }
-
-    private static void SetWhereZero(JsonObject probe, string field, int value)
-    {
-        if (probe.Long(field) is null or 0)
-            probe[field] = value;
     }
 }
