@@ -148,3 +148,18 @@ A DeviceTaintRule evicts after a dry run:
   - until pods/trainer: {metadata: {deletionTimestamp: 2*}, status: {conditions: [{reason: DeletionByDeviceTaintManager}]}}
   - until devicetaintrules/broken: {status: {conditions: [{type: EvictionInProgress, status: "False", reason: Completed}]}}
   reports: [device_taint_eviction_controller_pod_deletions_total 1]
+
+A local volume is provisioned once, and its data goes with its claim:
+  controllers: [persistentvolume-binder, local-path-provisioner]
+  given:
+  - create nodes/a: *node
+  - create storageclasses/local: {provisioner: ballast.dev/local-path, volumeBindingMode: WaitForFirstConsumer}
+  - create persistentvolumeclaims/data as CLAIM:
+      metadata: {annotations: {volume.kubernetes.io/selected-node: a}}
+      spec: {<<: *claim, storageClassName: local}
+  steps:
+  - until persistentvolumeclaims/data: *bound
+  - delete persistentvolumeclaims/data:
+  outcome:
+  - until persistentvolumes: []
+  - until nodes/a: {metadata: {annotations: {delete.local-path.ballast.dev/pvc-$CLAIM: "true"}}}
