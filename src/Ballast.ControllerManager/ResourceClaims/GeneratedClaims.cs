@@ -11,7 +11,8 @@ namespace Ballast.ControllerManager.ResourceClaims;
 internal sealed class GeneratedClaims(
     ResourceClient<Resourcev1ResourceClaim> client,
     Store<Resourcev1ResourceClaim> claims,
-    Store<V1ResourceClaimTemplate> templates
+    Store<V1ResourceClaimTemplate> templates,
+    Store<V1Pod> pods
 )
 {
     private const string EntryAnnotation = "resource.kubernetes.io/pod-claim-name";
@@ -35,6 +36,8 @@ internal sealed class GeneratedClaims(
             return null;
         if (Find(pod, entry) is { } found)
             return found; // the pod's status could not be written
+        if (pods.Get(ObjectKey.Of(pod)) is not { IsActive: true })
+            return null; // it has finished meanwhile, which may be why its claim is gone
         var template = templates.Get(pod.Metadata.NamespaceProperty, templateName)
             ?? throw new InvalidOperationException(
                 $"resource claim template \"{templateName}\": resourceclaimtemplate.resource.k8s.io \"{templateName}\" not found"
@@ -67,9 +70,10 @@ internal sealed class GeneratedClaims(
         return claim?.Metadata.IsControlledBy(pod) == true;
     }
 
+    /// <remarks>In this order: a claim is in the cache before it stops being unseen.</remarks>
     private string? Find(V1Pod pod, V1PodResourceClaim entry) =>
-        _byPod[pod.Metadata.Uid].FirstOrDefault(c => EntryOf(c) == entry.Name)?.Metadata.Name
-        ?? _unseen.GetValueOrDefault(KeyOf(pod, entry.Name));
+        _unseen.GetValueOrDefault(KeyOf(pod, entry.Name))
+        ?? _byPod[pod.Metadata.Uid].FirstOrDefault(c => EntryOf(c) == entry.Name)?.Metadata.Name;
 
     private async Task<Resourcev1ResourceClaim> CreateAsync(
         V1Pod pod,

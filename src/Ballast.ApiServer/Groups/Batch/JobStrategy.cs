@@ -28,11 +28,6 @@ internal sealed class JobStrategy : ResourceStrategy
         spec.SetDefault("completionMode", "NonIndexed");
         spec.SetDefault("suspend", false);
         spec.SetDefault("manualSelector", false);
-        foreach (var pattern in spec.Objects("podFailurePolicy", "rules").SelectMany(rule => rule.Objects("onPodConditions")))
-        {
-            if (pattern.Text("status").Length == 0)
-                pattern["status"] = "True";
-        }
         if (spec.Object("template", "metadata", "labels") is { } labels)
             document.Metadata.SetDefault("labels", labels.DeepClone());
         spec.SetDefault("podReplacementPolicy", spec.Has("podFailurePolicy") ? "Failed" : "TerminatingOrFailed");
