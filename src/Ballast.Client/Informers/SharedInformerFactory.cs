@@ -9,10 +9,11 @@ namespace Ballast.Client.Informers;
 /// </summary>
 public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, ILoggerFactory logs)
 {
-    private readonly Lock _lock = new(); // guards both collections
+    private readonly Lock _lock = new(); // guards the collections
     private readonly Dictionary<(Type, ListScope), IInformer> _informers = [];
     private readonly List<Task> _running = [];
     private readonly HashSet<IInformer> _started = [];
+    private readonly HashSet<IInformer> _optional = [];
 
     /// <summary>The informer for a kind; created on the first call, started by the next <see cref="Start"/>.</summary>
     public Informer<T> For<T>(ListScope? scope = null)
@@ -29,7 +30,17 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
         }
     }
 
-    /// <summary>Starts every requested informer that is not running yet. They stop when <paramref name="cancel"/> fires.</summary>
+    /// <summary>As <see cref="For"/>, for a kind that the API may not serve: <see cref="WaitForSyncAsync"/> does not wait for it.</summary>
+    public Informer<T> ForOptional<T>(ListScope? scope = null)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var informer = For<T>(scope);
+        lock (_lock)
+            _optional.Add(informer);
+        return informer;
+    }
+
+    /// <summary>Starts every informer that was asked for and does not run yet. They end with <paramref name="cancel"/>.</summary>
     public void Start(CancellationToken cancel)
     {
         lock (_lock)
@@ -43,7 +54,7 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
     public Task WaitForSyncAsync(CancellationToken cancel)
     {
         lock (_lock)
-            return Task.WhenAll(_started.Select(i => i.WaitForSyncAsync(cancel)));
+            return Task.WhenAll(_started.Except(_optional).Select(i => i.WaitForSyncAsync(cancel)));
     }
 
     /// <summary>Completes when every informer has stopped, after the token given to <see cref="Start"/> was cancelled.</summary>

@@ -23,7 +23,12 @@ internal sealed class RangePool
             throw new ArgumentException($"{range} cannot be divided into parts of /{partPrefix}");
     }
 
-    private long Count => 1L << (_partPrefix - _range.PrefixLength);
+    /// <summary>How many parts are taken. Any thread may read it.</summary>
+    public int Used => _taken.Count;
+
+    public IPNetwork Range => _range;
+
+    public long Count => 1L << (_partPrefix - _range.PrefixLength);
 
     /// <summary>A free subnet; null if there is none. Released subnets are reused last, since stale references may remain.</summary>
     public IPNetwork? Take()

@@ -79,6 +79,7 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_node_that_shuts_down_ends_its_pods_in_order_and_says_so()
     {
         const string Ready = """{.status.conditions[?(@.type=="Ready")].message}""";

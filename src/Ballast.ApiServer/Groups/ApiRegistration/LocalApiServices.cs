@@ -40,8 +40,13 @@ public static class LocalApiServices
             ? (18000, 15)
             : Served.Where(s => s.Group == group).Select(s => (s.GroupPriority, s.VersionPriority)).FirstOrDefault(OfCustomResources);
 
-    public static IEnumerable<JsonObject> All =>
-        Served.Select(s => new JsonObject
+    public static IEnumerable<JsonObject> All => Served.Select(Document);
+
+    /// <summary>That of an alpha or beta version, which comes after the stable ones.</summary>
+    public static JsonObject Optional(string group, string version) => Document((group, version, 15800, 9));
+
+    private static JsonObject Document((string Group, string Version, int GroupPriority, int VersionPriority) s) =>
+        new()
         {
             ["apiVersion"] = "apiregistration.k8s.io/v1",
             ["kind"] = "APIService",
@@ -57,5 +62,5 @@ public static class LocalApiServices
                 ["groupPriorityMinimum"] = s.GroupPriority,
                 ["versionPriority"] = s.VersionPriority,
             },
-        });
+        };
 }
