@@ -124,7 +124,10 @@ internal sealed class PodProbes(
                 // While the startup probe is out, look often, so that a container is ready as soon as it can be.
                 var waiting = kind != ProbeKind.Startup && Verdict(container.Id, ProbeKind.Startup) != ProbeVerdict.Success;
                 // The cluster waits for the node's own components, so they are probed every second until they are ready.
-                var awaited = kind == ProbeKind.Readiness && counter.Verdict != ProbeVerdict.Success && pod.Spec.PriorityClassName == "system-node-critical";
+                var awaited =
+                    kind == ProbeKind.Readiness
+                    && counter.Verdict != ProbeVerdict.Success
+                    && pod.Spec.PriorityClassName == "system-node-critical";
                 var pause = awaited ? TimeSpan.FromSeconds(1) : period;
                 await Task.Delay(waiting ? TimeSpan.FromMilliseconds(200) : pause, time, cancel);
             }
