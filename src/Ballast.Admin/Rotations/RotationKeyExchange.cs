@@ -29,7 +29,7 @@ internal sealed class RotationKeyExchange(HostPaths host, CaRotationKeys keys, C
             {
                 Hint =
                     "run the command that the first control plane printed; if its key is lost, "
-                    + $"{UploadedCertificates.NewAuthorities.Flags}",
+                    + $"{UploadedCertificates.NewAuthorities.UploadHint}",
             };
         }
         await steps.RunAsync(
@@ -49,7 +49,7 @@ internal sealed class RotationKeyExchange(HostPaths host, CaRotationKeys keys, C
                 keys.Delete();
                 throw new ClusterException($"the secret {UploadedCertificates.NewAuthorities.Name} does not hold the keys of the new CAs")
                 {
-                    Hint = UploadedCertificates.NewAuthorities.Flags,
+                    Hint = UploadedCertificates.NewAuthorities.UploadHint,
                 };
             },
             cancel

@@ -18,8 +18,8 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
 {
     /// <param name="Name">The secret's.</param>
     /// <param name="Files">What it holds, for people.</param>
-    /// <param name="Again">How they are put there once more.</param>
-    public sealed record Kind(string Name, string Files, string Again);
+    /// <param name="UploadHint">How they are put there once more.</param>
+    public sealed record Kind(string Name, string Files, string UploadHint);
 
     /// <summary>The certificates that all control planes have in common, for one that joins.</summary>
     public static Kind Certificates { get; } =
@@ -104,7 +104,10 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
         }
         catch (HttpOperationException gone) when (gone.IsNotFound)
         {
-            throw new ClusterException($"{kind.Files} are no longer in the cluster: they are kept for two hours") { Hint = kind.Again };
+            throw new ClusterException($"{kind.Files} are no longer in the cluster: they are kept for two hours")
+            {
+                Hint = kind.UploadHint,
+            };
         }
         var files = new Dictionary<string, string>();
         foreach (var (name, path) in shared.Concat(whereThere.Where(f => secret.Data?.ContainsKey(f.Key) == true)))
@@ -112,14 +115,14 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
             try
             {
                 if (secret.Data is null || !secret.Data.TryGetValue(name, out var encrypted))
-                    throw new ClusterException($"the secret {kind.Name} lacks {name}") { Hint = kind.Again };
+                    throw new ClusterException($"the secret {kind.Name} lacks {name}") { Hint = kind.UploadHint };
                 files[path] = Encoding.UTF8.GetString(key.Decrypt(encrypted));
             }
             catch (CryptographicException)
             {
                 throw new ClusterException($"the certificate key is not the one that {kind.Files} were uploaded with")
                 {
-                    Hint = kind.Again,
+                    Hint = kind.UploadHint,
                 };
             }
         }
