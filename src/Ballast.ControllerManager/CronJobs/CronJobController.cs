@@ -133,7 +133,7 @@ public sealed class CronJobController : ObjectController<V1CronJob>
         var (now, since) = (Context.Now, status.LastScheduleTime ?? cronJob.Metadata.CreationTimestamp ?? Context.Now);
         if (schedule.Next(since, now) is { } next)
         {
-            var sleep = next - now + TimeSpan.FromMilliseconds(100);
+            var sleep = next - Context.Now + TimeSpan.FromMilliseconds(100);
             Queue.AddAfter(ObjectKey.Of(cronJob), sleep < LongestSleep ? sleep : LongestSleep);
         }
         else
