@@ -20,6 +20,7 @@ public sealed class LifecycleTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task External_etcd_has_hosts_of_its_own_and_two_clusters_run_side_by_side()
     {
         await using var external = await TestCluster.UpAsync("--topology", "external", "--control-planes", "1", "--workers", "1");

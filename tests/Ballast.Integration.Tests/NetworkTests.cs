@@ -7,6 +7,7 @@ namespace Ballast.Integration.Tests;
 public sealed class NetworkTests
 {
     [Fact]
+    [Trait("Category", "Long")]
     public async Task The_host_of_etcds_leader_is_cut_off_and_heard_again_and_the_network_comes_and_goes_with_the_cluster()
     {
         await using var cluster = await TestCluster.UpAsync("--network", "namespaces", "--workers", "1");

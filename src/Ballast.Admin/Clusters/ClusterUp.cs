@@ -79,7 +79,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             throw new ClusterException($"not ready after {wait.TotalSeconds:0} s: {readiness.Waiting}")
             {
                 Hint =
-                    $"check ballast status{directory.Flags}, or allow more time with --wait 5m; up keeps what it has done and can be run "
+                    $"check ballast status{directory.Flags}, or allow more time with --wait 10m; up keeps what it has done and can be run "
                     + "again",
             };
         }

@@ -61,7 +61,7 @@ internal static class UpCommand
         var wait = new Option<string>("--wait")
         {
             Description = "How long to wait until everything is Ready.",
-            DefaultValueFactory = _ => "120s",
+            DefaultValueFactory = _ => "5m",
             HelpName = "DURATION",
         };
         var file = new Option<FileInfo?>("-f", "--file")
