@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using System.Text;
+using Microsoft.Win32.SafeHandles;
 using Wire = global::Cri.V1;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
@@ -6,7 +8,7 @@ namespace Ballast.Kubelet.Runtimes.Cri;
 /// <summary>
 /// What a container that ended says of it: in its own file or, where its spec allows that and it failed, at the end of its log.
 /// </summary>
-internal static class TerminationMessage
+internal static partial class TerminationMessage
 {
     private const int LongestMessage = 4096;
     private const int LongestFromLog = 2048;
@@ -27,17 +29,21 @@ internal static class TerminationMessage
 
     private static string Written(Wire.ContainerStatus status)
     {
-        if (
-            !status.Annotations.TryGetValue(CriLabels.TerminationMessagePath, out var path)
-            || status.Mounts.FirstOrDefault(m => m.ContainerPath == path) is not { } mount
-            || !File.Exists(mount.HostPath)
-        )
+        const int O_NONBLOCK = 0x800;
+        const int O_CLOEXEC = 0x80000;
+        // Only the kubelet's own file. At the same path in the container, a pod can also mount a pipe or a device that it has made.
+        var own = $"/{status.Labels[CriLabels.PodUid]}/containers/{status.Metadata.Name}/{status.Metadata.Attempt}";
+        if (status.Mounts.FirstOrDefault(m => m.HostPath.EndsWith(own, StringComparison.Ordinal)) is not { } mount)
             return "";
-        // The container could write there: no more is read than may be told.
-        using var file = File.OpenRead(mount.HostPath);
-        if (file.Length > LongestMessage)
-            file.Position = file.Length - LongestMessage;
+        // File.OpenRead would fail on a lock and wait for a lease. Another container of the pod can hold either.
+        var descriptor = Open(mount.HostPath, O_NONBLOCK | O_CLOEXEC);
+        if (descriptor < 0)
+            return "";
+        using var file = new SafeFileHandle(descriptor, ownsHandle: true);
         var bytes = new byte[LongestMessage];
-        return Encoding.UTF8.GetString(bytes, 0, file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false));
+        return Encoding.UTF8.GetString(bytes, 0, RandomAccess.Read(file, bytes, Math.Max(0, RandomAccess.GetLength(file) - bytes.Length)));
     }
+
+    [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Open(string path, int flags);
 }
