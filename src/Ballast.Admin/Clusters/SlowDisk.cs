@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Ballast.Admin.Hosts;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Clusters;
 
@@ -12,7 +13,7 @@ namespace Ballast.Admin.Clusters;
 /// <param name="host">The host.</param>
 internal sealed class SlowDisk(int subnet, Host host)
 {
-    private static readonly string[][] Mounts = [.. File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(' '))];
+    private static readonly string[][] Mounts = MountTable.Read();
 
     /// <summary>Where control groups are, and whether they are of the second version; null where none can limit writes.</summary>
     private static readonly (string Folder, bool IsSecond)? Groups =

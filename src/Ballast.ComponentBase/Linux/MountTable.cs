@@ -10,7 +10,12 @@ public static partial class MountTable
     private const int EINVAL = 22;
 
     /// <summary>Every mount point, outer ones first.</summary>
-    public static IReadOnlyList<string> All => [.. File.ReadLines("/proc/self/mountinfo").Select(line => Unescape(line.Split(' ')[4]))];
+    public static IReadOnlyList<string> All => [.. Read().Select(fields => Unescape(fields[4]))];
+
+    /// <summary>The fields of each mount, as proc_pid_mountinfo(5) describes them.</summary>
+    /// <remarks>Only a line feed ends a line. The kernel does not escape a carriage return, and a pod's subPath may have one.</remarks>
+    public static string[][] Read(string table = "/proc/self/mountinfo") =>
+        [.. File.ReadAllText(table).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' '))];
 
     /// <summary>Unmounts everything below a folder, so that deleting it cannot reach into another file system.</summary>
     /// <exception cref="IOException">The kernel refuses.</exception>
