@@ -149,8 +149,14 @@ internal sealed class CriContainers(CriSettings settings)
             : new()
             {
                 ProfileType = Type(profile.Type),
-                LocalhostRef = profile.LocalhostProfile is { Length: > 0 } name ? Path.Combine(settings.SeccompFolder, name) : "",
+                LocalhostRef = profile.LocalhostProfile is { Length: > 0 } name ? SeccompFile(name) : "",
             };
+
+    // The runtime reads the whole file, as root.
+    private string SeccompFile(string name) =>
+        Path.IsPathRooted(name) || name.Split('/').Contains("..")
+            ? throw new RuntimeException($"the seccomp profile \"{name}\" is not below {settings.SeccompFolder}")
+            : Path.Combine(settings.SeccompFolder, name);
 
     private static Wire.SecurityProfile.Types.ProfileType Type(string type) =>
         type switch

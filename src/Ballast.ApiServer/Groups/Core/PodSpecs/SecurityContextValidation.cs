@@ -31,7 +31,7 @@ internal static class SecurityContextValidation
                     );
         }
         context["sysctls"].UniqueItems("name");
-        Profile(context["seccompProfile"]);
+        Seccomp(context["seccompProfile"]);
         Profile(context["appArmorProfile"]);
     }
 
@@ -40,7 +40,7 @@ internal static class SecurityContextValidation
         Id(context["runAsUser"]);
         Id(context["runAsGroup"]);
         context["procMount"].OneOf("Default", "Unmasked");
-        Profile(context["seccompProfile"]);
+        Seccomp(context["seccompProfile"]);
         Profile(context["appArmorProfile"]);
         var escalation = context["allowPrivilegeEscalation"];
         if (!escalation.IsPresent || escalation.IsTrue)
@@ -55,6 +55,12 @@ internal static class SecurityContextValidation
     {
         if (id.Number is < 0 or > MaxId)
             id.Invalid("must be between 0 and 2147483647, inclusive");
+    }
+
+    private static void Seccomp(Field profile)
+    {
+        Profile(profile);
+        ContainerValidation.LocalPath(profile["localhostProfile"]);
     }
 
     private static void Profile(Field profile)
