@@ -17,12 +17,18 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
     // Tokens are renewed when a fifth of their time is left.
     private const double Renewed = 0.8;
 
+    // A pod can name one key under any number of paths. The files are in memory, and count against the kubelet, not the pod.
+    private const int MostBytesOfPod = 128 << 20;
+    private const int BytesPerName = 4096;
+
+    private readonly Dictionary<string, long> _sizes = []; // By volume.
     private readonly Dictionary<string, (string Token, DateTimeOffset RenewAt)> _tokens = [];
 
-    /// <exception cref="RuntimeException">An object or a key that is not optional does not exist.</exception>
+    /// <exception cref="RuntimeException">An object or a key that is not optional does not exist, or the files are too large.</exception>
     public async Task<IReadOnlyDictionary<string, VolumeFile>> ReadAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
     {
         var files = new Dictionary<string, VolumeFile>();
+        var (size, room) = (0L, MostBytesOfPod - _sizes.Where(other => other.Key != volume.Name).Sum(other => other.Value));
         if (volume.ConfigMap is { } map)
             await AddAsync(map.Name, map.Items, map.Optional, map.DefaultMode);
         else if (volume.Secret is { } secret)
@@ -34,6 +40,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
             foreach (var source in volume.Projected?.Sources ?? [])
                 await AddProjectedAsync(source, volume.Projected!.DefaultMode);
         }
+        _sizes[volume.Name] = size;
         return files;
 
         async Task AddProjectedAsync(V1VolumeProjection source, int? mode)
@@ -107,6 +114,10 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
                 || path.StartsWith("..", StringComparison.Ordinal)
             )
                 throw new RuntimeException($"\"{path}\" is no path in a volume");
+            if ((size += content.Length + (BytesPerName * (1L + path.Count('/')))) > room)
+                throw new RuntimeException(
+                    $"the pod's configMap, secret, downwardAPI and projected volumes hold more than {MostBytesOfPod >> 20} MiB together"
+                );
             files[path] = new VolumeFile(content, (UnixFileMode)(mode ?? DefaultMode));
         }
     }

@@ -65,11 +65,10 @@ internal sealed record PodDns(IReadOnlyList<string> Servers, string Domain, stri
     {
         dns.Servers.AddRange((own.Nameservers ?? []).Except(dns.Servers).ToList());
         dns.Searches.AddRange((own.Searches ?? []).Except(dns.Searches).ToList());
-        foreach (var option in own.Options ?? [])
-        {
-            foreach (var before in dns.Options.Where(o => o.Split(':')[0] == option.Name).ToList())
-                dns.Options.Remove(before);
-            dns.Options.Add(option.Value is { Length: > 0 } value ? $"{option.Name}:{value}" : option.Name);
-        }
+        var given = (own.Options ?? []).Select(option => option.Value is { Length: > 0 } value ? $"{option.Name}:{value}" : option.Name);
+        // The last of each name counts.
+        var options = dns.Options.Concat(given).Reverse().DistinctBy(option => option.Split(':')[0]).Reverse().ToList();
+        dns.Options.Clear();
+        dns.Options.AddRange(options);
     }
 }
