@@ -56,7 +56,6 @@ internal sealed class CriContainers(CriSettings settings)
         result.Labels[CriLabels.PodUid] = pod.Metadata.Uid;
         result.Annotations[CriLabels.Hash] = config.Hash;
         result.Annotations[CriLabels.RestartCount] = config.Attempt.ToString(CultureInfo.InvariantCulture);
-        result.Annotations[CriLabels.TerminationMessagePath] = spec.MessagePath;
         result.Annotations[CriLabels.TerminationMessagePolicy] = spec.TerminationMessagePolicy ?? "File";
         return result;
     }

@@ -17,6 +17,5 @@ internal static class CriLabels
     public const string SourceApi = "api";
     public const string Hash = "io.kubernetes.container.hash";
     public const string RestartCount = "io.kubernetes.container.restartCount";
-    public const string TerminationMessagePath = "io.kubernetes.container.terminationMessagePath";
     public const string TerminationMessagePolicy = "io.kubernetes.container.terminationMessagePolicy";
 }

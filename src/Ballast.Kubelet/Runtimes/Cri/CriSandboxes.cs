@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Ballast.Kubelet.Pods;
 using k8s.Models;
 using Wire = global::Cri.V1;
@@ -32,12 +33,12 @@ internal sealed class CriSandboxes(CriSettings settings)
             DnsConfig = settings.Dns.For(pod),
             Linux = new() { CgroupParent = settings.Cgroups.Of(pod).Name, SecurityContext = Security(pod) },
         };
-        foreach (var (key, value) in pod.Metadata.Labels ?? new Dictionary<string, string>())
+        foreach (var (key, value) in Smallest(pod.Metadata.Labels))
             config.Labels[key] = value;
         config.Labels[CriLabels.PodName] = pod.Metadata.Name;
         config.Labels[CriLabels.PodNamespace] = pod.Metadata.NamespaceProperty;
         config.Labels[CriLabels.PodUid] = pod.Metadata.Uid;
-        foreach (var (key, value) in pod.Metadata.Annotations ?? new Dictionary<string, string>())
+        foreach (var (key, value) in Smallest(pod.Metadata.Annotations))
             config.Annotations[key] = value;
         // Last, so that a pod cannot say it for itself.
         config.Annotations[CriLabels.Source] = pod.IsStatic ? CriLabels.SourceFile : CriLabels.SourceApi;
@@ -64,6 +65,15 @@ internal sealed class CriSandboxes(CriSettings settings)
         (pod.Spec.SecurityContext?.FsGroup is { } group ? [group] : Array.Empty<long>())
             .Concat((pod.Spec.SecurityContext?.SupplementalGroups ?? []).OfType<long>())
             .Distinct();
+
+    /// <summary>The runtime lists all sandboxes in one message of 16 MiB at most. If that overflows, the node stays NotReady.</summary>
+    private static List<KeyValuePair<string, string>> Smallest(IDictionary<string, string>? entries)
+    {
+        var room = 16 << 10;
+        return entries is null ? [] : [.. entries.OrderBy(SizeOf).TakeWhile(entry => (room -= SizeOf(entry)) >= 0)];
+
+        static int SizeOf(KeyValuePair<string, string> entry) => 8 + Encoding.UTF8.GetByteCount(entry.Key + entry.Value);
+    }
 
     private static Wire.LinuxSandboxSecurityContext Security(V1Pod pod)
     {
