@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
@@ -41,7 +42,7 @@ internal static class ServiceValidation
                     );
                 break;
             case "ExternalName":
-                if (!spec["clusterIPs"].IsEmpty)
+                if (!spec["clusterIPs"].IsEmpty || !spec["clusterIP"].IsEmpty)
                     spec["clusterIPs"].Forbidden("may not be set when `type` is 'ExternalName'");
                 if (spec["externalName"].Required())
                     spec["externalName"].Invalid(NameRules.DnsSubdomain(spec["externalName"].Text.TrimEnd('.').ToLowerInvariant()));
@@ -92,14 +93,35 @@ internal static class ServiceValidation
             ip.Ip();
         if (spec["clusterIPs"].Items.FirstOrDefault() is { IsPresent: true } first && first.Text != spec["clusterIP"].Text)
             spec["clusterIPs"].Add(FieldError.Invalid(first.Path, first.Text, "first value must match `clusterIP`"));
+        CheckAddressCount(spec["clusterIPs"]);
         foreach (var ip in spec["externalIPs"].Items)
-            ip.Ip();
+            CheckExternalIP(ip);
         foreach (var range in spec["loadBalancerSourceRanges"].Items)
             range.Cidr();
         spec["loadBalancerIP"].Ip();
         spec["ipFamilyPolicy"].OneOf("PreferDualStack", "RequireDualStack", "SingleStack");
         foreach (var family in spec["ipFamilies"].Items)
             family.OneOf("IPv4", "IPv6");
+    }
+
+    /// <summary>An address beside <c>None</c> would never be allocated, so it could be anybody's.</summary>
+    private static void CheckAddressCount(Field clusterIPs)
+    {
+        var addresses = clusterIPs.Items.Select(ip => ip.Text).ToList();
+        if (addresses.Count > 1 && addresses.Contains(ServiceSpec.Headless))
+            clusterIPs.Invalid("'None' must be the first and only value");
+        else if (addresses.DistinctBy(ip => ip.Contains(':', StringComparison.Ordinal)).Count() < addresses.Count)
+            clusterIPs.Invalid("may specify no more than one IP for each IP family");
+    }
+
+    /// <summary>Link-local addresses are where nodes find their cloud's metadata service.</summary>
+    private static void CheckExternalIP(Field ip)
+    {
+        ip.Ip();
+        if (!IPAddress.TryParse(ip.Text, out var address))
+            return;
+        if (address.IsIPv6LinkLocal || (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).GetAddressBytes() is [169, 254, _, _])
+            ip.Invalid("may not be in the link-local range (169.254.0.0/16, fe80::/10)");
     }
 
     private static void CheckPolicies(Field document)
