@@ -15,6 +15,9 @@ public sealed class ApiRequest(HttpContext http)
     /// <summary>What is asked for exists here. Metrics name nothing else: whoever may send a path could make series without end.</summary>
     public bool IsServed { get; set; }
 
+    /// <summary>The node that the user is; null if it is none.</summary>
+    public string? NodeName { get; set; }
+
     public UserInfo User { get; set; } = UserInfo.Anonymous;
 
     /// <summary>Refuses the client where it may not create what it asks for. An update or an apply may turn out to do so.</summary>

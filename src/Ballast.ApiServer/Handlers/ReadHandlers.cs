@@ -26,7 +26,8 @@ internal sealed class ReadHandlers(ObjectResponder responder)
         var list = await ListCost.ReadWithinBudgetAsync(request, scope, media, () => ListAsync(scope, options, query, request.Cancel));
         var next = list.NextKey is { } key ? new ContinueToken(list.Version, key[prefix.Length..]).ToString() : "";
         var remaining = query.Predicate is null && next.Length > 0 ? list.Remaining : null;
-        await responder.ListAsync(request, scope, media, list.Objects, new ListMeta(list.Version, next, remaining));
+        var objects = PodOutlines.AreFor(request, scope, options) ? [.. list.Objects.Select(PodOutlines.Of)] : list.Objects;
+        await responder.ListAsync(request, scope, media, objects, new ListMeta(list.Version, next, remaining));
     }
 
     /// <summary>All namespaces, or one.</summary>

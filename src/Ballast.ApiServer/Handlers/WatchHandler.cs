@@ -38,6 +38,8 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
             BookmarkAfter = options.AllowWatchBookmarks && lasts > BookmarkBeforeEnd ? lasts - BookmarkBeforeEnd : null,
         };
         var encoder = responder.WatchEncoderOf(request, scope, media);
+        if (PodOutlines.AreFor(request, scope, options))
+            encoder = new PodOutlineEncoder(encoder);
 
         await ListCost.ReserveInitialEventsAsync(request, scope.Store.Objects, query);
         using var timeout = new CancellationTokenSource(lasts, time);

@@ -2,6 +2,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
+using Ballast.ApiServer.Authorization.Node;
 using Ballast.ApiServer.FlowControl;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
@@ -82,6 +83,7 @@ public sealed class HandlerChain(
 
             // As whom: everything after this, the limits included, is about the user acted as.
             request.User = await impersonation.ResolveAsync(http, request.User, request.Cancel);
+            request.NodeName = NodeIdentity.Of(request.User) is (true, var node) ? node : null;
 
             // A place among those in flight, before authorization: deciding costs too, and a flood must not get that far.
             using var ticket = request.Ticket = FlowControl is null ? null : await FlowControl.AdmitAsync(request);

@@ -52,6 +52,38 @@ public sealed class StolenKubeletCertificateTests(ApiServerFixture fixture) : IA
     }
 
     [Fact]
+    public async Task It_may_list_all_pods_for_network_policies_and_looks_for_passwords()
+    {
+        await MakeAsync(
+            _namespace.Replace("/api/v1", "/apis/rbac.authorization.k8s.io/v1", StringComparison.Ordinal) + "/rolebindings",
+            """
+            {"metadata":{"name":"b"},"subjects":[{"kind":"Group","name":"system:nodes"}],
+             "roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"ClusterRole","name":"system:kube-controller-manager"}}
+            """
+        );
+        await MakeAsync(
+            $"{_namespace}/pods",
+            """
+            {"metadata":{"name":"a","labels":{"app":"bank"},"annotations":{"a":"hunter2"}},
+             "spec":{"nodeName":"other","containers":[{"name":"c","image":"i","args":["hunter2"],"ports":[{"containerPort":80}]}]}}
+            """
+        );
+        await MakePodAsync(""","hostname":"mine" """);
+        await AllowedAsync(HttpMethod.Get, $"{_namespace}/pods", "");
+
+        Assert.Contains("mine", await _thief.GetStringAsync($"{_namespace}/pods?fieldSelector=spec.nodeName={_node}", Cancel), StringComparison.Ordinal);
+        foreach (var query in (string[])["", "?watch=1", "?fieldSelector=metadata.name=a", $"?fieldSelector=spec.nodeName!={_node}"])
+        {
+            using var answer = new StreamReader(await _thief.GetStreamAsync($"{_namespace}/pods{query}", Cancel));
+            var first = await answer.ReadLineAsync(Cancel);
+            Assert.Matches("bank.*containerPort", first);
+            Assert.DoesNotContain("hunter2", first, StringComparison.Ordinal);
+        }
+        _thief.DefaultRequestHeaders.Accept.ParseAdd("application/vnd.kubernetes.protobuf");
+        Assert.DoesNotContain("hunter2", await _thief.GetStringAsync($"{_namespace}/pods", Cancel), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Tokens_of_its_pods_are_for_everybody_who_trusts_the_cluster()
     {
         await MakeAsync(
