@@ -173,14 +173,17 @@ internal static class BenchCommand
         }
         // Only a cluster on this machine has a supervisor that can be watched at its work.
         if (cluster && directory is not null)
-            all.Add(new FailoverWorkload(directory));
+        {
+            var hosts = new ClusterHosts(directory, program, TimeProvider.System);
+            all.AddRange([new FailoverWorkload(hosts, wholeHost: false), new FailoverWorkload(hosts, wholeHost: true)]);
+        }
         // These need real containers, so they run only when they are named.
         if (options.Only.Count > 0)
             all.AddRange(PodStartWorkload.All);
         return [.. all.Where(w => options.Includes(w.Work))];
     }
 
-    /// <summary>With a token that fires on SIGINT and SIGTERM; what the user can mend becomes one sentence.</summary>
+    /// <summary>With a token that fires on SIGINT and SIGTERM; user errors become one-sentence messages.</summary>
     private static async Task<int> GuardedAsync(Func<CancellationToken, Task<int>> run)
     {
         using var stop = new CancellationTokenSource();

@@ -3,13 +3,15 @@ using Grpc.Core;
 
 namespace Ballast.Etcd;
 
-/// <summary>One gRPC call: how it is made at a member, whether it may be repeated, and what its failures mean.</summary>
+/// <summary>One gRPC call: how it is sent to a member, whether it may be retried, and what its failures mean.</summary>
 internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider time)
 {
     /// <summary>Members without a leader then refuse at once instead of keeping the caller waiting.</summary>
     public static Metadata RequireLeader { get; } = new() { { "hasleader", "true" } };
 
     private static readonly IReadOnlySet<Endpoint> NoneTried = new HashSet<Endpoint>();
+
+    private readonly LostCalls _lost = new(pool, time);
 
     /// <summary>A read: goes to member after member until one answers.</summary>
     public Task<T> ReadAsync<T>(
@@ -19,9 +21,8 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
     ) => CallAsync(call, options.ReadTimeout, repeatable: true, requireLeader, cancel);
 
     /// <summary>
-    /// A read whose answer is small: where the member does not answer soon, another is asked as well, and the first answer counts. The one
-    /// that is late is left
-    /// to its own timeout, so that the pool sees it busy, and then failed.
+    /// A hedged read for small responses: if the member is slow, a second one is asked and the first response wins. The slow call runs to
+    /// its own timeout, so that the pool sees the member as busy and then as failed.
     /// </summary>
     public async Task<T> ReadSoonAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call,
@@ -30,7 +31,7 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
     )
     {
         var asked = pool.Pick(NoneTried);
-        var first = CallAsync(call, options.ReadTimeout, repeatable: true, requireLeader, cancel, asked);
+        var first = CallAsync(call, options.ReadTimeout, repeatable: true, requireLeader, cancel, asked, _lost);
         if (pool.Endpoints.Count == 1)
             return await first.ConfigureAwait(false);
         try
@@ -45,7 +46,8 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
                 repeatable: true,
                 requireLeader,
                 cancel,
-                pool.Pick(new HashSet<Endpoint> { asked })
+                pool.Pick(new HashSet<Endpoint> { asked }),
+                _lost
             );
             var earlier = await Task.WhenAny(first, second).ConfigureAwait(false);
             var later = earlier == first ? second : first;
@@ -59,9 +61,13 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
         }
     }
 
-    /// <summary>A write: goes to another member only when it surely was not carried out.</summary>
+    /// <summary>A write. Fails over to another member only if it was definitely not applied.</summary>
     public Task<T> WriteAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel) =>
         CallAsync(call, options.WriteTimeout, repeatable: false, requireLeader: true, cancel);
+
+    /// <summary>A write that is given up as soon as it is known to be <see cref="LostCalls">lost</see>.</summary>
+    public Task<T> TransactAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel) =>
+        CallAsync(call, options.WriteTimeout, repeatable: false, requireLeader: true, cancel, lost: _lost);
 
     /// <summary>A call to one member, once.</summary>
     public async Task<T> AtAsync<T>(
@@ -89,7 +95,8 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
         bool repeatable,
         bool requireLeader,
         CancellationToken cancel,
-        Endpoint? startAt = null
+        Endpoint? startAt = null,
+        LostCalls? lost = null
     )
     {
         var started = time.GetTimestamp();
@@ -102,7 +109,7 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
             try
             {
                 using var pending = call(endpoint.Invoker, Options(timeout, requireLeader, cancel));
-                return await pending.ResponseAsync.ConfigureAwait(false);
+                return await (lost?.WaitAsync(endpoint, pending.ResponseAsync) ?? pending.ResponseAsync).ConfigureAwait(false);
             }
             catch (RpcException e)
             {
@@ -132,14 +139,15 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
     private static CallOptions Options(TimeSpan timeout, bool requireLeader, CancellationToken cancel) =>
         new(requireLeader ? RequireLeader : null, DateTime.UtcNow + timeout, cancel);
 
-    /// <summary>Whether another member may well answer where this one did not. (An unhealthy cluster refuses member changes, whoever is
-    /// asked.)</summary>
+    /// <summary>
+    /// Whether another member may well answer where this one did not. (An unhealthy cluster refuses member changes, on any member.)
+    /// </summary>
     private static bool IsMembersFault(RpcException e) =>
         (e.StatusCode == StatusCode.Unavailable && e.Status.Detail != "etcdserver: unhealthy cluster")
         || e.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.Cancelled or StatusCode.Unknown
         || (e.StatusCode == StatusCode.ResourceExhausted && e.Status.Detail.Contains("too many requests", StringComparison.Ordinal));
 
-    /// <summary>Whether a write may have been carried out in spite of the error.</summary>
+    /// <summary>Whether a write may have been applied in spite of the error.</summary>
     internal static bool WasSent(RpcException e)
     {
         if (e.StatusCode == StatusCode.ResourceExhausted)

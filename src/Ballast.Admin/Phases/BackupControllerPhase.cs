@@ -4,7 +4,7 @@ using Ballast.Admin.Setup;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Where backups are scheduled, this control plane takes part in them. The key has come with the shared certificates.</summary>
+/// <summary>If backups are scheduled, this control plane takes part in them. The key has come with the shared certificates.</summary>
 public sealed class BackupControllerPhase : IPhase
 {
     public string Name => BackupSettings.Component;
@@ -31,7 +31,7 @@ public sealed class BackupControllerPhase : IPhase
         context.Steps.Warn(
             "backups are scheduled, but this control plane cannot take any: the certificates that it joined with were "
                 + "uploaded without the backup key; to add it: ballast etcd snapshot schedule --key FILE"
-                + context.Paths.Again
+                + context.Paths.Flags
         );
         return "";
     }

@@ -8,8 +8,8 @@ using k8s.Models;
 namespace Ballast.Admin.Tokens;
 
 /// <summary>
-/// Files that control planes share, in a secret, encrypted with a key that is not in the cluster. The secret belongs to a token of two
-/// hours: it goes with it.
+/// Files that control planes share, in a secret, encrypted with a key that is not in the cluster. The secret is owned by a two-hour token
+/// and is deleted with it.
 /// </summary>
 /// <param name="kind">Which of them.</param>
 /// <param name="client">The API.</param>
@@ -18,14 +18,14 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
 {
     /// <param name="Name">The secret's.</param>
     /// <param name="Files">What it holds, for people.</param>
-    /// <param name="Again">How they are put there once more.</param>
-    public sealed record Kind(string Name, string Files, string Again);
+    /// <param name="UploadHint">How they are put there once more.</param>
+    public sealed record Kind(string Name, string Files, string UploadHint);
 
     /// <summary>The certificates that all control planes have in common, for one that joins.</summary>
     public static Kind Certificates { get; } =
         new("kubeadm-certs", "the control planes' certificates", "on a control plane: ballast init phase upload-certs --upload-certs");
 
-    /// <summary>The keys of the CAs that are to follow, for the other control planes.</summary>
+    /// <summary>The keys of the replacement CAs, for the other control planes.</summary>
     public static Kind NewAuthorities { get; } =
         new("ballast-ca-rotation", "the new CAs' keys", "on a control plane that has them: ballast certs rotate-ca --upload-certs");
 
@@ -40,7 +40,7 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
     /// <summary>Puts this host's there, in place of what was there.</summary>
     /// <param name="shared">Its name in the secret, and the file.</param>
     /// <param name="key">Encrypts them.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public async Task UploadAsync(IReadOnlyList<(string Key, string Path)> shared, CertificateKey key, CancellationToken cancel)
     {
         var owner = await new BootstrapTokenSecrets(client, time).CreateAsync(
@@ -84,12 +84,12 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
         }
     }
 
-    /// <summary>Brings them to this host, but those that it has.</summary>
+    /// <summary>Brings them to this host, except those that it has.</summary>
     /// <param name="shared">What has to be among them: its name in the secret, and the file.</param>
     /// <param name="whereThere">What may be.</param>
     /// <param name="key">Decrypts them.</param>
-    /// <param name="cancel">Gives up.</param>
-    /// <exception cref="ClusterException">They are not there, or the key is another.</exception>
+    /// <param name="cancel">Cancels the operation.</param>
+    /// <exception cref="ClusterException">They are not there, or the key is wrong.</exception>
     public async Task DownloadAsync(
         IReadOnlyList<(string Key, string Path)> shared,
         IReadOnlyList<(string Key, string Path)> whereThere,
@@ -104,7 +104,10 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
         }
         catch (HttpOperationException gone) when (gone.IsNotFound)
         {
-            throw new ClusterException($"{kind.Files} are no longer in the cluster: they are kept for two hours") { Hint = kind.Again };
+            throw new ClusterException($"{kind.Files} are no longer in the cluster: they are kept for two hours")
+            {
+                Hint = kind.UploadHint,
+            };
         }
         var files = new Dictionary<string, string>();
         foreach (var (name, path) in shared.Concat(whereThere.Where(f => secret.Data?.ContainsKey(f.Key) == true)))
@@ -112,14 +115,14 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
             try
             {
                 if (secret.Data is null || !secret.Data.TryGetValue(name, out var encrypted))
-                    throw new ClusterException($"the secret {kind.Name} lacks {name}") { Hint = kind.Again };
+                    throw new ClusterException($"the secret {kind.Name} lacks {name}") { Hint = kind.UploadHint };
                 files[path] = Encoding.UTF8.GetString(key.Decrypt(encrypted));
             }
             catch (CryptographicException)
             {
                 throw new ClusterException($"the certificate key is not the one that {kind.Files} were uploaded with")
                 {
-                    Hint = kind.Again,
+                    Hint = kind.UploadHint,
                 };
             }
         }

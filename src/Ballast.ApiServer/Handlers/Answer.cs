@@ -131,7 +131,7 @@ internal static class Answer
         return new(response.Body, CompressionLevel.Fastest);
     }
 
-    /// <summary>What asks for indented JSON: the parameter, or a person's tool.</summary>
+    /// <summary>Indented JSON is requested by the parameter, or implied by an interactive user agent.</summary>
     public static bool WantsPretty(HttpRequest request)
     {
         if (request.QueryString.HasValue && request.Query.TryGetValue("pretty", out var pretty))

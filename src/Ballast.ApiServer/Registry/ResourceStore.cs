@@ -9,8 +9,7 @@ namespace Ballast.ApiServer.Registry;
 
 /// <summary>
 /// The store of every resource: what is particular to one comes from its strategy. An update or deletion is first tried on the object as
-/// the cache has it; what
-/// fails on that is tried again on the newest, so that a stale cache costs a retry and never a wrong answer.
+/// the cache has it; what fails on that is retried on the newest, so that a stale cache costs a retry and never a wrong answer.
 /// </summary>
 public sealed partial class ResourceStore(
     ResourceDefinition definition,
@@ -169,7 +168,7 @@ public sealed partial class ResourceStore(
         }
     }
 
-    /// <summary>Null where the change leaves the object as the cache has it, which may not be the newest.</summary>
+    /// <summary>Null if the change leaves the object as the cache has it, which may not be the newest.</summary>
     private async Task<StoredObject?> TryUpdateAsync(
         ResourceRequest request,
         IResourceStrategy strategy,
@@ -182,7 +181,7 @@ public sealed partial class ResourceStore(
         var old = TypedForm.Apply(current.ToDocument());
         var document = change(current.ToDocument());
         CheckPreconditions(request, strategy, document, old);
-        // What only the kind's own change adds or takes is no change of the client's.
+        // Differences caused only by a change to the kind itself are not the client's.
         strategy.BringUpToDate(old);
         strategy.Default(TypedForm.Apply(document));
         FieldOwnership.Track(request, old, document, definition, time);
@@ -236,7 +235,7 @@ public sealed partial class ResourceStore(
             cancel
         );
 
-    /// <summary>Null where the object, as the cache has it, waits already: the newest may be another.</summary>
+    /// <summary>Null if the cached object is already pending deletion, since the latest one may differ.</summary>
     private async Task<(StoredObject Object, bool Gone)?> TryDeleteAsync(
         ResourceRequest request,
         StoredObject current,
@@ -322,7 +321,7 @@ public sealed partial class ResourceStore(
         );
     }
 
-    /// <summary>The effects, then the write; what the effects took is given back where the write failed for certain.</summary>
+    /// <summary>Runs the side effects, then the write. Rolls them back if the write definitely failed.</summary>
     private async Task<StoredObject> WriteAsync(Func<Task<Func<Task>?>>? effects, Func<Task<StoredObject>> write)
     {
         var undo = effects is null ? null : await effects();
@@ -338,7 +337,9 @@ public sealed partial class ResourceStore(
         }
     }
 
-    /// <summary>The write is decided: what cannot be given back now is found by a repair loop, and is no failure of the request.</summary>
+    /// <summary>
+    /// The write's outcome is final. Anything that cannot be released now is left to a repair loop and does not fail the request.
+    /// </summary>
     private async Task GiveBackAsync(Func<Task> giveBack)
     {
         try

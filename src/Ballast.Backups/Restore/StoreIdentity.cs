@@ -4,7 +4,7 @@ using Ballast.Etcd;
 
 namespace Ballast.Backups.Restore;
 
-/// <summary>Whose store it is.</summary>
+/// <summary>Identifies the cluster that a store belongs to.</summary>
 /// <param name="Registry">What its objects' keys begin with.</param>
 /// <param name="Objects">How many Kubernetes objects it holds.</param>
 /// <param name="Uid">That of the namespace kube-system, which no two clusters share; null where it cannot be read.</param>
@@ -14,7 +14,7 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
     /// <summary>Asks any member, also one without a quorum.</summary>
     /// <param name="keys">The store.</param>
     /// <param name="prefix">Where the API servers keep their objects in it.</param>
-    /// <param name="cancel">Gives up.</param>
+    /// <param name="cancel">Cancels the operation.</param>
     public static async Task<StoreIdentity> ReadAsync(IKeyValues keys, string prefix, CancellationToken cancel)
     {
         var registry = prefix.TrimEnd('/') + "/";
@@ -32,8 +32,8 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
             await keys.GetAsync(key, cancel, serializable: true) is { } found ? StoredValue.Parse(found.Value) : null;
     }
 
-    /// <summary>Why this snapshot must not be given to that cluster; null where it may.</summary>
-    /// <param name="present">What the cluster holds now; null where nothing of it can be read.</param>
+    /// <summary>Why this snapshot must not be given to that cluster; null if it may.</summary>
+    /// <param name="present">What the cluster holds now; null if nothing of it can be read.</param>
     /// <param name="authorities">The file with the CA that the cluster's hosts have.</param>
     public string? RefusalFor(StoreIdentity? present, string authorities)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.Client.Events;
 using k8s.Autorest;
 using k8s.Models;
@@ -9,9 +10,12 @@ namespace Ballast.Client.LeaderElection;
 /// <param name="ns">The Lease's namespace.</param>
 /// <param name="name">The Lease's name.</param>
 /// <param name="identity">See <see cref="NewIdentity"/>.</param>
-/// <param name="events">Where changes of leadership are told; null for nowhere.</param>
+/// <param name="events">Records leadership changes; null to record none.</param>
 public sealed class LeaseLock(ApiClient client, string ns, string name, string identity, IEventRecorder? events = null) : ILeaderLock
 {
+    /// <summary><c>HOLDER@ADDRESS:PORT</c>. It names the holder, because client-go keeps annotations when it takes a Lease.</summary>
+    public const string EarlyTakeoverAnnotation = "lease.ballast.dev/early-takeover";
+
     private static readonly TimeSpan WatchTimeout = TimeSpan.FromMinutes(5);
 
     private readonly ResourceClient<V1Lease> _leases = client.Resources<V1Lease>();
@@ -31,23 +35,26 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
     public async Task<LeaderElectionRecord?> GetAsync(CancellationToken cancel)
     {
         _last = await _leases.FindAsync(ns, name, cancel);
-        return _last is null ? null : RecordOf(_last.Spec);
+        return _last is null ? null : RecordOf(_last.Spec) with { Endpoint = EndpointOf(_last) };
     }
 
     public async Task CreateAsync(LeaderElectionRecord record, CancellationToken cancel) =>
         _last = await _leases.CreateAsync(
-            new V1Lease
-            {
-                Metadata = new() { NamespaceProperty = ns, Name = name },
-                Spec = SpecOf(record, new()),
-            },
+            new V1Lease { Metadata = MetadataOf(record, new() { NamespaceProperty = ns, Name = name }), Spec = SpecOf(record, new()) },
             cancel
         );
 
     public async Task UpdateAsync(LeaderElectionRecord record, CancellationToken cancel)
     {
         var last = _last ?? throw new InvalidOperationException("get or create the lease before updating it");
-        _last = await _leases.UpdateAsync(last with { Spec = SpecOf(record, last.Spec ?? new()) }, cancel);
+        _last = await _leases.UpdateAsync(
+            last with
+            {
+                Metadata = MetadataOf(record, last.Metadata),
+                Spec = SpecOf(record, last.Spec ?? new()),
+            },
+            cancel
+        );
     }
 
     public async Task WaitForChangeAsync(CancellationToken cancel)
@@ -75,7 +82,7 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
                         or System.Text.Json.JsonException
             )
         {
-            // No hint then: the elector's own rhythm goes on.
+            // No hint is available; the elector keeps polling.
         }
         await Task.Delay(Timeout.Infinite, cancel);
     }
@@ -103,6 +110,21 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
             spec?.LeaseTransitions ?? 0
         );
 
+    private static IPEndPoint? EndpointOf(V1Lease lease) =>
+        lease.GetAnnotation(EarlyTakeoverAnnotation)?.Split('@') is [var holder, var address]
+        && holder == lease.Spec?.HolderIdentity
+        && IPEndPoint.TryParse(address, out var endpoint)
+            ? endpoint
+            : null;
+
+    private static V1ObjectMeta MetadataOf(LeaderElectionRecord record, V1ObjectMeta metadata)
+    {
+        var annotations = metadata.Annotations?.Where(a => a.Key != EarlyTakeoverAnnotation).ToDictionary() ?? [];
+        if (record.Endpoint is { } endpoint)
+            annotations[EarlyTakeoverAnnotation] = $"{record.HolderIdentity}@{endpoint}";
+        return metadata with { Annotations = annotations.Count > 0 ? annotations : null };
+    }
+
     private static V1LeaseSpec SpecOf(LeaderElectionRecord record, V1LeaseSpec spec) =>
         spec with
         {
@@ -113,7 +135,9 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
             LeaseTransitions = record.LeaderTransitions,
         };
 
-    /// <summary>MicroTime's readers want all six digits; the serializer leaves out a fraction of zero, so none is zero.</summary>
+    /// <summary>
+    /// MicroTime parsers require all six digits, but the serializer omits a zero fraction, so the fraction is never left at zero.
+    /// </summary>
     private static DateTime MicroTime(DateTimeOffset time)
     {
         var utc = time.UtcDateTime;

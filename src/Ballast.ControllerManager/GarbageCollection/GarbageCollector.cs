@@ -1,10 +1,12 @@
 using Ballast.Client;
 using Ballast.Client.Controllers;
+using Ballast.Client.Events;
 using Ballast.ComponentBase.Sharing;
 using Ballast.ControllerManager.Discovery;
 using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
+using Prometheus;
 
 namespace Ballast.ControllerManager.GarbageCollection;
 
@@ -17,6 +19,7 @@ public sealed class GarbageCollector : IController
     private static readonly TimeSpan DiscoveryPeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SyncPatience = TimeSpan.FromSeconds(30);
 
+    private readonly Counter _discoveryErrors;
     private readonly ControllerContext _context;
     private readonly ILogger _logger;
     private readonly Graph _graph;
@@ -29,8 +32,12 @@ public sealed class GarbageCollector : IController
     public GarbageCollector(ControllerContext context)
     {
         _context = context;
+        _discoveryErrors = context.Metrics.Counter(
+            "garbagecollector_controller_resources_sync_error_total",
+            "Number of times that discovery failed."
+        );
         _logger = context.Logs.CreateLogger<GarbageCollector>();
-        // Whoever may write in one namespace can make work without end; the others' goes on.
+        // A tenant can generate unlimited work in one namespace. That must not starve the others.
         var share = new FairShare<Node>(node => node.Identity.Namespace, Math.Max(1, context.Options.ConcurrentGarbageCollectorSyncs / 2));
         _deletions = context.Loop("garbage_collector_attempt_to_delete", AttemptToDeleteAsync, share);
         _orphans = context.Loop("garbage_collector_attempt_to_orphan", AttemptToOrphanAsync, share);
@@ -79,6 +86,7 @@ public sealed class GarbageCollector : IController
         }
         catch (Exception e) when (e is HttpOperationException or HttpRequestException)
         {
+            _discoveryErrors.Inc();
             _logger.LogWarning("Garbage collector could not discover resources, going on with those it knows: {Message}", e.ApiMessage);
         }
     }
@@ -128,7 +136,7 @@ public sealed class GarbageCollector : IController
         }
     }
 
-    /// <summary>Whether the object still has a reason to be.</summary>
+    /// <summary>Decides whether the object should still exist.</summary>
     private async Task JudgeAsync(
         Node node,
         ResourceClient<PartialObjectMetadata> items,
@@ -137,6 +145,12 @@ public sealed class GarbageCollector : IController
         CancellationToken cancel
     )
     {
+        if (owners.FirstOrDefault(o => IsOutOfReach(o, node.Identity.Namespace)) is { } invalid)
+        {
+            WarnOf(invalid, node.Identity);
+            if (node.Identity.Namespace.Length == 0)
+                return; // the reference does not say where to look, so the owner can never be known to be gone
+        }
         if (await ClassifyAsync(node.Identity.Namespace, owners, cancel) is not var (solid, waiting, dangling))
         {
             WaitForKind(node);
@@ -150,7 +164,7 @@ public sealed class GarbageCollector : IController
         }
         if (waiting.Count > 0 && _graph.DependentsOf(node) is { Count: > 0 } dependents)
         {
-            // A circle of objects that all wait for each other: this one stops blocking.
+            // A cycle of objects that all wait for each other: this one stops blocking.
             if (dependents.Any(d => d.IsDeletingDependents))
                 await SetOwnersAsync(items, latest, [.. owners.Select(o => o with { BlockOwnerDeletion = false })], cancel);
             await DeleteAsync(items, latest, PropagationPolicy.Foreground, cancel);
@@ -159,7 +173,7 @@ public sealed class GarbageCollector : IController
         await DeleteAsync(items, latest, PropagationFinalizers.PolicyOf(latest), cancel);
     }
 
-    /// <returns>Null where an owner's kind is not served: it may be again, and nothing is deleted on a guess.</returns>
+    /// <returns>Null if an owner's kind is not served: it may be again, and nothing is deleted on a guess.</returns>
     private async Task<(List<V1OwnerReference> Solid, List<V1OwnerReference> Waiting, List<V1OwnerReference> Dangling)?> ClassifyAsync(
         string ns,
         IList<V1OwnerReference> owners,
@@ -180,6 +194,28 @@ public sealed class GarbageCollector : IController
         }
         return (solid, waiting, dangling);
     }
+
+    /// <summary>A namespaced owner must be in the namespace of its dependent.</summary>
+    private bool IsOutOfReach(V1OwnerReference owner, string ns) =>
+        ns.Length == 0
+            ? _monitors.ResourceOf(IdentityOf(owner, ns).GroupKind)?.IsNamespaced == true
+            : _graph.NamespaceOf(owner.Uid) is { Length: > 0 } home && home != ns;
+
+    private void WarnOf(V1OwnerReference owner, Identity dependent) =>
+        _context.Events.Event(
+            new V1ObjectReference
+            {
+                ApiVersion = dependent.ApiVersion,
+                Kind = dependent.Kind,
+                NamespaceProperty = dependent.Namespace,
+                Name = dependent.Name,
+                Uid = dependent.Uid,
+            },
+            EventType.Warning,
+            "OwnerRefInvalidNamespace",
+            $"ownerRef [{owner.ApiVersion}/{owner.Kind}, namespace: {dependent.Namespace}, name: {owner.Name}, uid: {owner.Uid}] "
+                + $"does not exist in namespace \"{dependent.Namespace}\""
+        );
 
     private static Identity IdentityOf(V1OwnerReference owner, string ns) => new(owner.ApiVersion, owner.Kind, ns, owner.Name, owner.Uid);
 
@@ -208,8 +244,9 @@ public sealed class GarbageCollector : IController
             await RemoveFinalizerAsync(items, self.Metadata, PropagationFinalizers.Orphan, cancel);
     }
 
-    /// <summary>Refused where the object changed since it was judged, as it may have been freed from its owners: the queue brings it
-    /// back.</summary>
+    /// <summary>
+    /// Refused if the object changed since it was judged, as it may have been freed from its owners: the queue brings it back.
+    /// </summary>
     private async Task DeleteAsync(
         ResourceClient<PartialObjectMetadata> items,
         V1ObjectMeta metadata,
@@ -239,11 +276,11 @@ public sealed class GarbageCollector : IController
         }
         catch (HttpOperationException e) when (e.IsNotFound)
         {
-            // Somebody else was faster.
+            // Someone else got there first.
         }
     }
 
-    /// <summary>Refused where the object changed since it was read: the queue brings it back.</summary>
+    /// <summary>Refused if the object changed since it was read: the queue brings it back.</summary>
     private static Task SetOwnersAsync(
         ResourceClient<PartialObjectMetadata> items,
         V1ObjectMeta latest,

@@ -6,17 +6,19 @@ using Ballast.ControllerManager.Pods;
 using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
+using Prometheus;
 
 namespace Ballast.ControllerManager.Nodes;
 
 /// <summary>
-/// Watches over nodes: one that is not heard of becomes Unknown, its pods not ready, and its taints keep new pods away and, after
-/// what they tolerate, send the old ones elsewhere.
+/// Monitors nodes. A silent node becomes Unknown and its pods not ready. Its taints keep new pods away and evict existing ones when
+/// their tolerations expire.
 /// </summary>
 public sealed class NodeLifecycleController : IController
 {
     private static readonly string[] HeartbeatConditions = ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"];
 
+    private readonly NodeMetrics _metrics;
     private readonly ControllerContext _context;
     private readonly ResourceClient<V1Node> _client;
     private readonly ResourceClient<V1Pod> _podClient;
@@ -41,12 +43,13 @@ public sealed class NodeLifecycleController : IController
         _health = new NodeHealth(context.Time, context.Options.NodeMonitorGracePeriod / 2);
         _zones = new ZoneEvictions(context.Options, context.Time);
         _taints = new TaintWriter(_client);
+        _metrics = new NodeMetrics(context.Metrics, _nodes.Store);
         _logger = context.Logs.CreateLogger<NodeLifecycleController>();
         _changed = context.Loop<string>("node_lifecycle_controller", TaintChangedAsync);
         _nodes.AddHandler(n => _changed.Queue.Add(n.Metadata.Name), (_, n) => _changed.Queue.Add(n.Metadata.Name));
     }
 
-    /// <summary>A node that says something is answered at once; one that is silent is found by the clock.</summary>
+    /// <summary>Node updates are handled immediately; silent nodes are detected on a timer.</summary>
     public Task RunAsync(CancellationToken cancel) =>
         Parts.RunAsync(
             [("node taints", token => _changed.RunAsync(workers: 2, token)), ("node monitor", MonitorAllAsync)],
@@ -67,6 +70,7 @@ public sealed class NodeLifecycleController : IController
 
     private async Task MonitorAsync(CancellationToken cancel)
     {
+        using var timed = _metrics.Rounds.NewTimer();
         var nodes = _nodes.Store.List();
         NoteComingAndGoing(nodes);
         _health.Listen();
@@ -93,7 +97,7 @@ public sealed class NodeLifecycleController : IController
         }
         catch (Exception e) when (!cancel.IsCancellationRequested)
         {
-            // What one node says of itself must not end the watch over the others.
+            // One node's bad status must not stop the monitoring of the others.
             _logger.LogError(
                 e,
                 "Could not judge node {Node}, trying again in {Period}",
@@ -106,6 +110,7 @@ public sealed class NodeLifecycleController : IController
 
     private async Task<V1Node> JudgeAsync(V1Node node, CancellationToken cancel)
     {
+        using var timed = _metrics.Judgements.NewTimer();
         _health.Observe(node, _leases.Store.Get("kube-node-lease", node.Metadata.Name));
         var hasReported = node.Condition("Ready") is not null;
         var grace = hasReported ? _context.Options.NodeMonitorGracePeriod : _context.Options.NodeStartupGracePeriod;
@@ -120,14 +125,15 @@ public sealed class NodeLifecycleController : IController
     private async Task<V1Node> ActAsync(V1Node node, CancellationToken cancel)
     {
         node = await TaintAsync(node, cancel);
-        // Where nobody is heard, services do better with pods that may run than with none.
+        // If all nodes are silent, Services are better off with pods that may be running than with none.
         if (node.Condition("Ready")?.Status is "False" || (!node.IsReady && !_zones.IsMasterDisruption))
             await MarkPodsNotReadyAsync(node, cancel);
         return node;
     }
 
-    /// <summary>What the node itself says is enough for the taints that keep new pods away: a node that was uncordoned takes pods at
-    /// once.</summary>
+    /// <summary>
+    /// What the node itself says is enough for the taints that keep new pods away: a node that was uncordoned takes pods at once.
+    /// </summary>
     private async Task TaintChangedAsync(string name, CancellationToken cancel)
     {
         if (_nodes.Store.Get("", name) is { } node)
@@ -234,8 +240,12 @@ public sealed class NodeLifecycleController : IController
         };
         if (key is null || _zones.IsNoneReady)
             return null;
-        var has = node.NoExecuteTaints.Any(t => t.Key is Taints.NotReady or Taints.Unreachable);
-        return has || _zones.TryTake(node) ? key : null;
+        if (node.NoExecuteTaints.Any(t => t.Key is Taints.NotReady or Taints.Unreachable))
+            return key;
+        if (!_zones.TryTake(node))
+            return null;
+        _metrics.Evictions.WithLabels(ZoneEvictions.ZoneOf(node)).Inc();
+        return key;
     }
 
     private async Task MarkPodsNotReadyAsync(V1Node node, CancellationToken cancel)

@@ -6,15 +6,17 @@ using Ballast.ControllerManager.Ownership;
 using Ballast.ControllerManager.Pods;
 using k8s;
 using k8s.Models;
+using Prometheus;
 
 namespace Ballast.ControllerManager.ReplicaSets;
 
 /// <summary>
-/// Keeps as many pods running as each object of one kind asks for. ReplicaSets and ReplicationControllers differ in how they say it alone.
+/// Keeps as many pods running as each object of one kind asks for. ReplicaSets and ReplicationControllers differ only in their API types.
 /// </summary>
 public abstract class ReplicaController<T> : ObjectController<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
+    private readonly Histogram _ageRatios;
     private readonly IIndex<T> _itemsByController;
     private readonly ControllerExpectations _expectations;
     private readonly OwnedPods<T> _pods;
@@ -26,13 +28,18 @@ public abstract class ReplicaController<T> : ObjectController<T>
         _itemsByController = Items.AddIndex("controllerUid", s => s.Metadata.ControllerReference is { } owner ? [owner.Uid] : []);
         _expectations = new ControllerExpectations(context.Client, context.Informers.For<V1Pod>());
         _control = new PodControl(context, _expectations);
+        _ageRatios = context.Metrics.Histogram(
+            "replicaset_controller_sorting_deletion_age_ratio",
+            "Age of the ready pods that are scaled away, relative to the youngest.",
+            (0.25, 6)
+        );
         _pods = new OwnedPods<T>(context, item => LabelSelector.From(AsReplicaSet(item).Spec.Selector), Queue);
     }
 
     /// <summary>What the object asks for and last reported, under its own kind and name.</summary>
     private protected abstract V1ReplicaSet AsReplicaSet(T item);
 
-    /// <summary>The object with its new status; null where it has that already.</summary>
+    /// <summary>The object with its new status; null if it has that already.</summary>
     private protected abstract T? WithStatus(T item, V1ReplicaSetStatus status);
 
     private protected override void Forget(ObjectKey key) => _expectations.Forget(key);
@@ -58,7 +65,18 @@ public abstract class ReplicaController<T> : ObjectController<T>
         var count = Math.Min(Math.Abs(missing), PodControl.Burst);
         V1Pod[] create = missing <= 0 ? [] : [.. Enumerable.Repeat(PodFactory.FromTemplate(set.Spec.Template, set), count)];
         V1Pod[] delete = missing >= 0 ? [] : [.. DeletionRanking.FirstToGo(active, SiblingPods(item), Context.Now).Take(count)];
+        if (delete.Length > 0)
+            ObserveAges(delete, active);
         return _control.ApplyAsync(set, create, delete, cancel);
+    }
+
+    private void ObserveAges(V1Pod[] deleted, List<V1Pod> all)
+    {
+        var youngest = all.Where(p => p.IsReady).Select(AgeOf).DefaultIfEmpty(1).Min();
+        foreach (var pod in deleted.Where(p => p.IsReady))
+            _ageRatios.Observe(AgeOf(pod) / youngest);
+
+        double AgeOf(V1Pod pod) => Math.Max(1, (Context.Now - pod.Metadata.CreationTimestamp)?.TotalSeconds ?? 0);
     }
 
     private IEnumerable<V1Pod> SiblingPods(T item)

@@ -11,7 +11,8 @@ namespace Ballast.ControllerManager.ResourceClaims;
 internal sealed class GeneratedClaims(
     ResourceClient<Resourcev1ResourceClaim> client,
     Store<Resourcev1ResourceClaim> claims,
-    Store<V1ResourceClaimTemplate> templates
+    Store<V1ResourceClaimTemplate> templates,
+    Store<V1Pod> pods
 )
 {
     private const string EntryAnnotation = "resource.kubernetes.io/pod-claim-name";
@@ -25,7 +26,7 @@ internal sealed class GeneratedClaims(
         [c.Metadata.ControllerReference?.Uid ?? ""]
     );
 
-    /// <returns>The name of the claim where the pod's status does not have it yet; null where nothing is left to do.</returns>
+    /// <returns>The name of the claim if the pod's status does not have it yet; null if nothing is left to do.</returns>
     /// <exception cref="InvalidOperationException">There is no such template.</exception>
     public async Task<string?> EnsureAsync(V1Pod pod, V1PodResourceClaim entry, CancellationToken cancel)
     {
@@ -35,6 +36,8 @@ internal sealed class GeneratedClaims(
             return null;
         if (Find(pod, entry) is { } found)
             return found; // the pod's status could not be written
+        if (pods.Get(ObjectKey.Of(pod)) is not { IsActive: true })
+            return null; // it has finished meanwhile, which may be why its claim is gone
         var template = templates.Get(pod.Metadata.NamespaceProperty, templateName)
             ?? throw new InvalidOperationException(
                 $"resource claim template \"{templateName}\": resourceclaimtemplate.resource.k8s.io \"{templateName}\" not found"
@@ -67,9 +70,10 @@ internal sealed class GeneratedClaims(
         return claim?.Metadata.IsControlledBy(pod) == true;
     }
 
+    /// <remarks>In this order: a claim is in the cache before it stops being unseen.</remarks>
     private string? Find(V1Pod pod, V1PodResourceClaim entry) =>
-        _byPod[pod.Metadata.Uid].FirstOrDefault(c => EntryOf(c) == entry.Name)?.Metadata.Name
-        ?? _unseen.GetValueOrDefault(KeyOf(pod, entry.Name));
+        _unseen.GetValueOrDefault(KeyOf(pod, entry.Name))
+        ?? _byPod[pod.Metadata.Uid].FirstOrDefault(c => EntryOf(c) == entry.Name)?.Metadata.Name;
 
     private async Task<Resourcev1ResourceClaim> CreateAsync(
         V1Pod pod,
@@ -106,7 +110,7 @@ internal sealed class GeneratedClaims(
         }
     }
 
-    /// <summary>Both names, each shortened in proportion where they are too long together: the server would cut the second off.</summary>
+    /// <summary>Both names, each shortened in proportion if they are too long together: the server would cut the second off.</summary>
     internal static string PrefixOf(string pod, string entry)
     {
         var whole = $"{pod}-{entry}-";

@@ -12,17 +12,19 @@ namespace Ballast.ControllerManager.ResourceQuotas;
 /// <summary>Counts for each ResourceQuota what its namespace uses of what it limits.</summary>
 public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
 {
-    /// <summary>Objects come and go in groups: one count for all of a moment's.</summary>
+    /// <summary>Objects change in bursts, so their changes are batched into one recount.</summary>
     private static readonly TimeSpan Batch = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>API servers charge a quota before they make what they charge for. After this long it is there, or the write has
-    /// failed.</summary>
+    /// <summary>
+    /// API servers charge a quota before they make what they charge for. After this long it is there, or the write has failed.
+    /// </summary>
     private static readonly TimeSpan WriteTime = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<ObjectKey, Sighting> _seen = [];
     private readonly Store<V1Pod> _pods;
     private readonly Store<V1Service> _services;
     private readonly Store<V1PersistentVolumeClaim> _claims;
+    private readonly Store<Resourcev1ResourceClaim> _devices;
     private readonly ObjectCounts _others;
 
     public ResourceQuotaController(ControllerContext context)
@@ -31,6 +33,7 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
         _pods = WakeOn<V1Pod>(QuotasBeside, Differs, Batch).Store;
         _services = WakeOn<V1Service>(QuotasBeside, null, Batch).Store;
         _claims = WakeOn<V1PersistentVolumeClaim>(QuotasBeside, null, Batch).Store;
+        _devices = WakeOn<Resourcev1ResourceClaim>(QuotasBeside, (_, _) => false, Batch).Store;
         _ = WakeOn<V1ResourceQuota>(q => [ObjectKey.Of(q)], (old, now) => !Json.Same(old.Status?.Used, now.Status?.Used), WriteTime);
         _others = new ObjectCounts(context, ns =>
         {
@@ -71,7 +74,7 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
         var status = new V1ResourceQuotaStatus { Hard = hard, Used = await CountAsync(quota, hard.Keys, cancel) };
         if (settled > TimeSpan.Zero && GivesBack(quota.Status?.Used, status.Used))
         {
-            // What it was charged for may be on its way: given back now, others would get it too.
+            // The charged object may still be in flight. Releasing the charge now would overcommit the quota.
             Queue.AddAfter(ObjectKey.Of(quota), settled);
             return;
         }
@@ -108,7 +111,11 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
             Sum(used, names.Where(ClaimUsage.Tracks), _claims.InNamespace(ns).Where(scopes.Has).Select(ClaimUsage.Of));
         if (names.Any(ServiceUsage.Tracks))
             Sum(used, names.Where(ServiceUsage.Tracks), (scopes.IsEmpty ? _services.InNamespace(ns) : []).Select(ServiceUsage.Of));
-        foreach (var name in names.Except(names.Where(n => PodUsage.Tracks(n) || ClaimUsage.Tracks(n) || ServiceUsage.Tracks(n))))
+        if (names.Any(DeviceUsage.Tracks))
+            Sum(used, names.Where(DeviceUsage.Tracks), (scopes.IsEmpty ? _devices.InNamespace(ns) : []).Select(DeviceUsage.Of));
+        foreach (
+            var name in names.Where(n => !(PodUsage.Tracks(n) || ClaimUsage.Tracks(n) || ServiceUsage.Tracks(n) || DeviceUsage.Tracks(n)))
+        )
         {
             if (ObjectCount.ResourceOf(name) is { } resource && await _others.CountAsync(resource, ns, cancel) is { } count)
                 used[name] = Quantity.Of(scopes.IsEmpty ? count : 0);

@@ -3,9 +3,8 @@ using k8s.Models;
 
 namespace Ballast.Kubelet.Configuration;
 
-/// <summary>Everything a kubelet is told: flags, and where they are silent the configuration file, and where that is, upstream's
-/// defaults.</summary>
-/// <param name="KubeconfigPath">Null where it runs without an API server.</param>
+/// <summary>The kubelet's settings. Flags override the configuration file, which overrides upstream's defaults.</summary>
+/// <param name="KubeconfigPath">Null if it runs without an API server.</param>
 /// <param name="ManifestPath">The static pods' folder; null for none.</param>
 /// <param name="ClientCAFile">Null if no client certificate is accepted.</param>
 internal sealed record KubeletOptions(

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.Health;
 
-/// <summary>Checks every server on its own beat, and ends the connections of those that cannot serve them any more.</summary>
+/// <summary>Checks every server on its own timer, and closes the connections of those that cannot serve them any more.</summary>
 internal sealed class HealthMonitor(
     BackendPool pool,
     IHealthProbe probe,
@@ -17,6 +17,8 @@ internal sealed class HealthMonitor(
 {
     // One missed check may be a busy machine; its connections are only cut when the server stays silent, on them too.
     private const int FailuresToEvict = 5;
+
+    private static readonly TimeSpan SlowCheck = TimeSpan.FromMilliseconds(250);
 
     private readonly ConcurrentDictionary<Backend, SemaphoreSlim> _wakeups = new();
 
@@ -49,14 +51,14 @@ internal sealed class HealthMonitor(
     /// <summary>A connection to it failed: it is out at once, whatever the last check said.</summary>
     public void ReportFailure(Backend backend, string reason)
     {
-        // Where it is out already its beat tells when it is back: every client that waits for that fails again and again.
+        // If it is already marked down, leave recovery to the periodic check: waiting clients report failures over and over.
         if (!backend.Failed(reason, time.GetUtcNow()))
             return;
         LogChange(backend);
         RequestCheck(backend);
     }
 
-    /// <summary>Something about it is odd: look now.</summary>
+    /// <summary>Triggers an immediate health check.</summary>
     public void RequestCheck(Backend backend)
     {
         if (_wakeups.TryGetValue(backend, out var wakeup) && wakeup.CurrentCount == 0)
@@ -73,7 +75,11 @@ internal sealed class HealthMonitor(
             while (!cancel.IsCancellationRequested)
             {
                 var started = time.GetTimestamp();
-                await CheckAsync(backend, cancel);
+                var check = CheckAsync(backend, cancel);
+                await check.WaitAsync(SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!check.IsCompleted)
+                    await EvictIfHostIsGoneAsync(backend, started, cancel);
+                await check;
                 if (MustEvict(backend))
                     Evict(backend);
                 if (!backend.Listed && !backend.Seed && backend.Connections == 0)
@@ -111,6 +117,22 @@ internal sealed class HealthMonitor(
             LogChange(backend);
     }
 
+    /// <summary>
+    /// A host that loses power closes no connection, and its clients would wait for their own timeouts. Another host must be within reach:
+    /// otherwise the fault may be on this side.
+    /// </summary>
+    internal async Task EvictIfHostIsGoneAsync(Backend backend, long since, CancellationToken cancel)
+    {
+        if (backend.Connections == 0 || backend.LastHeard > since)
+            return;
+        var others = pool.Backends.Where(b => b != backend && b.Listed);
+        var accepts = await Task.WhenAll(others.Prepend(backend).Select(b => probe.AcceptsAsync(b.Address, cancel)));
+        if (accepts[0] != false || !accepts.Contains(true) || backend.LastHeard > since)
+            return;
+        ReportFailure(backend, "its host accepts no connections");
+        Evict(backend);
+    }
+
     /// <summary>Whether its connections are better off elsewhere. Never when there is no elsewhere.</summary>
     internal bool MustEvict(Backend backend)
     {
@@ -127,8 +149,10 @@ internal sealed class HealthMonitor(
         };
     }
 
-    /// <summary>A server that still sends to its clients does not hang: it is too busy to answer in time, and cutting its connections would
-    /// only move the load.</summary>
+    /// <summary>
+    /// A server that still sends to its clients does not hang: it is too busy to answer in time, and cutting its connections
+    /// would only move the load.
+    /// </summary>
     private bool IsBusy(Backend backend) =>
         backend.LastHeard is { } heard && time.GetElapsedTime(heard) < options.Interval * FailuresToEvict;
 
@@ -171,6 +195,6 @@ internal sealed class HealthMonitor(
 /// <param name="DrainTimeout">How long a server that is not ready, or off the list, keeps its connections.</param>
 internal sealed record HealthMonitorOptions(TimeSpan Interval, TimeSpan DrainTimeout)
 {
-    /// <summary>Shorter than the interval, so that a hanging server costs at most one beat.</summary>
+    /// <summary>Shorter than the interval, so that a hanging server costs at most one check.</summary>
     public TimeSpan Timeout => Interval * 0.8;
 }

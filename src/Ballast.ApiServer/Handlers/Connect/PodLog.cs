@@ -29,7 +29,7 @@ internal sealed class PodLog(IResourceCatalog catalog, KubeletConnection kubelet
         var container = pod.Container(context.Request.Query["container"].ToString());
         if (pod.Node.Length == 0)
         {
-            // No kubelet has it yet: there is nothing to say, and nothing wrong.
+            // No kubelet has the pod yet, so there is no log. That is not an error.
             context.Response.ContentType = "text/plain";
             return;
         }
