@@ -34,7 +34,9 @@ internal sealed class ServiceCatalog
 
     /// <summary>None for a headless Service or an ExternalName.</summary>
     public static IEnumerable<IPAddress> ClusterIPsOf(V1Service service) =>
-        service.Spec is { ClusterIP: "None" } or { Type: "ExternalName" } ? [] : Parsed.Addresses(service.Spec.ClusterIPs ?? [service.Spec.ClusterIP]);
+        service.Spec is { ClusterIP: "None" } or { Type: "ExternalName" }
+            ? []
+            : Parsed.Addresses(service.Spec.ClusterIPs ?? [service.Spec.ClusterIP]);
 
     /// <summary>The API gives a meaning only to the first address of an endpoint.</summary>
     public static IPAddress? AddressOf(V1Endpoint endpoint) => Parsed.Address(endpoint.Addresses?.FirstOrDefault());

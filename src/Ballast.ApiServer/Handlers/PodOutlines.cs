@@ -19,7 +19,11 @@ internal static class PodOutlines
         && request.NodeName is { } node
         && (node.Length == 0 || options.Fields.RequiredValue("spec.nodeName") != node);
 
-    public static StoredObject Of(StoredObject pod) => pod with { Json = pod.FormFor(Form, whole => Documents.Encode(Cut(whole.ToDocument()))) };
+    public static StoredObject Of(StoredObject pod) =>
+        pod with
+        {
+            Json = pod.FormFor(Form, whole => Documents.Encode(Cut(whole.ToDocument()))),
+        };
 
     private static JsonObject Cut(JsonObject pod)
     {

@@ -71,7 +71,11 @@ public sealed class StolenKubeletCertificateTests(ApiServerFixture fixture) : IA
         await MakePodAsync(""","hostname":"mine" """);
         await AllowedAsync(HttpMethod.Get, $"{_namespace}/pods", "");
 
-        Assert.Contains("mine", await _thief.GetStringAsync($"{_namespace}/pods?fieldSelector=spec.nodeName={_node}", Cancel), StringComparison.Ordinal);
+        Assert.Contains(
+            "mine",
+            await _thief.GetStringAsync($"{_namespace}/pods?fieldSelector=spec.nodeName={_node}", Cancel),
+            StringComparison.Ordinal
+        );
         foreach (var query in (string[])["", "?watch=1", "?fieldSelector=metadata.name=a", $"?fieldSelector=spec.nodeName!={_node}"])
         {
             using var answer = new StreamReader(await _thief.GetStreamAsync($"{_namespace}/pods{query}", Cancel));

@@ -9,7 +9,12 @@ public sealed class ForeignSeccompProfileTests : KubeletOnFakeCri
     public async Task The_runtime_never_hears_of_it()
     {
         Run(Runtime);
-        await CreateAsync(pod => pod.Spec.SecurityContext = new() { SeccompProfile = new() { Type = "Localhost", LocalhostProfile = "/dev/zero" } });
+        await CreateAsync(pod =>
+            pod.Spec.SecurityContext = new()
+            {
+                SeccompProfile = new() { Type = "Localhost", LocalhostProfile = "/dev/zero" },
+            }
+        );
         await UntilApp(app => app.State.Waiting?.Reason == "CreateContainerError", "it is refused");
         Assert.Empty(Fake.Containers);
     }

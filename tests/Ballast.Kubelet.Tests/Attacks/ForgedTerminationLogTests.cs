@@ -13,7 +13,14 @@ public sealed class ForgedTerminationLogTests : KubeletOnFakeCri
         await CreateAsync(pod =>
         {
             pod.Spec.RestartPolicy = "Never";
-            pod.Spec.Volumes = [new() { Name = "v", HostPath = new() { Path = Folder["disk"] } }];
+            pod.Spec.Volumes =
+            [
+                new()
+                {
+                    Name = "v",
+                    HostPath = new() { Path = Folder["disk"] },
+                },
+            ];
             pod.Spec.Containers[0].VolumeMounts = [new() { Name = "v", MountPath = "/dev/termination-log" }];
         });
         await UntilApp(app => app.Ready, "it runs");

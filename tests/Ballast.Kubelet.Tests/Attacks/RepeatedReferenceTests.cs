@@ -20,7 +20,11 @@ public sealed class RepeatedReferenceTests : KubeletOnFakeCri
     {
         await CreateSecretAsync("key", new byte[1 << 20]);
         var content = new VolumeContent(Objects, TimeProvider.System);
-        var volume = new V1Volume { Name = "a", Secret = new() { SecretName = "s", Items = Many(100, name => new V1KeyToPath { Key = "key", Path = name }) } };
+        var volume = new V1Volume
+        {
+            Name = "a",
+            Secret = new() { SecretName = "s", Items = Many(100, name => new V1KeyToPath { Key = "key", Path = name }) },
+        };
         for (var refresh = 0; refresh < 2; refresh++)
             Assert.Equal(100, (await content.ReadAsync(Build.Pod(), volume, Cancel)).Count);
         await Assert.ThrowsAsync<RuntimeException>(() => content.ReadAsync(Build.Pod(), volume with { Name = "b" }, Cancel));
@@ -34,9 +38,20 @@ public sealed class RepeatedReferenceTests : KubeletOnFakeCri
         await CreateSecretAsync("key", new byte[1 << 20]);
         var container = Build.App("app");
         if (withEnvFrom)
-            container.EnvFrom = Many(3, name => new V1EnvFromSource { Prefix = name, SecretRef = new() { Name = "s" } });
+            container.EnvFrom = Many(3, name => new V1EnvFromSource
+            {
+                Prefix = name,
+                SecretRef = new() { Name = "s" },
+            });
         else
-            container.Env = Many(3, name => new V1EnvVar { Name = name, ValueFrom = new() { SecretKeyRef = new() { Name = "s", Key = "key" } } });
+            container.Env = Many(3, name => new V1EnvVar
+            {
+                Name = name,
+                ValueFrom = new()
+                {
+                    SecretKeyRef = new() { Name = "s", Key = "key" },
+                },
+            });
         Run(Runtime);
         await CreateAsync(pod => pod.Spec.Containers = [container]);
         await UntilApp(app => app.State.Waiting?.Message == "argument list too long", "it is refused");
@@ -66,5 +81,14 @@ public sealed class RepeatedReferenceTests : KubeletOnFakeCri
     private static List<T> Many<T>(int count, Func<string, T> named) => [.. Enumerable.Range(0, count).Select(i => named($"n{i}"))];
 
     private Task<V1Secret> CreateSecretAsync(string key, byte[] value) =>
-        Client.Resources<V1Secret>().CreateAsync(new() { Metadata = new() { Name = "s", NamespaceProperty = "default" }, Data = new Dictionary<string, byte[]> { [key] = value } }, Cancel);
+        Client
+            .Resources<V1Secret>()
+            .CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = "s", NamespaceProperty = "default" },
+                    Data = new Dictionary<string, byte[]> { [key] = value },
+                },
+                Cancel
+            );
 }
