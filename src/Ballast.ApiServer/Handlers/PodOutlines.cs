@@ -16,8 +16,8 @@ internal static class PodOutlines
 
     public static bool AreFor(ApiRequest request, ResourceScope scope, ListOptions options) =>
         scope.Definition is { Group: "", Resource: "pods" }
-        && request.NodeName is { } node
-        && (node.Length == 0 || options.Fields.RequiredValue("spec.nodeName") != node);
+        && request.NodeName is { Length: > 0 } node
+        && options.Fields.RequiredValue("spec.nodeName") != node;
 
     public static StoredObject Of(StoredObject pod) =>
         pod with
