@@ -17,6 +17,9 @@ public sealed class ApiRequest(HttpContext http)
     /// </summary>
     public bool IsServed { get; set; }
 
+    /// <summary>The node that the user is; null if it is none.</summary>
+    public string? NodeName { get; set; }
+
     public UserInfo User { get; set; } = UserInfo.Anonymous;
 
     /// <summary>Rejects a client that may not create the object. An update or apply can turn out to be a create.</summary>

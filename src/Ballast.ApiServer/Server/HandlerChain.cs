@@ -2,6 +2,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
+using Ballast.ApiServer.Authorization.Node;
 using Ballast.ApiServer.FlowControl;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
@@ -81,6 +82,7 @@ public sealed class HandlerChain(
 
             // Impersonation: everything after this, including the limits, applies to the impersonated user.
             request.User = await impersonation.ResolveAsync(http, request.User, request.Cancel);
+            request.NodeName = NodeIdentity.Of(request.User) is (true, var node) ? node : null;
 
             // A place among those in flight, before authorization: deciding costs too, and a flood must not get that far.
             using var ticket = request.Ticket = FlowControl is null ? null : await FlowControl.AdmitAsync(request);
