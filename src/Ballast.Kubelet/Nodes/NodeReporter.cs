@@ -50,6 +50,8 @@ internal sealed class NodeReporter(
             {
                 if (_node is null)
                     await RegisterAsync(cancel);
+                else // The controller manager may have marked it Unknown while it was cut off.
+                    _node = await _nodes.FindAsync(null, options.NodeName, cancel) ?? _node;
                 if (_podCidr is null && runtime.Isolates)
                     await TellPodCidrAsync(cancel);
                 await ReportAsync(cancel);
@@ -101,9 +103,7 @@ internal sealed class NodeReporter(
     /// <summary>The range is the flag's or, later, the controller manager's. A network with addresses of its own needs none.</summary>
     private async Task TellPodCidrAsync(CancellationToken cancel)
     {
-        if (_node!.Spec?.PodCIDR is null)
-            _node = await _nodes.GetAsync(null, options.NodeName, cancel);
-        if (_node.Spec?.PodCIDR is not { } range)
+        if (_node!.Spec?.PodCIDR is not { } range)
             return;
         try
         {
