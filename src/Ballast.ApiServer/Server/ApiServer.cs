@@ -226,7 +226,7 @@ public sealed class ApiServer : IAsyncDisposable
             Observed("extensions", () => _extensions.RunAsync(stop)),
             Observed("service allocations", () => _serviceAllocations.RunAsync(stop))
         );
-        _registration = Observed("kubernetes service", () => _kubernetesService.RunAsync(stop));
+        _registration = Observed("kubernetes service", () => _kubernetesService.RunAsync(_lifecycle.ShuttingDown));
         _ = _storage.Failed.ContinueWith(
             ended => Fail("storage", ended.Exception!),
             CancellationToken.None,
@@ -245,7 +245,6 @@ public sealed class ApiServer : IAsyncDisposable
         _log.LogInformation("Shutting down: not ready any more, serving for {Delay} s", _options.ShutdownDelayDuration.TotalSeconds);
         _lifecycle.BeginShutdown();
         var delay = Task.Delay(_options.ShutdownDelayDuration, _context.Time);
-        await _stopBackground.CancelAsync();
         await _registration;
         using (var leave = new CancellationTokenSource(TimeSpan.FromSeconds(5), _context.Time))
             await _kubernetesService.LeaveAsync(leave.Token);
@@ -256,12 +255,14 @@ public sealed class ApiServer : IAsyncDisposable
         _lifecycle.Drain();
         await stopped;
         _lifecycle.Abandon();
+        await _stopBackground.CancelAsync();
         await _background;
         _log.LogInformation("Stopped");
     }
 
     public async ValueTask DisposeAsync()
     {
+        _lifecycle.BeginShutdown();
         await _stopBackground.CancelAsync();
         _lifecycle.Drain();
         _lifecycle.Abandon();
@@ -338,7 +339,7 @@ public sealed class ApiServer : IAsyncDisposable
         {
             await run();
         }
-        catch (OperationCanceledException) when (_stopBackground.IsCancellationRequested) { }
+        catch (OperationCanceledException) when (_lifecycle.IsShuttingDown) { }
         catch (Exception failure)
         {
             Fail(part, failure);

@@ -9,9 +9,12 @@ public sealed class ServerLifecycle : IDisposable
 {
     private readonly CancellationTokenSource _draining = new();
     private readonly CancellationTokenSource _abandoned = new();
-    private volatile bool _shuttingDown;
+    private readonly CancellationTokenSource _shuttingDown = new();
 
-    public bool IsShuttingDown => _shuttingDown;
+    public bool IsShuttingDown => _shuttingDown.IsCancellationRequested;
+
+    /// <summary>Fires first. Requests are still served after it, so whatever they rely on must keep running.</summary>
+    public CancellationToken ShuttingDown => _shuttingDown.Token;
 
     /// <summary>Long-running requests end when it fires.</summary>
     public CancellationToken Draining => _draining.Token;
@@ -19,7 +22,7 @@ public sealed class ServerLifecycle : IDisposable
     /// <summary>All requests end when it fires.</summary>
     public CancellationToken Abandoned => _abandoned.Token;
 
-    public void BeginShutdown() => _shuttingDown = true;
+    public void BeginShutdown() => _shuttingDown.Cancel();
 
     public void Drain() => _draining.Cancel();
 
@@ -27,6 +30,7 @@ public sealed class ServerLifecycle : IDisposable
 
     public void Dispose()
     {
+        _shuttingDown.Dispose();
         _draining.Dispose();
         _abandoned.Dispose();
     }
