@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Ballast.Client;
 
-/// <summary>Sends writes under a <see cref="WriteFence"/>. Sits behind the retries: each attempt is asked about on its own.</summary>
+/// <summary>Sends writes under a <see cref="WriteFence"/>. Sits behind the retries: each attempt is checked separately.</summary>
 internal sealed class WriteFenceHandler(WriteFence fence, HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     private const int LongestStatus = 1 << 20;
@@ -21,6 +21,8 @@ internal sealed class WriteFenceHandler(WriteFence fence, HttpMessageHandler inn
         var response = await base.SendAsync(request, cancel);
         if (response.StatusCode == HttpStatusCode.PreconditionFailed)
             await TellOfLossAsync(response, cancel);
+        else if (response.IsSuccessStatusCode && !response.Headers.Contains(WriteFence.LeaseHeader))
+            fence.WasIgnored = true;
         return response;
     }
 

@@ -1,14 +1,16 @@
+using Etcdserverpb;
 using Grpc.Core;
 using Grpc.Net.Client;
 
 namespace Ballast.Etcd;
 
-/// <summary>One member's client address, the connection to it, and what calls there have met.</summary>
+/// <summary>One member's client address, the connection to it, and its observed health.</summary>
 internal sealed class Endpoint : IDisposable
 {
     private readonly GrpcChannel _channel;
     private int _outstanding;
     private volatile bool _failed;
+    private volatile bool _silent;
 
     public Endpoint(Uri address, EtcdOptions options, EtcdTransportSecurity? security)
     {
@@ -33,7 +35,8 @@ internal sealed class Endpoint : IDisposable
                 HttpClient = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan },
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = null,
-                // What etcd takes, as upstream's client has it. It would end the connection for more, with everybody's calls on it.
+                // etcd's request limit, as in upstream's client. A larger request would make etcd close the connection and
+                // fail every call on it.
                 MaxSendMessageSize = 2 * 1024 * 1024,
             }
         );
@@ -44,7 +47,7 @@ internal sealed class Endpoint : IDisposable
 
     public CallInvoker Invoker { get; }
 
-    /// <summary>Calls under way. A member that hangs gathers them, and so gets no more.</summary>
+    /// <summary>In-flight calls. They pile up on a hung member, so it stops being picked.</summary>
     public int Outstanding => Volatile.Read(ref _outstanding);
 
     /// <summary>Whether it failed and no probe has succeeded since.</summary>
@@ -52,6 +55,23 @@ internal sealed class Endpoint : IDisposable
     {
         get => _failed;
         set => _failed = value;
+    }
+
+    /// <summary>Whether it is silent while others answer. All fail during an election, but this one is the last resort.</summary>
+    public bool Silent
+    {
+        get => _silent;
+        set => _silent = value;
+    }
+
+    /// <summary>What the member knows by itself. It answers without the others, and without its disk.</summary>
+    /// <exception cref="RpcException">It does not answer in time.</exception>
+    public async Task<StatusResponse> StatusAsync(TimeSpan timeout, CancellationToken cancel)
+    {
+        using var call = new Maintenance.MaintenanceClient(Invoker).StatusAsync(new(), null, DateTime.UtcNow + timeout, cancel);
+        var status = await call.ConfigureAwait(false);
+        Silent = false;
+        return status;
     }
 
     public void Enter() => Interlocked.Increment(ref _outstanding);

@@ -1,12 +1,10 @@
-using Etcdserverpb;
 using Grpc.Core;
 
 namespace Ballast.Etcd;
 
 /// <summary>
-/// The members, and which of them a call should go to: a healthy one with the fewest calls under way. A member that failed is left alone,
-/// and
-/// probed once a second until it answers and knows a leader, so that no caller pays for finding out.
+/// The members, and which of them a call should go to: a healthy one with the fewest calls in progress. A member that failed is avoided,
+/// and probed once a second until it answers and knows a leader, so that no caller pays for finding out.
 /// </summary>
 internal sealed class EndpointPool : IDisposable
 {
@@ -24,7 +22,7 @@ internal sealed class EndpointPool : IDisposable
         var security = options.Tls is null ? null : new EtcdTransportSecurity(options.Tls);
         _endpoints = [.. options.Endpoints.Select(address => new Endpoint(address, options, security))];
         _time = time;
-        // Servers that start together should not all lean on the first member.
+        // Servers that start together should not all pick the first member.
         _turn = (uint)Random.Shared.Next(_endpoints.Length);
     }
 
@@ -45,7 +43,10 @@ internal sealed class EndpointPool : IDisposable
     }
 
     private static long Rank(Endpoint endpoint, IReadOnlySet<Endpoint> tried) =>
-        endpoint.Outstanding + (endpoint.Failed ? 1L << 32 : 0) + (tried.Contains(endpoint) ? 1L << 33 : 0);
+        endpoint.Outstanding
+        + (endpoint.Failed ? 1L << 32 : 0)
+        + (tried.Contains(endpoint) ? 1L << 33 : 0)
+        + (endpoint.Silent ? 1L << 34 : 0);
 
     public Endpoint At(Uri address) =>
         _endpoints.FirstOrDefault(e => e.Address == address)
@@ -64,7 +65,6 @@ internal sealed class EndpointPool : IDisposable
 
     private async Task ProbeUntilHealthyAsync(Endpoint endpoint, CancellationToken stop)
     {
-        var maintenance = new Maintenance.MaintenanceClient(endpoint.Invoker);
         try
         {
             while (true)
@@ -72,9 +72,7 @@ internal sealed class EndpointPool : IDisposable
                 await Task.Delay(ProbeInterval, _time, stop).ConfigureAwait(false);
                 try
                 {
-                    var status = await maintenance
-                        .StatusAsync(new StatusRequest(), deadline: DateTime.UtcNow.AddSeconds(2), cancellationToken: stop)
-                        .ConfigureAwait(false);
+                    var status = await endpoint.StatusAsync(2 * ProbeInterval, stop).ConfigureAwait(false);
                     if (status.Leader == 0)
                         continue;
                     endpoint.Failed = false;
@@ -88,7 +86,7 @@ internal sealed class EndpointPool : IDisposable
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {
-            // the client is being disposed of
+            // the client is being disposed
         }
     }
 

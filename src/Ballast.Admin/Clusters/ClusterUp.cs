@@ -10,21 +10,20 @@ using Ballast.Admin.Rollouts;
 namespace Ballast.Admin.Clusters;
 
 /// <summary>
-/// Makes a cluster on this machine, or repairs one: its hosts run the phases of <c>init</c> and <c>join</c> side by side, so what exists is
-/// kept, and what is missing or stopped is made and started. Ends when every
-/// control-plane pod and
-/// every node is Ready and the load balancer answers.
+/// Creates a cluster on this machine, or repairs one: its hosts run the phases of <c>init</c> and <c>join</c> in parallel, so what exists
+/// is kept, and what is missing or stopped is created and started. Returns when every control-plane pod and every node is Ready and the
+/// load balancer answers.
 /// </summary>
 /// <param name="directory">The cluster's folder.</param>
 /// <param name="program">Full path of the ballast executable, which the hosts' daemons run.</param>
-/// <param name="steps">Told of the progress.</param>
+/// <param name="steps">Receives progress reports.</param>
 /// <param name="time">The clock.</param>
 public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps steps, TimeProvider time)
 {
     /// <param name="options">What was asked for.</param>
     /// <param name="given">Names of the options that the user gave: an existing cluster must agree with those.</param>
     /// <param name="wait">How long all the waiting may take together.</param>
-    /// <param name="cancel">Stops where it is; a later <c>up</c> goes on from there.</param>
+    /// <param name="cancel">Cancels the operation; a later <c>up</c> continues from there.</param>
     /// <exception cref="ClusterException">One sentence that says what stands in the way.</exception>
     public async Task<ClusterSpec> RunAsync(ClusterOptions options, IReadOnlySet<string> given, TimeSpan wait, CancellationToken cancel)
     {
@@ -72,7 +71,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             if (spec.Front is null && !await readiness.EndpointAnswersAsync(cancel))
                 steps.Warn(
                     $"nothing answers at {spec.Endpoint} yet: forward it to {string.Join(", ", spec.ApiServers)}; ballast lb config "
-                        + $"haproxy{directory.Again} writes the configuration of HAProxy"
+                        + $"haproxy{directory.Flags} writes the configuration of HAProxy"
                 );
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -80,7 +79,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             throw new ClusterException($"not ready after {wait.TotalSeconds:0} s: {readiness.Waiting}")
             {
                 Hint =
-                    $"check ballast status{directory.Again}, or allow more time with --wait 5m; up keeps what it has done and can be run "
+                    $"check ballast status{directory.Flags}, or allow more time with --wait 5m; up keeps what it has done and can be run "
                     + "again",
             };
         }
@@ -143,7 +142,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         if (!directory.WasFormed && scaled.Settled.Hosts.Count != scaled.Hosts.Count)
             throw new ClusterException($"the cluster \"{spec.Name}\" has never been ready, so hosts cannot be added or removed yet")
             {
-                Hint = $"ballast up{directory.Again}",
+                Hint = $"ballast up{directory.Flags}",
             };
         directory.Save(scaled);
         return scaled;
@@ -180,7 +179,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
                     2
                 )
                 {
-                    Hint = $"leave out {option}, choose another --name, or delete this cluster first: ballast down{directory.Again}",
+                    Hint = $"leave out {option}, choose another --name, or delete this cluster first: ballast down{directory.Flags}",
                 };
             }
         }
@@ -188,7 +187,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         static string Words(object? value) => value?.ToString()!.ToLowerInvariant() ?? "none";
     }
 
-    /// <summary>A member that comes back with an empty folder under its old name would vote with a memory it has lost.</summary>
+    /// <summary>A member that comes back with an empty folder under its old name would vote without the log it once acknowledged.</summary>
     private void RefuseLostData(ClusterSpec spec)
     {
         var lost = spec.EtcdHosts.Where(h => !Directory.Exists(Path.Combine(directory.Paths(h).EtcdData, "member"))).ToArray();
@@ -202,10 +201,10 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
                 Hint =
                     lost.Length <= (spec.EtcdHosts.Count() - 1) / 2
                         ? "put the folder back, or give the host a new member while the others are running: ballast etcd replace "
-                            + $"{lost[0].Name}{directory.Again}"
+                            + $"{lost[0].Name}{directory.Flags}"
                     : spec.EtcdHosts.Except(lost).FirstOrDefault() is { } left
-                        ? $"put the folder back, or continue with what is left: ballast etcd recover --from {left.Name}{directory.Again}"
-                    : $"put the folder back, or restore a snapshot: ballast etcd snapshot restore FILE{directory.Again}",
+                        ? $"put the folder back, or continue with what is left: ballast etcd recover --from {left.Name}{directory.Flags}"
+                    : $"put the folder back, or restore a snapshot: ballast etcd snapshot restore FILE{directory.Flags}",
             };
         }
         var first = spec.ControlPlaneHosts.First();
@@ -256,8 +255,9 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         return $"{spec.Hosts.Count} hosts in {directory.Path}";
     }
 
-    /// <summary>A manifest names the build that an upgrade took its component to; where that build is gone, this one takes its
-    /// place.</summary>
+    /// <summary>
+    /// A manifest names the build that an upgrade took its component to; if that build is gone, this one takes its place.
+    /// </summary>
     private void MendPrograms(ClusterSpec spec, ClusterHost host)
     {
         var self = directory.HostOf(host);
@@ -277,13 +277,13 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
     {
         foreach (var front in spec.Fronts)
             await new FrontChange(spec, front, directory, program, time).RunAsync(cancel);
-        // What goes on in a namespace that has lost its name can be reached by nobody.
+        // Processes in a namespace that has lost its name are unreachable.
         var lost = spec.Hosts.Where(h => new FileInfo(directory.Paths(h).NetworkNamespace).LinkTarget is { } name && !File.Exists(name));
         await Task.WhenAll(lost.Select(h => directory.Processes(h).KillAsync(time, cancel)));
         if (spec.HasNetwork)
             new ClusterNetwork(spec).PlugIn([.. spec.Hosts.Select(h => (h, directory.Paths(h)))]);
         foreach (var fault in spec.HasNetwork ? new ClusterNetwork(spec).Faults.All : [])
-            steps.Warn($"{fault}, until: ballast node heal{directory.Again}");
+            steps.Warn($"{fault}, until: ballast node heal{directory.Flags}");
         var running = spec.Hosts.Count(h => directory.Processes(h).List().Any(p => p.Component == "supervisor"));
         foreach (var front in spec.Fronts)
             new HostDaemons(spec, front, directory.Paths(front), program).StartPluggedIn();

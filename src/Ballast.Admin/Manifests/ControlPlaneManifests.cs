@@ -12,13 +12,13 @@ namespace Ballast.Admin.Manifests;
 /// <param name="version">Of the images.</param>
 public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAddress address, string version)
 {
-    /// <summary>Tells whoever looks at a member's pod where its clients reach it.</summary>
+    /// <summary>The annotation on a member's pod that holds its client URL.</summary>
     public const string EtcdUrlAnnotation = "kubeadm.kubernetes.io/etcd.advertise-client-urls";
 
-    /// <summary>Where upstream's API server keeps its objects, unless it is told otherwise.</summary>
+    /// <summary>Upstream's default etcd prefix.</summary>
     public const string DefaultEtcdPrefix = "/registry";
 
-    /// <summary>Where a member tells of itself, plain HTTP.</summary>
+    /// <summary>A member's metrics port, plain HTTP.</summary>
     public const int EtcdMetricsPort = 2381;
 
     /// <summary>A member of the quorum.</summary>
@@ -56,13 +56,13 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
             Annotations = new Dictionary<string, string> { [EtcdUrlAnnotation] = $"https://{address}:2379" },
             // /health of etcd 3.4 asks the quorum: a member that lost it is not ready, but restarting it would only make things worse.
             Liveness = StaticPod.HttpProbe("HTTP", Host.LoopbackOf(address).ToString(), EtcdMetricsPort, "/metrics", 10, 8),
-            Readiness = StaticPod.HttpProbe("HTTP", Host.LoopbackOf(address).ToString(), EtcdMetricsPort, "/health", 1, 3),
+            Readiness = StaticPod.HttpProbe("HTTP", Host.LoopbackOf(address).ToString(), EtcdMetricsPort, "/health", 5, 2),
             HostPaths = new Dictionary<string, string> { ["etcd-certs"] = paths.Pki("etcd"), ["etcd-data"] = paths.EtcdData },
         };
 
     /// <param name="etcdUrls">The client URL of every member.</param>
     /// <param name="serviceRange">The CIDR of cluster IPs.</param>
-    /// <param name="externalEtcd">How to reach an etcd that is not on the control planes; null where it is.</param>
+    /// <param name="externalEtcd">How to reach an etcd that is not on the control planes; null if it is.</param>
     public StaticPod KubeApiServer(IReadOnlyList<string> etcdUrls, string serviceRange, EtcdTls? externalEtcd = null) =>
         new(
             "kube-apiserver",
@@ -109,7 +109,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 ["kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint"] = $"{address}:6443",
             },
             Liveness = StaticPod.HttpProbe("HTTPS", address.ToString(), 6443, "/livez", 10, 8),
-            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 6443, "/readyz", 1, 3),
+            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 6443, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTPS", address.ToString(), 6443, "/livez", 1, 240),
             HostPaths = new Dictionary<string, string>([new("k8s-certs", paths.Pki("")), .. FoldersOf(externalEtcd)]),
         };
@@ -177,7 +177,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
         )
         {
             Liveness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10259, "/livez", 10, 8),
-            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10259, "/readyz", 1, 3),
+            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10259, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTPS", address.ToString(), 10259, "/livez", 1, 240),
             HostPaths = new Dictionary<string, string>
             {
@@ -187,12 +187,13 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
         };
 
     /// <summary>
-    /// Takes backups on a schedule. Its kubeconfig leads to the host's own load balancer, so that backups go on without the one in front.
+    /// Takes backups on a schedule. Its kubeconfig leads to the host's own load balancer, so that backups continue
+    /// without the one in front.
     /// </summary>
     /// <param name="settings">When, how many, and where.</param>
     /// <param name="etcdUrls">The client URL of every member.</param>
     /// <param name="s3">Is the target a bucket, with credentials on this host?</param>
-    /// <param name="externalEtcd">How to reach an etcd that is not on the control planes; null where it is.</param>
+    /// <param name="externalEtcd">How to reach an etcd that is not on the control planes; null if it is.</param>
     /// <param name="etcdPrefix">Where the API server keeps its objects.</param>
     public StaticPod BackupController(
         BackupSettings settings,
@@ -226,7 +227,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
         )
         {
             Liveness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/livez", 10, 8),
-            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/readyz", 1, 3),
+            Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/livez", 1, 240),
             HostPaths = new[]
             {

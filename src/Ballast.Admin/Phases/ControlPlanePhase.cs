@@ -2,8 +2,10 @@ using Ballast.Admin.Setup;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>The manifests of API server, controller manager and scheduler. The API server asks this host's etcd member and those that can
-/// be reached from here, or the external ones.</summary>
+/// <summary>
+/// The manifests of API server, controller manager and scheduler. The API server asks this host's etcd member and those that can be reached
+/// from here, or the external ones.
+/// </summary>
 public sealed class ControlPlanePhase : IPhase
 {
     private const string ApiServer = "kube-apiserver";

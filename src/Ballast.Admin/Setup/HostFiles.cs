@@ -11,8 +11,7 @@ namespace Ballast.Admin.Setup;
 
 /// <summary>
 /// The files that make a machine a host of the cluster: certificates, kubeconfigs, manifests, the kubelet's configuration. What exists is
-/// kept, so each
-/// method can be run again after a failure.
+/// kept, so each method can be run again after a failure.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="host">The host.</param>
@@ -21,7 +20,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
 {
     private readonly HostPaths _paths = host.Paths;
 
-    /// <summary>People take it along to where the endpoint leads to the cluster; whoever has another one stays on the host.</summary>
+    /// <summary>Users copy this kubeconfig to other machines, so it uses the endpoint. The others are used on the host only.</summary>
     private const string Portable = "admin.conf";
 
     /// <summary>The kubeconfigs of a control plane, and for whom they are.</summary>
@@ -46,7 +45,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
                 : [],
         ];
 
-    /// <summary>As <see cref="Shared"/>, of what a control plane may have or not.</summary>
+    /// <summary>Like <see cref="Shared"/>, of what a control plane may have or not.</summary>
     public IReadOnlyList<(string Key, string Path)> SharedWhereThere =>
         [
             ("backup-key", BackupSettings.KeyOn(_paths)),
@@ -69,7 +68,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
         };
 
     /// <summary>A certificate; its CA is there by then.</summary>
-    /// <param name="name">As <see cref="ControlPlanePki.Ensure(string, PkiNames)"/> takes it.</param>
+    /// <param name="name">Like <see cref="ControlPlanePki.Ensure(string, PkiNames)"/> takes it.</param>
     public void Certificate(string name) => Pki.Ensure(name, Names);
 
     public void ControlPlaneKubeconfigs()

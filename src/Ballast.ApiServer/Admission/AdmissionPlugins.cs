@@ -12,8 +12,7 @@ namespace Ballast.ApiServer.Admission;
 
 /// <summary>
 /// The admission plugins in upstream's order, which is the order they run in whatever the flags' order. The built-in ones come before
-/// webhooks, which see what
-/// they made of the object, and quotas come last, when the object is final.
+/// webhooks, which see what they made of the object, and quotas come last, when the object is final.
 /// </summary>
 public static class AdmissionPlugins
 {
@@ -63,7 +62,7 @@ public static class AdmissionPlugins
         new("RuntimeClass", true, p => new RuntimeClass(p.Objects)),
         new("CertificateApproval", true, p => new CertificateApproval(p.Authorization.Authorizer)),
         new("CertificateSigning", true, p => new CertificateSigning(p.Authorization.Authorizer)),
-        new("ClusterTrustBundleAttest", true, null),
+        new("ClusterTrustBundleAttest", true, p => new ClusterTrustBundleAttest(p.Authorization.Authorizer)),
         new("CertificateSubjectRestriction", true, _ => new CertificateSubjectRestriction()),
         new("DefaultIngressClass", true, p => new DefaultIngressClass(p.Objects)),
         new("DenyServiceExternalIPs", false, _ => new DenyServiceExternalIPs()),

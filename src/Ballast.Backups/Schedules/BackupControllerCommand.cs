@@ -34,7 +34,7 @@ public static class BackupControllerCommand
     /// <returns>The exit code: 0 after a signal, 1 after leadership was lost.</returns>
     private static async Task<int> RunAsync(Flags flags, ComponentContext context, CancellationToken cancel)
     {
-        // What it starts is not of this host: it is nobody's etcd and nobody's API server.
+        // Its scratch servers must not be mistaken for this host's etcd or API server.
         Environment.SetEnvironmentVariable(HostProcesses.Marker, null);
         try
         {
@@ -98,7 +98,7 @@ public static class BackupControllerCommand
         }
     }
 
-    /// <summary>What the process before this one left, where it was killed.</summary>
+    /// <summary>What the process before this one left, if it was killed.</summary>
     private static void RemoveLeftovers(string scratch, ILogger logger)
     {
         try
@@ -109,7 +109,7 @@ public static class BackupControllerCommand
         catch (IOException busy)
         {
             // Its scratch servers are just ending; the next start finds what they leave.
-            logger.LogInformation("Not everything that was left in {Folder} could be removed: {Reason}", scratch, busy.Message);
+            logger.LogInformation("Failed to remove some leftover files in {Folder}: {Reason}", scratch, busy.Message);
         }
     }
 
@@ -147,7 +147,7 @@ public static class BackupControllerCommand
             flags.String(
                 "etcd-prefix",
                 ControlPlaneManifests.DefaultEtcdPrefix,
-                "The prefix of all resource paths in etcd, as the API server has it."
+                "The prefix of all resource paths in etcd, as set on the API server."
             );
 
         public Flag<int> Keep { get; } = flags.Int("keep", 28, "How many backups to keep, besides the last proven one.");

@@ -14,6 +14,7 @@ namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
 /// <summary>Gives workloads as many replicas as their metrics ask for.</summary>
 public sealed class HorizontalPodAutoscalerController : ObjectController<V2HorizontalPodAutoscaler>
 {
+    private readonly AutoscalerMetrics _monitor;
     private readonly KindLookup _kinds;
     private readonly MetricReader _metrics;
     private readonly Store<V1Pod> _pods;
@@ -24,11 +25,12 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         : base(context, "horizontalpodautoscaler", context.Options.Autoscaling.ConcurrentSyncs)
     {
         _kinds = new KindLookup(context.Client);
+        _monitor = new AutoscalerMetrics(context.Metrics, Items, context.Time);
         _metrics = new MetricReader(new MetricsApi(context.Client, _kinds), context.Options.Autoscaling);
         _pods = context.Informers.For<V1Pod>().Store;
     }
 
-    /// <remarks>Metrics are read by the clock, not whenever somebody reports a status.</remarks>
+    /// <remarks>Metrics are polled on a timer, not on every status update.</remarks>
     private protected override bool Concerns(V2HorizontalPodAutoscaler? old, V2HorizontalPodAutoscaler now) =>
         old is null || !Json.Same(old.Spec, now.Spec);
 
@@ -41,10 +43,20 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
     private protected override async Task SyncAsync(V2HorizontalPodAutoscaler scaler, CancellationToken cancel)
     {
         var report = new StatusReport(scaler, Context.Now);
+        var started = Context.Time.GetTimestamp();
         var status = await ScaleAsync(scaler, report, cancel);
+        _monitor.Synced(status, started);
         Queue.AddAfter(ObjectKey.Of(scaler), Context.Options.Autoscaling.SyncPeriod);
-        if (!Json.Same(scaler.Status, status))
-            await Client.ReportAsync(scaler with { Status = status }, cancel);
+        try
+        {
+            if (!Json.Same(scaler.Status, status))
+                await Client.ReportAsync(scaler with { Status = status }, cancel);
+        }
+        catch (HttpOperationException e) when (!e.IsConflict)
+        {
+            Tell(scaler, EventType.Warning, "FailedUpdateStatus", e.Words);
+            throw;
+        }
     }
 
     private async Task<V2HorizontalPodAutoscalerStatus> ScaleAsync(
@@ -100,7 +112,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         return report.Status(current, next, metrics);
     }
 
-    /// <returns>How many replicas there are to be; null where that cannot be told.</returns>
+    /// <returns>How many replicas there are to be; null if that cannot be determined.</returns>
     private async Task<(int? Desired, string Reason, IList<V2MetricStatus>? Metrics)> DecideAsync(
         V2HorizontalPodAutoscaler scaler,
         V1Scale scale,
@@ -112,7 +124,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         var (current, min, max) = (scale.Spec?.Replicas ?? 0, scaler.Spec.MinReplicas ?? 1, scaler.Spec.MaxReplicas);
         if (current == 0 && min != 0)
         {
-            // Whoever set it to zero wants it off.
+            // Scaling to zero disables autoscaling.
             report.Set("ScalingActive", false, "ScalingDisabled", "scaling is disabled since the replica count of the target is zero");
             return (0, "", null);
         }
@@ -131,7 +143,9 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         return (limited.Replicas, asked > current ? $"{name} above target" : "All metrics below target", metrics);
     }
 
-    /// <summary>The most that any metric asks for. Where some say nothing, the others may add replicas and not take any away.</summary>
+    /// <summary>
+    /// The highest replica count that any metric asks for. If some metrics are unavailable, the others may scale up but not down.
+    /// </summary>
     private async Task<(int? Wanted, string Name, IList<V2MetricStatus>? Metrics)> ReadAsync(
         V2HorizontalPodAutoscaler scaler,
         V1Scale scale,
@@ -146,14 +160,17 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         (string Reason, string Message)? problem = null;
         foreach (var metric in scaler.Spec.Metrics ?? [])
         {
+            var started = Context.Time.GetTimestamp();
             try
             {
                 var reading = await _metrics.ReadAsync(scaler, metric, scale, pods, Context.Now, cancel);
+                _monitor.Read(metric.Type, reading.Replicas - (scale.Spec?.Replicas ?? 0), started);
                 statuses.Add(reading.Status);
                 highest = highest is null || reading.Replicas > highest.Replicas ? reading : highest;
             }
             catch (MetricException e)
             {
+                _monitor.Read(metric.Type, null, started);
                 statuses.Add(new() { Type = metric.Type });
                 problem ??= ($"FailedGet{metric.Type}Metric", e.Message);
                 Tell(scaler, EventType.Warning, $"FailedGet{metric.Type}Metric", e.Message);
@@ -176,7 +193,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         return (highest.Replicas, highest.Name, statuses);
     }
 
-    /// <summary>The target's pods; null where they cannot be told from others'.</summary>
+    /// <summary>The target's pods; null if they cannot be told from others'.</summary>
     private List<V1Pod>? SelectedBy(V2HorizontalPodAutoscaler scaler, V1Scale scale, StatusReport report)
     {
         var (key, text) = (ObjectKey.Of(scaler), scale.Status?.Selector);
@@ -208,7 +225,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         return null;
     }
 
-    /// <summary>Holds only if the scale is still the one that was decided on: who scales meanwhile is not overruled.</summary>
+    /// <summary>Conditional on the scale being unchanged, so that a concurrent resize is not overwritten.</summary>
     private Task<V1Scale> ResizeAsync(GroupVersionResource resource, V1Scale scale, int replicas, CancellationToken cancel)
     {
         var (name, ns) = (scale.Metadata.Name, scale.Metadata.NamespaceProperty);

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.CertificateSigning;
 using Ballast.ControllerManager.HorizontalPodAutoscalers;
 using Ballast.ControllerManager.NodeIpam;
@@ -63,12 +64,21 @@ public sealed record ControllerManagerOptions
 
     public int TerminatedPodGcThreshold { get; init; } = 12500;
 
+    public int ConcurrentTtlAfterFinishedSyncs { get; init; } = 5;
+
+    /// <summary>A lost node keeps its volumes until it is tainted as out of service.</summary>
+    public bool DisableForceDetachOnTimeout { get; init; }
+
+    public bool EnableDynamicProvisioning { get; init; } = true;
+
+    public FeatureGates Gates { get; init; } = new();
+
     public bool EnableGarbageCollector { get; init; } = true;
 
     /// <summary>PEM of the CA that pods verify the API server with; null leaves <c>kube-root-ca.crt</c> alone.</summary>
     public string? RootCertificates { get; init; }
 
-    /// <summary>The ranges that nodes get theirs from; null where they get none.</summary>
+    /// <summary>The ranges that nodes get theirs from; null if they get none.</summary>
     public PodRanges? PodRanges { get; init; }
 
     public AutoscalingOptions Autoscaling { get; init; } = new();

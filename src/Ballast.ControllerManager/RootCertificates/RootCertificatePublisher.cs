@@ -23,7 +23,7 @@ public sealed class RootCertificatePublisher : IController
     private readonly Informer<V1ConfigMap> _known;
     private readonly ControllerLoop<string> _loop;
 
-    /// <param name="context">What it works with.</param>
+    /// <param name="context">The controller's dependencies.</param>
     /// <param name="certificates">The CA bundle, PEM.</param>
     public RootCertificatePublisher(ControllerContext context, string certificates)
     {
@@ -31,7 +31,7 @@ public sealed class RootCertificatePublisher : IController
         _maps = context.Client.Resources<V1ConfigMap>();
         _namespaces = context.Informers.For<V1Namespace>();
         _known = context.Informers.For<V1ConfigMap>(new ListScope(FieldSelector: $"metadata.name={MapName}"));
-        _loop = context.Loop<string>("root_ca_cert_publisher", SyncAsync);
+        _loop = context.Loop("root_ca_cert_publisher", PublisherMetrics.Around(SyncAsync, "root_ca_cert_publisher", context));
         _namespaces.AddHandler(n => _loop.Queue.Add(n.Metadata.Name), (_, n) => _loop.Queue.Add(n.Metadata.Name));
         _known.AddHandler(
             null,
@@ -66,7 +66,7 @@ public sealed class RootCertificatePublisher : IController
         }
         catch (HttpOperationException e) when (e.IsAlreadyExists || e.IsNamespaceTerminating || e.IsNotFound)
         {
-            // Somebody was faster (the informer will show it), or the namespace is going away.
+            // Someone got there first (the informer will show it), or the namespace is going away.
         }
     }
 

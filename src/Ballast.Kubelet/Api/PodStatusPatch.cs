@@ -25,7 +25,7 @@ internal static class PodStatusPatch
         "qosClass",
     ];
 
-    /// <summary>A strategic merge patch for <c>pods/status</c>, or null where there is nothing to say.</summary>
+    /// <summary>A strategic merge patch for <c>pods/status</c>, or null if there is nothing to say.</summary>
     public static JsonObject? Between(V1Pod seen, V1PodStatus known)
     {
         var before = Fields(seen.Status ?? new V1PodStatus());

@@ -15,7 +15,7 @@ internal sealed class ProxyListener : IDisposable
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _open = 1; // the listener itself, until it stops accepting
 
-    /// <summary>Binds at once. Throws <see cref="SocketException"/> when the address cannot be had.</summary>
+    /// <summary>Binds at once. Throws <see cref="SocketException"/> when the address cannot be bound.</summary>
     public ProxyListener(IPEndPoint endpoint, ClientConnection connection, TimeProvider time, ILogger<ProxyListener> log)
     {
         (_connection, _time, _log) = (connection, time, log);
@@ -43,7 +43,7 @@ internal sealed class ProxyListener : IDisposable
     {
         await AcceptAsync(cancel);
         _socket.Dispose();
-        _log.LogInformation("Not accepting any more; {Connections} connections have {Drain} to end", Connections, drain);
+        _log.LogInformation("Stopped accepting; draining {Connections} connections for up to {Drain}", Connections, drain);
         Leave();
         _ = await Task.WhenAny(_idle.Task, Task.Delay(drain, _time, CancellationToken.None));
         await _cut.CancelAsync();

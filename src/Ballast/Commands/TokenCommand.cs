@@ -41,7 +41,7 @@ internal static class TokenCommand
         };
         var ttl = new Option<string>("--ttl")
         {
-            Description = "How long the token is valid; 0 for ever.",
+            Description = "How long the token is valid; 0 for no expiry.",
             DefaultValueFactory = _ => "24h",
             HelpName = "DURATION",
         };
@@ -75,7 +75,7 @@ internal static class TokenCommand
         OnCluster(command, async (client, result, cancel) =>
         {
             if (!GoDuration.TryParse(result.GetValue(ttl)!, out var lifetime) || lifetime < TimeSpan.Zero)
-                throw new ClusterException($"--ttl {result.GetValue(ttl)} is not a duration: write 24h, or 0 for ever", 2);
+                throw new ClusterException($"--ttl {result.GetValue(ttl)} is not a duration: write 24h, or 0 for no expiry", 2);
             var token = (result.GetValue(text) is { } given ? BootstrapToken.Parse(given) : BootstrapToken.Generate()) with
             {
                 Lifetime = lifetime,
@@ -145,7 +145,9 @@ internal static class TokenCommand
         return command;
     }
 
-    /// <summary>With a gap for the token, so that nothing is left half-done where the cluster does not say how it is joined.</summary>
+    /// <summary>
+    /// Has a placeholder for the token, so that nothing is left half-done if the cluster does not publish its join information.
+    /// </summary>
     private static async Task<string> JoinCommandAsync(ApiClient client, string? certificateKey, CancellationToken cancel)
     {
         if (

@@ -46,7 +46,7 @@ internal static class UpCommand
         var network = new Option<string?>("--network")
         {
             Description =
-                "Whether each host is a network namespace of this machine, or a loopback address; namespaces where root may make them.",
+                "Whether each host is a network namespace of this machine, or a loopback address; namespaces if root can create them.",
         };
         network.AcceptOnlyFromAmong("namespaces", "loopback");
         var runtime = new RuntimeOption();
@@ -130,7 +130,7 @@ internal static class UpCommand
                 var start = TimeProvider.System.GetTimestamp();
                 var up = new ClusterUp(directory, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
                 var spec = await up.RunAsync(options, given, patience, cancel);
-                Tell(spec, directory, cluster.Again(result, spec.Name), TimeProvider.System.GetElapsedTime(start));
+                Tell(spec, directory, cluster.Flags(result, spec.Name), TimeProvider.System.GetElapsedTime(start));
                 return 0;
 
                 T Given<T>(T fromCommandLine, T otherwise, string option)

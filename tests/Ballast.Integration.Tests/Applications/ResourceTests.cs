@@ -67,6 +67,7 @@ public sealed class ResourceTests(ContainerCluster fixture) : ApplicationTest(fi
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_node_short_of_memory_evicts_by_request_then_priority_then_usage()
     {
         await KubectlAsync("create", "priorityclass", Namespace, "--value=100");

@@ -4,11 +4,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Storage.Caching;
 
-/// <summary>A server's storage: etcd, one watch on it, and a cache a resource. Starts at once; disposing ends every watch.</summary>
+/// <summary>A server's storage: etcd, one watch on it, and one cache per resource. Starts at once; disposing ends every watch.</summary>
 public sealed partial class CachedStorage : IStorage
 {
     private static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan FillRetry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProbeValidity = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
     private readonly EtcdClient _etcd;
@@ -22,6 +23,7 @@ public sealed partial class CachedStorage : IStorage
     private readonly WatchFeed _feed;
     private readonly SharedRead<long> _currentRevision;
     private readonly CancellationTokenSource _stop = new();
+    private long _probedAt;
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _background;
 
@@ -32,7 +34,7 @@ public sealed partial class CachedStorage : IStorage
     /// <param name="etcd">The caller's to dispose of, after this.</param>
     /// <param name="root">What every key starts with: <c>/registry/</c>.</param>
     /// <param name="compactionInterval">How often old revisions are dropped; zero for never.</param>
-    /// <param name="metrics">Where the figures go.</param>
+    /// <param name="metrics">Receives the metrics.</param>
     /// <param name="time">For intervals and waits.</param>
     /// <param name="logs">For what operators should know.</param>
     /// <param name="format">How values are written; null for plain JSON.</param>
@@ -74,7 +76,7 @@ public sealed partial class CachedStorage : IStorage
         );
     }
 
-    /// <summary>Fails when a part of the storage does, which then is not to be used any more; never completes otherwise.</summary>
+    /// <summary>Faults when a part of the storage fails, after which it must not be used. Never completes otherwise.</summary>
     public Task Failed => _failed.Task;
 
     public IRawStore Raw { get; }
@@ -128,11 +130,16 @@ public sealed partial class CachedStorage : IStorage
 
     public async ValueTask<string?> ProbeAsync(CancellationToken cancel)
     {
+        // Every host's load balancer asks, and so may anyone without credentials: etcd does not hear of each.
+        var asked = _time.GetTimestamp();
+        if (_time.GetElapsedTime(Volatile.Read(ref _probedAt), asked) < ProbeValidity)
+            return null;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(ProbeTimeout);
         try
         {
             _ = await _etcd.KeyValues.CurrentRevisionAsync(timeout.Token);
+            Volatile.Write(ref _probedAt, asked);
             return null;
         }
         catch (EtcdException e)
@@ -184,7 +191,7 @@ public sealed partial class CachedStorage : IStorage
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // the storage was disposed of
+            // the storage was disposed
         }
     }
 
@@ -210,7 +217,7 @@ public sealed partial class CachedStorage : IStorage
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // as asked
+            // Cancellation was requested.
         }
         catch (Exception e)
         {

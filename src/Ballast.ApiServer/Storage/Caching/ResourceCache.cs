@@ -4,8 +4,7 @@ namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
 /// One resource in memory: the objects, the last changes, the watchers. It is filled by a list, and from then on the feed applies every
-/// change; changes
-/// that come before the list is there are kept until it is. Writes come from the feed alone; reads never wait for them.
+/// change; changes that come before the list is there are kept until it is. Writes come from the feed alone; reads never wait for them.
 /// </summary>
 internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metrics, TimeProvider time)
 {
@@ -37,7 +36,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         }
     }
 
-    /// <summary>Starts anew: what is here may have missed changes. From now on changes are kept for <see cref="TryJoin"/>.</summary>
+    /// <summary>Resets the cache, which may have missed changes. From now on changes are buffered for <see cref="TryJoin"/>.</summary>
     public void Restart(object epoch)
     {
         lock (_gate)
@@ -124,7 +123,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         return previous is null ? null : new Change(previous.AtVersion(e.KeyValue.ModRevision), previous, IsDelete: true);
     }
 
-    /// <summary>To those who watch everything, the namespace, or the one object.</summary>
+    /// <summary>Notifies the watchers of the whole resource, of the namespace and of the single object.</summary>
     private void Dispatch(Change change)
     {
         var key = change.Object.Key;
@@ -166,7 +165,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             watcher.QueueBookmark(Math.Max(version, _state.Version));
     }
 
-    /// <summary>A watcher that misses nothing after its start; null where the cache is not filled.</summary>
+    /// <summary>A watcher that misses nothing after its start; null if the cache is not filled.</summary>
     /// <param name="query">What to watch.</param>
     /// <param name="feedRevision">The feed's revision, read before the call.</param>
     /// <exception cref="StorageException"><see cref="StorageError.Compacted"/>.</exception>
@@ -192,7 +191,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         }
     }
 
-    /// <summary>What is remembered of one key; null where changes since <paramref name="after"/> may be forgotten.</summary>
+    /// <summary>What is remembered of one key; null if changes since <paramref name="after"/> may be forgotten.</summary>
     public IReadOnlyList<KeyChange>? ChangesOf(string key, long after)
     {
         lock (_gate)
@@ -236,6 +235,6 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
 
     /// <param name="Objects">The objects.</param>
     /// <param name="Version">The revision of the last change among them, or of the list they came from.</param>
-    /// <param name="IsFilled">Whether they are all, and kept up to date.</param>
+    /// <param name="IsFilled">Whether the objects are complete and being kept up to date.</param>
     internal sealed record State(Snapshot Objects, long Version, bool IsFilled);
 }

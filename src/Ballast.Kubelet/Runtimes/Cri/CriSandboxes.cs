@@ -6,7 +6,7 @@ using Wire = global::Cri.V1;
 namespace Ballast.Kubelet.Runtimes.Cri;
 
 /// <summary>
-/// Makes a sandbox's configuration out of its pod. The same pod gives the same: it goes to the runtime with every container again.
+/// Creates a sandbox's configuration from its pod. The same pod gives the same: it goes to the runtime with every container again.
 /// </summary>
 /// <param name="settings">What the node says.</param>
 internal sealed class CriSandboxes(CriSettings settings)

@@ -24,10 +24,10 @@ internal sealed class OfferedDevice(DevicePool pool, V1ResourceSliceSpec slice, 
     /// <summary>Several claims may have a part of it each.</summary>
     public bool IsShared => Device.AllowMultipleAllocations == true;
 
-    // Where the slice leaves it to the devices, each says itself who reaches it.
+    // If the slice leaves it to the devices, each says itself who reaches it.
     private bool SaysItself => slice.PerDeviceNodeSelection == true;
 
-    /// <summary>The only node that has it; null where that is left to <see cref="Reach"/>.</summary>
+    /// <summary>The only node that has it; null if that is left to <see cref="Reach"/>.</summary>
     public string? NodeName => SaysItself ? Device.NodeName : slice.NodeName;
 
     /// <summary>Which nodes reach it; null for all, or for <see cref="NodeName"/>.</summary>
@@ -39,7 +39,7 @@ internal sealed class OfferedDevice(DevicePool pool, V1ResourceSliceSpec slice, 
             : (SaysItself ? Device.AllNodes : slice.AllNodes) == true
                 || Reach?.NodeSelectorTerms?.Any(t => NodeSelector.Matches(t, node, labels)) == true;
 
-    /// <summary>The attribute as text that is equal for equal values; null where the device has none.</summary>
+    /// <summary>The attribute as text that is equal for equal values; null if the device has none.</summary>
     /// <param name="name">With the domain. Names without one are the driver's.</param>
     public string? Attribute(string name)
     {
@@ -96,7 +96,7 @@ internal sealed class DevicePool
     /// <summary>False while the driver is writing it.</summary>
     public bool IsComplete { get; }
 
-    /// <summary>False where the driver contradicts itself.</summary>
+    /// <summary>False if the driver contradicts itself.</summary>
     public bool IsValid { get; }
 
     public bool HasBindingConditions { get; }
@@ -104,16 +104,20 @@ internal sealed class DevicePool
     public override string ToString() => $"{Driver}/{Name}";
 }
 
-/// <summary>All pools of the cluster. They are put together again only after a ResourceSlice has changed. Thread-safe.</summary>
+/// <summary>All pools of the cluster. They are put together again only after a slice or a rule has changed. Thread-safe.</summary>
 internal sealed class DevicePools
 {
     private readonly Store<V1ResourceSlice> _slices;
+    private readonly Store<V1beta2DeviceTaintRule>? _rules;
     private int _changes;
     private (int Changes, Pools Pools) _current = (-1, new([]));
 
     /// <param name="slices">Not running yet.</param>
-    public DevicePools(Informer<V1ResourceSlice> slices)
+    /// <param name="rules">Likewise; null if DeviceTaintRules are off.</param>
+    public DevicePools(Informer<V1ResourceSlice> slices, Informer<V1beta2DeviceTaintRule>? rules)
     {
+        _rules = rules?.Store;
+        rules?.AddHandler(_ => Interlocked.Increment(ref _changes));
         _slices = slices.Store;
         slices.AddHandler(_ => Interlocked.Increment(ref _changes));
     }
@@ -126,16 +130,24 @@ internal sealed class DevicePools
             lock (_slices)
             {
                 if (_current.Changes != changes)
-                    _current = (changes, new(PutTogether()));
+                    _current = (changes, new(PutTogether(_rules?.List() ?? [])));
                 return _current.Pools;
             }
         }
     }
 
-    private IEnumerable<DevicePool> PutTogether() =>
+    private static V1ResourceSliceSpec Tainted(V1ResourceSliceSpec slice, IReadOnlyList<V1beta2DeviceTaintRule> rules)
+    {
+        return rules.Count == 0 ? slice : slice with { Devices = [.. (slice.Devices ?? []).Select(d => d with { Taints = TaintsOf(d) })] };
+
+        V1DeviceTaint[] TaintsOf(V1Device device) =>
+            [.. device.Taints ?? [], .. rules.Where(r => r.Selects(slice.Driver, slice.Pool.Name, device.Name)).Select(r => r.Taint)];
+    }
+
+    private IEnumerable<DevicePool> PutTogether(IReadOnlyList<V1beta2DeviceTaintRule> rules) =>
         _slices
             .List()
-            .Select(s => s.Spec)
+            .Select(s => Tainted(s.Spec, rules))
             .GroupBy(s => (s.Driver, s.Pool.Name))
             .Select(pool => pool.GroupBy(s => s.Pool.Generation).MaxBy(g => g.Key)!)
             .Select(newest => new DevicePool([.. newest]))

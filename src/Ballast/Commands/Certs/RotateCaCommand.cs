@@ -51,14 +51,14 @@ internal static class RotateCaCommand
                     Upload = result.GetValue(upload),
                     IsWanted = hosts => result.GetValue(yes) || Confirmed(hosts),
                 }.RunAsync(cancel);
-                Console.WriteLine(outcome is null ? "Nothing was touched." : new RotationReport(outcome, site.Again).Text);
+                Console.WriteLine(outcome is null ? "Nothing was touched." : new RotationReport(outcome, site.Flags).Text);
                 return 0;
             }
         );
         return command;
     }
 
-    /// <summary>A run too many, after the last one, would start over.</summary>
+    /// <summary>An extra run after the last one would start a new rotation.</summary>
     private static bool Confirmed(IReadOnlyList<string> hosts)
     {
         Console.WriteLine(
