@@ -1,10 +1,13 @@
+using Ballast.ComponentBase.Linux;
+using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Tests.Cri;
+using Ballast.Kubelet.Volumes;
 using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Tests.Attacks;
 
-/// <summary>A container crashes, and its environment comes from an API that may be down.</summary>
+/// <summary>A container crashes, and its settings come from an API that may be down.</summary>
 public sealed class CrashWithoutControlPlaneTests : KubeletOnFakeCri
 {
     [Theory]
@@ -31,5 +34,56 @@ public sealed class CrashWithoutControlPlaneTests : KubeletOnFakeCri
 
         await Eventually.TrueAsync(() => Fake.Containers.Count == 2, "the restart");
         Assert.Equal(expected, Fake.Containers.Single(c => c.Key != crashed).Value.Config.Envs.Single(e => e.Key == "mode").Value);
+    }
+
+    [Fact]
+    public async Task A_volume_refresh_that_gets_no_answer_does_not_hold_up_the_restart()
+    {
+        SkipWithoutMounts();
+        await CreateAsync(p =>
+            p.Spec.Volumes = [
+                new()
+                {
+                    Name = "settings",
+                    ConfigMap = new() { Name = "settings", Optional = true },
+                },
+            ]
+        );
+        Run(Runtime);
+        await Until("default", "pod", IsReady, "readiness");
+        var refreshing = false;
+        Server.Intercept = async (request, cancel) =>
+        {
+            if (!request.RequestUri!.AbsolutePath.EndsWith("/configmaps/settings", StringComparison.Ordinal))
+                return null;
+            Volatile.Write(ref refreshing, true);
+            await Task.Delay(Timeout.Infinite, cancel);
+            return null;
+        };
+        await Pods.MergePatchAsync("default", "pod", new { metadata = new { labels = new { refresh = "now" } } }, Cancel);
+        await Eventually.TrueAsync(() => Volatile.Read(ref refreshing), "the refresh");
+
+        Fake.End(Fake.Containers.Keys.Single(), 1, "Error");
+
+        await Eventually.TrueAsync(() => Fake.Containers.Count == 2, "the restart", TimeSpan.FromSeconds(40));
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        MountTable.UnmountBelow(Folder.Path);
+        await base.DisposeAsync();
+    }
+
+    private void SkipWithoutMounts()
+    {
+        try
+        {
+            Mounts.Memory(Directory.CreateDirectory(Folder["probe"]).FullName, size: null);
+        }
+        catch (RuntimeException e)
+        {
+            Assert.Skip($"This process cannot mount volumes: {e.Message}");
+        }
     }
 }
