@@ -58,9 +58,10 @@ internal static class Progress
 
     /// <summary>All pods are of the newest template, and available.</summary>
     public static bool IsComplete(V1Deployment deployment, V1DeploymentStatus? status) =>
-        status?.UpdatedReplicas == deployment.Desired
-        && status.Replicas == deployment.Desired
-        && status.AvailableReplicas == deployment.Desired
+        status is not null
+        && (status.UpdatedReplicas ?? 0) == deployment.Desired
+        && (status.Replicas ?? 0) == deployment.Desired
+        && (status.AvailableReplicas ?? 0) == deployment.Desired
         && status.ObservedGeneration >= deployment.Metadata.Generation;
 
     /// <summary>

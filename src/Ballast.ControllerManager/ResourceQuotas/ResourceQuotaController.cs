@@ -78,7 +78,7 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
             Queue.AddAfter(ObjectKey.Of(quota), settled);
             return;
         }
-        if (!Json.Same(quota.Status ?? new(), status))
+        if (!Json.SameStatus<V1ResourceQuota>(quota.Status, status))
             await Client.ReportAsync(quota with { Status = status }, cancel);
         Queue.AddAfter(ObjectKey.Of(quota), Context.Options.ResourceQuotaSyncPeriod);
     }

@@ -132,7 +132,7 @@ internal sealed class ClaimWriter(
                 .Status.Devices?.FirstOrDefault(d =>
                     d.Driver == device.Driver && d.Pool == device.Pool && d.Device == device.Device && d.ShareID == device.ShareID
                 )
-                ?.Conditions.Where(c => c.Status == "True")
+                ?.Conditions?.Where(c => c.Status == "True")
                 .ToArray()
                 ?? [];
             if (conditions.FirstOrDefault(c => device.BindingFailureConditions?.Contains(c.Type) == true) is { } failure)
