@@ -87,6 +87,7 @@ public static class AdmissionPlugins
     /// <param name="time">For short waits.</param>
     /// <param name="configuration">The plugins' settings.</param>
     /// <param name="dynamic">The plugins that API objects configure.</param>
+    /// <param name="allowPrivileged"><c>--allow-privileged</c>.</param>
     /// <exception cref="UsageException">An unknown name, one that is both on and off, or wrong settings.</exception>
     public static IReadOnlyList<IAdmissionPlugin> Create(
         IReadOnlyList<string> enable,
@@ -95,7 +96,8 @@ public static class AdmissionPlugins
         ServerAuthorization authorization,
         TimeProvider time,
         AdmissionConfiguration? configuration = null,
-        IReadOnlyList<IAdmissionPlugin>? dynamic = null
+        IReadOnlyList<IAdmissionPlugin>? dynamic = null,
+        bool allowPrivileged = true
     )
     {
         CheckKnown("enable-admission-plugins", enable);
@@ -106,6 +108,7 @@ public static class AdmissionPlugins
         var parts = new Parts(new AdmissionObjects(catalog), authorization, time, configuration, dynamic ?? []);
         IAdmissionPlugin[] plugins =
         [
+            .. allowPrivileged ? [] : new IAdmissionPlugin[] { new DenyPrivileged() },
             new RbacEscalation(authorization.Authorizer, authorization.Rules, new RoleRules(catalog)),
             new Policies.ParameterAccess(catalog, authorization.Authorizer),
             .. Ordered

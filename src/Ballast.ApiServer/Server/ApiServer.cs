@@ -109,7 +109,8 @@ public sealed class ApiServer : IAsyncDisposable
                 _authorization,
                 context.Time,
                 configuration: new(options.AdmissionControlConfigFile, context),
-                _extensions.Admission.Plugins
+                _extensions.Admission.Plugins,
+                options.AllowPrivileged
             )
         );
         // The other control plane components run on this host. If this server listens on a loopback address, they use the same one.

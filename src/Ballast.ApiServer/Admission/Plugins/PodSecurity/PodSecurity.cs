@@ -22,7 +22,7 @@ internal sealed class PodSecurity(PodSecurityConfiguration configuration, Admiss
         // Through any subresource: status and finalize can change labels too.
         if (attributes.Definition is { Group: "", Resource: "namespaces" })
             return _namespaces.ValidateAsync(attributes, cancel);
-        return PodOf(attributes) is { } pod ? ValidatePodAsync(attributes, pod, cancel) : default;
+        return PodLocation.PathIn(attributes) is { } path && attributes.Document.Object(path) is { } pod ? ValidatePodAsync(attributes, pod, cancel) : default;
     }
 
     private async ValueTask ValidatePodAsync(AdmissionAttributes write, JsonObject pod, CancellationToken cancel)
@@ -51,17 +51,6 @@ internal sealed class PodSecurity(PodSecurityConfiguration configuration, Admiss
         if (!(isPod && policy.Warned == policy.Enforced) && Evaluate(write, pod, "warn", policy.Warned) is { } warning)
             write.Request.Warnings.Add($"would violate {warning}");
     }
-
-    private static JsonObject? PodOf(AdmissionAttributes write) =>
-        (write.Definition.Group, write.Definition.Resource, write.Request.Subresource) switch
-        {
-            ("", "pods", not ("status" or "binding" or "eviction")) => write.Document,
-            ("", "podtemplates", "") => write.Document.Object("template"),
-            ("", "replicationcontrollers", "") or ("batch", "jobs", "") => write.Document.Object("spec", "template"),
-            ("apps", "deployments" or "replicasets" or "statefulsets" or "daemonsets", "") => write.Document.Object("spec", "template"),
-            ("batch", "cronjobs", "") => write.Document.Object("spec", "jobTemplate", "spec", "template"),
-            _ => null,
-        };
 
     private string? ExemptionOf(AdmissionAttributes write, JsonObject pod) =>
         configuration.Exemptions.Namespaces.Contains(write.Request.Namespace) ? "namespace"
