@@ -68,7 +68,7 @@ public static class AdmissionPlugins
         new("DenyServiceExternalIPs", false, _ => new DenyServiceExternalIPs()),
         new("PodTopologyLabels", true, p => new PodTopologyLabels(p.Objects)),
         new("PodGroupWorkloadExists", true, null),
-        new("NodeDeclaredFeatureValidator", true, null),
+        new("NodeDeclaredFeatureValidator", true, p => new NodeDeclaredFeatureValidator(p.Objects)),
         new("JobValidation", true, null),
         new("PodResizeValidator", true, p => new PodResizeValidator(p.Objects)),
         Dynamic("MutatingAdmissionPolicy"),

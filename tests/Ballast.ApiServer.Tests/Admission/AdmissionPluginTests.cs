@@ -32,6 +32,7 @@ public sealed class AdmissionPluginTests : AdmissionTests
                 "CertificateSubjectRestriction",
                 "DefaultIngressClass",
                 "PodTopologyLabels",
+                "NodeDeclaredFeatureValidator",
                 "PodResizeValidator",
                 "ResourceQuota",
             ],
