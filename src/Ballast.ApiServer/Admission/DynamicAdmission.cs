@@ -40,7 +40,6 @@ internal sealed class DynamicAdmission
             cancel => validatingWebhooks.RunAsync(catalog, time, log, cancel),
             cancel => mutatingPolicies.RunAsync(time, log, cancel),
             cancel => validatingPolicies.RunAsync(time, log, cancel),
-            new PolicyTypeChecker(validatingPolicies.Policies, catalog, time, log).RunAsync,
             failSafe.RunAsync,
         ];
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
-using Ballast.Testing;
 
 namespace Ballast.ApiServer.Tests.Extensions;
 
@@ -162,28 +161,6 @@ public sealed class PolicyTests(ExtensionFixture fixture) : ExtensionTest(fixtur
     [InlineData("mutating", "mutations: [{patchType: JSONPatch, jsonPatch: {expression: 'Object{}'}}]", "must evaluate to list(JSONPatch)")]
     public async Task A_wrong_expression_is_refused_when_it_is_written(string kind, string spec, string message) =>
         (await PostAsync($"{Admission}{kind}admissionpolicies", Policy("wrong", spec))).Refused(422, message);
-
-    [Fact]
-    public async Task The_status_says_what_does_not_fit_the_matched_kinds()
-    {
-        await CreateAsync(
-            Admission + "validatingadmissionpolicies",
-            Policy("$NS", "validations: [{expression: has(object.metadata.labels)}, {expression: object.replicas > 1}]")
-        );
-        JsonObject policy = [];
-        await Eventually.TrueAsync(async () =>
-            (policy = await GetAsync(Admission + "validatingadmissionpolicies/$NS")).Long("status", "observedGeneration")
-            == policy.Generation
-        );
-
-        var warning = Assert.Single(policy.Objects("status", "typeChecking", "expressionWarnings"));
-        Assert.Equal("spec.validations[1].expression", warning.Text("fieldRef"));
-        Assert.StartsWith(
-            "apps/v1, Kind=Deployment: ERROR: <input>:1:7: undefined field 'replicas'",
-            warning.Text("warning"),
-            StringComparison.Ordinal
-        );
-    }
 
     [Fact]
     public async Task Parameters_are_no_way_to_read_secrets()

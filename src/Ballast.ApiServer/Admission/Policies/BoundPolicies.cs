@@ -47,11 +47,10 @@ internal sealed class BoundPolicies(string kind, IResourceCatalog catalog, IAuth
     private const string Group = "admissionregistration.k8s.io";
 
     private readonly WatchedObjects<PolicyBinding> _bindings = new(new(Group, $"{kind}admissionpolicybindings"), binding => new(binding));
-
-    public WatchedObjects<Policy> Policies { get; } = new(new(Group, $"{kind}admissionpolicies"), policy => new(policy));
+    private readonly WatchedObjects<Policy> _policies = new(new(Group, $"{kind}admissionpolicies"), policy => new(policy));
 
     public Task RunAsync(TimeProvider time, ILogger log, CancellationToken cancel) =>
-        Task.WhenAny(Policies.RunAsync(catalog, time, log, cancel), _bindings.RunAsync(catalog, time, log, cancel)).Unwrap();
+        Task.WhenAny(_policies.RunAsync(catalog, time, log, cancel), _bindings.RunAsync(catalog, time, log, cancel)).Unwrap();
 
     /// <returns>Ordered by the names of the policies, then by those of the bindings.</returns>
     public async ValueTask<PolicyMatch[]> MatchAsync(AdmissionAttributes attributes, CancellationToken cancel)
@@ -60,7 +59,7 @@ internal sealed class BoundPolicies(string kind, IResourceCatalog catalog, IAuth
             return [];
         var (request, inputs) = (new AdmissionRequest(attributes, catalog), new ExpressionInputs(authorizer));
         var matches = new List<PolicyMatch>();
-        foreach (var policy in await Policies.GetAsync(cancel))
+        foreach (var policy in await _policies.GetAsync(cancel))
         {
             if (await policy.Matcher.MatchAsync(request, cancel) is not { } version)
                 continue;

@@ -25,8 +25,6 @@ internal sealed record AdmissionExpression(string Text, CelProgram? Program, str
 /// </summary>
 internal sealed class ExpressionCompiler
 {
-    public const string CompilationFailed = "compilation failed: ";
-
     private static readonly CelType Request = RequestType();
     private static readonly CelType Namespace = NamespaceType();
 
@@ -35,17 +33,15 @@ internal sealed class ExpressionCompiler
     private readonly List<(string, AdmissionExpression)> _variables = [];
 
     /// <param name="spec">Of a policy; null for a webhook.</param>
-    /// <param name="objectType">Known only in type checking.</param>
-    /// <param name="paramsType">Likewise.</param>
-    public ExpressionCompiler(JsonObject? spec, CelType? objectType = null, CelType? paramsType = null)
+    public ExpressionCompiler(JsonObject? spec)
     {
         _common = (spec.Has("mutations") ? CelEnvironment.Mutations : CelEnvironment.Kubernetes)
-            .With("object", objectType ?? CelType.Dyn)
-            .With("oldObject", objectType ?? CelType.Dyn)
+            .With("object", CelType.Dyn)
+            .With("oldObject", CelType.Dyn)
             .With("namespaceObject", Namespace)
             .With("request", Request);
         if (spec.Has("paramKind"))
-            _common = _common.With("params", paramsType ?? CelType.Dyn);
+            _common = _common.With("params", CelType.Dyn);
 
         // Each variable sees only those before it, so there can be no cycle.
         VariablesType = CelType.Object("kubernetes.variables", _variableTypes);
@@ -93,7 +89,7 @@ internal sealed class ExpressionCompiler
         }
         catch (CelCompilationException failure)
         {
-            return new(text, null, CompilationFailed + failure.Message);
+            return new(text, null, $"compilation failed: {failure.Message}");
         }
     }
 
