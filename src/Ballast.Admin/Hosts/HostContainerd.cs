@@ -30,6 +30,8 @@ public sealed partial class HostContainerd(HostPaths paths)
 
     private string NetworkFolder => Path.Combine(paths.Root, "etc/cni/net.d");
 
+    private string PluginFolder => Path.Combine(paths.Root, "opt/cni/bin");
+
     private Cgroup Pods => new(_suffix.Length == 0 ? "/kubepods" : CgroupRoot);
 
     /// <summary>Until then, whatever is in <c>/kubepods</c> is somebody else's.</summary>
@@ -39,7 +41,7 @@ public sealed partial class HostContainerd(HostPaths paths)
     public Daemon Daemon(string program) =>
         new(
             Component,
-            [program, Component, $"--root={Data}", $"--state={State}", $"--address={Socket}", $"--cni-conf-dir={NetworkFolder}"]
+            [program, Component, $"--root={Data}", $"--state={State}", $"--address={Socket}", $"--cni-conf-dir={NetworkFolder}", $"--cni-bin-dir={PluginFolder}"]
         );
 
     /// <summary>The ids of the processes in its containers.</summary>

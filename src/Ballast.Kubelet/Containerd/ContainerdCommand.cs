@@ -16,6 +16,7 @@ public static partial class ContainerdCommand
             var state = flags.String("state", "/run/containerd", "Where the state of running containers is kept.");
             var address = flags.String("address", "/run/containerd/containerd.sock", "The path of its socket.");
             var network = flags.String("cni-conf-dir", "/etc/cni/net.d", "Where CNI configurations are.");
+            var plugins = flags.String("cni-bin-dir", "/opt/cni/bin", "Where CNI plugins are. Debian's are linked into it.");
             var bridge = flags.String("bridge", "cni0", "The network bridge of this host's pods.");
             return (_, _) =>
             {
@@ -23,7 +24,8 @@ public static partial class ContainerdCommand
                     Path.GetFullPath(root.Value),
                     Path.GetFullPath(state.Value),
                     Path.GetFullPath(address.Value),
-                    Path.GetFullPath(network.Value)
+                    Path.GetFullPath(network.Value),
+                    Path.GetFullPath(plugins.Value)
                 )
                 {
                     Bridge = bridge.Value,

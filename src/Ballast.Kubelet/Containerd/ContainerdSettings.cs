@@ -5,10 +5,10 @@ namespace Ballast.Kubelet.Containerd;
 /// <param name="State">What need not outlive the machine's uptime; short, because sockets are in it.</param>
 /// <param name="Socket">Where it answers.</param>
 /// <param name="NetworkFolder">Where CNI configurations are. Third-party network plugins put theirs here.</param>
-internal sealed record ContainerdSettings(string Root, string State, string Socket, string NetworkFolder)
+/// <param name="PluginFolder">Where CNI plugins are. Calico, Cilium and Flannel copy theirs there.</param>
+internal sealed record ContainerdSettings(string Root, string State, string Socket, string NetworkFolder, string PluginFolder)
 {
-    // Debian's.
-    private const string NetworkPlugins = "/usr/lib/cni";
+    private const string DebianPlugins = "/usr/lib/cni";
 
     private string NetworkTemplate => Path.Combine(Root, "cni.conflist.template");
 
@@ -20,6 +20,7 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
     {
         Directory.CreateDirectory(Root);
         Directory.CreateDirectory(NetworkFolder);
+        LinkPlugins();
         File.WriteAllText(NetworkTemplate, Network());
         var path = Path.Combine(Root, "config.toml");
         File.WriteAllText(path, Configuration());
@@ -33,6 +34,20 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
             const int CAP_SYS_RESOURCE = 24;
             var capabilities = File.ReadLines("/proc/self/status").First(line => line.StartsWith("CapEff:", StringComparison.Ordinal));
             return (Convert.ToUInt64(capabilities["CapEff:".Length..].Trim(), 16) >> CAP_SYS_RESOURCE & 1) == 1;
+        }
+    }
+
+    /// <summary>containerd 1.x looks for plugins in one folder only. What others have installed there stays.</summary>
+    private void LinkPlugins()
+    {
+        Directory.CreateDirectory(PluginFolder);
+        if (!Directory.Exists(DebianPlugins))
+            return;
+        foreach (var plugin in Directory.EnumerateFiles(DebianPlugins))
+        {
+            var link = Path.Combine(PluginFolder, Path.GetFileName(plugin));
+            if (!Path.Exists(link))
+                File.CreateSymbolicLink(link, plugin);
         }
     }
 
@@ -66,7 +81,7 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
                   Root = "{State}/runc"
 
               [plugins."io.containerd.grpc.v1.cri".cni]
-                bin_dir = "{NetworkPlugins}"
+                bin_dir = "{PluginFolder}"
                 conf_dir = "{NetworkFolder}"
                 conf_template = "{NetworkTemplate}"
 
