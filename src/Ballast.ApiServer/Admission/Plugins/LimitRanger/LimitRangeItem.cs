@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
+using Ballast.ApiServer.Groups.Core;
 
 namespace Ballast.ApiServer.Admission.Plugins.LimitRanger;
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
+using Ballast.ApiServer.Groups.Core;
 
 namespace Ballast.ApiServer.Admission.Plugins.LimitRanger;
 

@@ -4,6 +4,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.ResourceQuotas;
 using k8s.Models;
+using Ballast.ApiServer.Groups.Core;
 
 namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 

@@ -20,7 +20,7 @@ internal static class PodSpecValidation
         AffinityValidation.Check(spec["affinity"]);
         AffinityValidation.CheckTolerations(spec["tolerations"]);
         AffinityValidation.CheckSpread(spec["topologySpreadConstraints"]);
-        ResourceRequirements.Check(spec["resources"]);
+        PodLevelResources.Check(spec);
         CheckNetwork(spec);
         if (spec["activeDeadlineSeconds"].Number is < 1 or > int.MaxValue)
             spec["activeDeadlineSeconds"].InRange(1, int.MaxValue);

@@ -1,8 +1,9 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
+using Ballast.ApiServer.Registry;
 
-namespace Ballast.ApiServer.Admission;
+namespace Ballast.ApiServer.Groups.Core;
 
 /// <summary>What containers and pods ask for and are limited to.</summary>
 internal static class ResourceAmounts
@@ -29,11 +30,11 @@ internal static class ResourceAmounts
     public static Dictionary<string, Quantity> OfPod(JsonObject spec, string field)
     {
         var total = new Dictionary<string, Quantity>();
-        foreach (var container in PodReferences.Items(spec, "containers"))
+        foreach (var container in spec.Objects("containers"))
             Add(total, Of(container, field));
         var sidecars = new Dictionary<string, Quantity>();
         var starting = new Dictionary<string, Quantity>();
-        foreach (var container in PodReferences.Items(spec, "initContainers"))
+        foreach (var container in spec.Objects("initContainers"))
         {
             var wanted = Of(container, field);
             if (container.StringAt("restartPolicy") == "Always")
