@@ -49,6 +49,8 @@ internal static class Refusals
         template: {spec: {restartPolicy: Always, containers: []}} => template.spec.containers: Required value
 
         # pods
+        spec: {containers: [{name: a, image: a, restartPolicy: never}]} => spec.containers[0].restartPolicy: Unsupported value: "never": supported values: "Always", "Never", "OnFailure"
+        spec: {containers: [{name: a, image: a, restartPolicy: Never, restartPolicyRules: [{action: Restart}]}]} => spec.containers[0].restartPolicyRules[0].exitCodes: Required value: must be specified
         spec: {containers: [{name: a, image: a, securityContext: {privileged: true, allowPrivilegeEscalation: false}}]} => spec.containers[0].securityContext: Invalid value: {"privileged":true,"allowPrivilegeEscalation":false}: cannot set `allowPrivilegeEscalation` to false and `privileged` to true
 
         # replicationcontrollers

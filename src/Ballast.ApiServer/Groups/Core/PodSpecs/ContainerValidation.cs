@@ -37,8 +37,6 @@ internal sealed class ContainerValidation(Field spec)
             CheckHooks(container);
             return;
         }
-        if (container["restartPolicy"].IsPresent && container["restartPolicy"].Text is not ("Never" or "OnFailure"))
-            container["restartPolicy"].OneOf("Always");
         foreach (var probe in (ReadOnlySpan<string>)["livenessProbe", "readinessProbe", "startupProbe", "lifecycle"])
         {
             if (container[probe].IsPresent)
@@ -84,6 +82,7 @@ internal sealed class ContainerValidation(Field spec)
         EnvironmentValidation.Check(container);
         CheckMounts(container);
         ResourceRequirements.Check(container["resources"]);
+        RestartRuleValidation.Check(container);
         SecurityContextValidation.CheckContainer(container["securityContext"]);
     }
 
