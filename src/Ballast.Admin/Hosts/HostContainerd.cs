@@ -41,7 +41,15 @@ public sealed partial class HostContainerd(HostPaths paths)
     public Daemon Daemon(string program) =>
         new(
             Component,
-            [program, Component, $"--root={Data}", $"--state={State}", $"--address={Socket}", $"--cni-conf-dir={NetworkFolder}", $"--cni-bin-dir={PluginFolder}"]
+            [
+                program,
+                Component,
+                $"--root={Data}",
+                $"--state={State}",
+                $"--address={Socket}",
+                $"--cni-conf-dir={NetworkFolder}",
+                $"--cni-bin-dir={PluginFolder}",
+            ]
         );
 
     /// <summary>The ids of the processes in its containers.</summary>

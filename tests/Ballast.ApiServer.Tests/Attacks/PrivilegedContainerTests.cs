@@ -10,7 +10,10 @@ public sealed class PrivilegedContainerTests(ExtensionFixture fixture) : Extensi
     [InlineData(Deployments, Deployment, "spec.template.spec")]
     public async Task It_is_refused(string path, string body, string spec)
     {
-        var reply = await PostAsync(path, body.Replace("image: web", "image: web, securityContext: {privileged: true}", StringComparison.Ordinal));
+        var reply = await PostAsync(
+            path,
+            body.Replace("image: web", "image: web, securityContext: {privileged: true}", StringComparison.Ordinal)
+        );
         reply.Refused(422, $"{spec}.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy");
     }
 }

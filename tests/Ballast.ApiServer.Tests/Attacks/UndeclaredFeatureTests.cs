@@ -15,8 +15,14 @@ public sealed class UndeclaredFeatureTests(ExtensionFixture fixture) : Extension
 
         async Task<Reply> ResizeAsync(string node, string declared)
         {
-            await CreateAsync("/api/v1/nodes", $"metadata: {{name: {node}}}\nstatus: {{allocatable: {{cpu: '1'}}, declaredFeatures: [{declared}]}}");
-            await CreateAsync(Pods, $"metadata: {{name: {node}}}\nspec: {{nodeName: {node}, containers: [{{name: c, image: c}}], {Sized("100m")}}}");
+            await CreateAsync(
+                "/api/v1/nodes",
+                $"metadata: {{name: {node}}}\nstatus: {{allocatable: {{cpu: '1'}}, declaredFeatures: [{declared}]}}"
+            );
+            await CreateAsync(
+                Pods,
+                $"metadata: {{name: {node}}}\nspec: {{nodeName: {node}, containers: [{{name: c, image: c}}], {Sized("100m")}}}"
+            );
             return await SendAsync("PATCH", $"{Pods}/{node}/resize", $"spec: {{{Sized("200m")}}}");
         }
 

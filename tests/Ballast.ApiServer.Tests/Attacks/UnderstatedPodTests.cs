@@ -14,7 +14,10 @@ public sealed class UnderstatedPodTests(ExtensionFixture fixture) : ExtensionTes
 
     [Fact]
     public async Task Limits_imply_requests() =>
-        AssertJson("{cpu: '2', memory: 1Gi}", (await CreateAsync(Pods, PodWith("limits: {cpu: 8, memory: 1Gi}"))).Node("spec", "resources", "requests"));
+        AssertJson(
+            "{cpu: '2', memory: 1Gi}",
+            (await CreateAsync(Pods, PodWith("limits: {cpu: 8, memory: 1Gi}"))).Node("spec", "resources", "requests")
+        );
 
     private static string PodWith(string resources) =>
         $"metadata: {{name: p}}\nspec:\n  resources: {{{resources}}}\n"

@@ -17,7 +17,15 @@ public sealed class DroppedZeroTests
     [Fact]
     public void A_template_that_loses_its_zeros_is_not_rolled_out()
     {
-        Assert.True(PodTemplates.AreSame(new() { Spec = new() { HostNetwork = false, Subdomain = "" } }, new()));
+        Assert.True(
+            PodTemplates.AreSame(
+                new()
+                {
+                    Spec = new() { HostNetwork = false, Subdomain = "" },
+                },
+                new()
+            )
+        );
         Assert.False(PodTemplates.AreSame(new() { Spec = new() { AutomountServiceAccountToken = false } }, new()));
     }
 }

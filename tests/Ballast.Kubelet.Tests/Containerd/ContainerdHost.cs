@@ -45,7 +45,10 @@ public sealed class ContainerdHost : IAsyncLifetime
             : null;
         if (Obstacle is not null)
             return;
-        var settings = new ContainerdSettings(_folder["root"], _folder["state"], Socket, _folder["cni"], _folder["plugins"]) { Bridge = Bridge };
+        var settings = new ContainerdSettings(_folder["root"], _folder["state"], Socket, _folder["cni"], _folder["plugins"])
+        {
+            Bridge = Bridge,
+        };
         var start = new ProcessStartInfo("/bin/sh", ["-c", $"exec containerd --config {settings.Write()} >{_folder["log"]} 2>&1"]);
         _containerd = Process.Start(start);
         await Eventually.TrueAsync(() => File.Exists(Socket), "containerd's socket");

@@ -9,7 +9,17 @@ public sealed class DeviceWithoutConditionsTests
     [Fact]
     public void The_pod_keeps_waiting()
     {
-        var allocation = new V1AllocationResult { Devices = new() { Results = [new() { Device = "1", BindingConditions = ["Attached"] }] } };
-        Assert.False(ClaimWriter.IsReady(new() { Status = new() { Allocation = allocation, Devices = [new() { Device = "1" }] } }));
+        var allocation = new V1AllocationResult
+        {
+            Devices = new() { Results = [new() { Device = "1", BindingConditions = ["Attached"] }] },
+        };
+        Assert.False(
+            ClaimWriter.IsReady(
+                new()
+                {
+                    Status = new() { Allocation = allocation, Devices = [new() { Device = "1" }] },
+                }
+            )
+        );
     }
 }

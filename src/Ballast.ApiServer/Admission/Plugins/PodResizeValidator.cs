@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
-using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Groups.Core;
+using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
-using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Groups.Core;
+using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins.LimitRanger;
 

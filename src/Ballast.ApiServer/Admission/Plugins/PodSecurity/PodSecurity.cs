@@ -22,7 +22,9 @@ internal sealed class PodSecurity(PodSecurityConfiguration configuration, Admiss
         // Through any subresource: status and finalize can change labels too.
         if (attributes.Definition is { Group: "", Resource: "namespaces" })
             return _namespaces.ValidateAsync(attributes, cancel);
-        return PodLocation.PathIn(attributes) is { } path && attributes.Document.Object(path) is { } pod ? ValidatePodAsync(attributes, pod, cancel) : default;
+        return PodLocation.PathIn(attributes) is { } path && attributes.Document.Object(path) is { } pod
+            ? ValidatePodAsync(attributes, pod, cancel)
+            : default;
     }
 
     private async ValueTask ValidatePodAsync(AdmissionAttributes write, JsonObject pod, CancellationToken cancel)

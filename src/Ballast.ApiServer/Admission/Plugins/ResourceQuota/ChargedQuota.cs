@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.ResourceQuotas;
-using k8s.Models;
 using Ballast.ApiServer.Groups.Core;
+using k8s.Models;
 
 namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 
