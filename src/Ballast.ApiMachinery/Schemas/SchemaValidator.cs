@@ -1,9 +1,8 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
+using Ballast.ApiMachinery.RegularExpressions;
 using Ballast.ApiMachinery.Validation;
 
 namespace Ballast.ApiMachinery.Schemas;
@@ -15,8 +14,6 @@ namespace Ballast.ApiMachinery.Schemas;
 /// </summary>
 public static class SchemaValidator
 {
-    private static readonly ConcurrentDictionary<string, Regex> Patterns = new();
-
     public static IReadOnlyList<FieldError> Validate(JsonObject document, Schema schema) => Validate(document, schema, FieldPath.Root);
 
     /// <summary>As the other, of a value inside a document.</summary>
@@ -127,7 +124,7 @@ public static class SchemaValidator
             errors.Add(FieldError.TooLong(path, (int)max));
         if (rules.MinLength is { } min && length < min)
             errors.Add(FieldError.Invalid(path, text, $"{path} in body should be at least {min} chars long"));
-        if (rules.Pattern is { } pattern && !Matches(text, pattern))
+        if (rules.Pattern is { } pattern && !(Patterns.TryGet(pattern, out var regex, out _) && regex.IsMatch(text)))
             errors.Add(FieldError.Invalid(path, text, $"{path} in body should match '{pattern}'"));
     }
 
@@ -190,11 +187,6 @@ public static class SchemaValidator
             "email" => System.Net.Mail.MailAddress.TryCreate(text, out _),
             _ => true,
         };
-
-    // A pattern is a CRD author's program, run on any user's input: without backtracking, as upstream's, its time grows
-    // with the input alone.
-    private static bool Matches(string text, string pattern) =>
-        Patterns.GetOrAdd(pattern, static p => new Regex(p, RegexOptions.CultureInvariant | RegexOptions.NonBacktracking)).IsMatch(text);
 
     private static bool HasType(JsonNode value, Schema schema) =>
         schema.IntOrString

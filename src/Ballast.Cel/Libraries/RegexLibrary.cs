@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Ballast.ApiMachinery.RegularExpressions;
 using Ballast.Cel.Costs;
 using static Ballast.Cel.Libraries.Signatures;
 

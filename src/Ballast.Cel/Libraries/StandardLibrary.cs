@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.RegularExpressions;
 using Ballast.Cel.Costs;
 using Ballast.Cel.Syntax;
 using Ballast.Cel.Values;

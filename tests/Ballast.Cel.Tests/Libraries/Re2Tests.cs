@@ -1,4 +1,4 @@
-using Ballast.Cel.Libraries;
+using Ballast.ApiMachinery.RegularExpressions;
 
 namespace Ballast.Cel.Tests.Libraries;
 

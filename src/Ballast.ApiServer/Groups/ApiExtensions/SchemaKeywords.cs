@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using Ballast.ApiMachinery.RegularExpressions;
 using Ballast.ApiServer.Groups.ApiExtensions.Rules;
 using Ballast.ApiServer.Registry.Validation;
 
@@ -65,16 +65,8 @@ internal static class SchemaKeywords
 
     private static void CheckPattern(Field pattern)
     {
-        if (pattern.IsEmpty)
-            return;
-        try
-        {
-            _ = new Regex(pattern.Text, RegexOptions.CultureInvariant | RegexOptions.NonBacktracking);
-        }
-        catch (Exception failure) when (failure is ArgumentException or NotSupportedException)
-        {
-            pattern.Invalid($"must be a valid regular expression, but isn't: {failure.Message}");
-        }
+        if (!pattern.IsEmpty && !Patterns.TryGet(pattern.Text, out _, out var problem))
+            pattern.Invalid($"must be a valid regular expression, but isn't: {problem}");
     }
 
     private static void CheckListType(Field schema)

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 
-namespace Ballast.Cel.Libraries;
+namespace Ballast.ApiMachinery.RegularExpressions;
 
 /// <summary>A set of code points. Prints as the part of a .NET regular expression that matches one of them, in UTF-16.</summary>
 internal sealed class CharacterSet

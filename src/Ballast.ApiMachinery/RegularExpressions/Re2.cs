@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Ballast.Cel.Libraries;
+namespace Ballast.ApiMachinery.RegularExpressions;
 
 /// <summary>
 /// Reads a regular expression as RE2 does, and writes it for .NET. What differs: <c>$</c> is the end of the text, <c>\d</c>, <c>\w</c> and

@@ -2,13 +2,16 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 
-namespace Ballast.Cel.Libraries;
+namespace Ballast.ApiMachinery.RegularExpressions;
 
 /// <summary>Compiled regular expressions. Their time is linear in the text, whatever they say.</summary>
-internal static class Patterns
+public static class Patterns
 {
     private const int MaxKept = 256;
     private static readonly ConcurrentDictionary<string, (Regex? Regex, string Problem)> Kept = new();
+
+    // Three times .NET's limit: "." takes three nodes here, and "^.{1,1000}$" must fit.
+    static Patterns() => AppContext.SetData("REGEX_NONBACKTRACKING_MAX_AUTOMATA_SIZE", 30_000);
 
     /// <param name="pattern">In RE2's syntax.</param>
     /// <param name="regex">Matches as RE2 does.</param>
