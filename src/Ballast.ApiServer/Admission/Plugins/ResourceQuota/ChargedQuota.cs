@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.ResourceQuotas;
+using Ballast.ApiServer.Groups.Core;
 using k8s.Models;
 
 namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
