@@ -1,5 +1,4 @@
 using Ballast.ControllerManager.Deployments;
-using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.Attacks;
 
