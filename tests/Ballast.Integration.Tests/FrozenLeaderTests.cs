@@ -43,19 +43,21 @@ public sealed class FrozenLeaderTests
             all.Add(recorders[host] = await WriteRecorder.StartAsync(Path.Combine(cluster.HostFolder(host), "etc/kubernetes", kubeconfig)));
             (await cluster.BallastAsync("component", "kill", $"{component}@{host}")).MustSucceed();
         }
-        var (leader, old) = await LeaderAsync(recorders, except: "");
+        // A process may have led for a moment before it was killed.
+        var killed = Environment.TickCount64 + 1000;
+        var (leader, old) = await LeaderAsync(recorders, w => w.SentAt > killed);
         // An event first: whatever the successor does, nothing but the lease stands against it.
         recorders[leader].Hold("/events");
         await TestCluster.EventuallyAsync(
             () => Task.FromResult(recorders[leader].Waiting > 0),
-            TimeSpan.FromSeconds(20),
+            TimeSpan.FromSeconds(60),
             $"an event of {old} is under way"
         );
         recorders[leader].Hold();
         var process = await ProcessAsync(cluster, component, leader);
         (await cluster.BallastAsync("component", "pause", $"{component}@{leader}")).MustSucceed();
 
-        var (_, successor) = await LeaderAsync(recorders, except: old);
+        var (_, successor) = await LeaderAsync(recorders, w => w.SentAt > killed && w.Holder != old);
         recorders[leader].Release();
         (await cluster.BallastAsync("component", "resume", $"{component}@{leader}")).MustSucceed();
         await TestCluster.EventuallyAsync(
@@ -87,7 +89,10 @@ public sealed class FrozenLeaderTests
     }
 
     /// <summary>Whoever has written as the leader.</summary>
-    private static async Task<(string Host, string Holder)> LeaderAsync(Dictionary<string, WriteRecorder> recorders, string except)
+    private static async Task<(string Host, string Holder)> LeaderAsync(
+        Dictionary<string, WriteRecorder> recorders,
+        Func<RecordedWrite, bool> counts
+    )
     {
         (string Host, string Holder) found = default;
         await TestCluster.EventuallyAsync(
@@ -96,8 +101,7 @@ public sealed class FrozenLeaderTests
                     (
                         found = recorders
                             .SelectMany(r =>
-                                r.Value.Writes.Where(w => w.WasMade && w.Holder != except && w.Holder.Length > 0)
-                                    .Select(w => (r.Key, w.Holder))
+                                r.Value.Writes.Where(w => w.WasMade && counts(w) && w.Holder.Length > 0).Select(w => (r.Key, w.Holder))
                             )
                             .LastOrDefault()
                     ) != default

@@ -44,8 +44,11 @@ public sealed class OptionalApiTests(OptionalApiTests.ControlPlane plane) : ICla
             """
         );
         await Eventually.TrueAsync(async () =>
-            (await plane.Server.SendAsync(HttpMethod.Get, "/apis/example.com/v2/widgets/old")).Code == HttpStatusCode.OK
-        );
+        {
+            // Until the version is served, the answer is plain text.
+            using var answer = await plane.Server.Admin.GetAsync("/apis/example.com/v2/widgets/old", Cluster.Cancel);
+            return answer.StatusCode == HttpStatusCode.OK;
+        });
         Assert.Equal("example.com/v1", await StoredVersionAsync());
         await PlayAsync(
             plane.Admin,
