@@ -40,6 +40,10 @@ public sealed record EtcdStatus(
 /// <param name="Alarm"><c>NOSPACE</c> or <c>CORRUPT</c>.</param>
 public sealed record EtcdAlarm(ulong MemberId, string Alarm);
 
+/// <param name="IsActive">Whether it is connected. etcd notices a silent link after 5 s.</param>
+/// <param name="BytesSent">Written since the member started. The peer need not have received them.</param>
+public readonly record struct EtcdPeerLink(bool IsActive, double BytesSent);
+
 /// <summary>
 /// Maintenance of one member, named by its endpoint, which must be one of the client's. Nothing here is retried on another member.
 /// </summary>
@@ -47,9 +51,9 @@ public interface IMemberMaintenance
 {
     Task<EtcdStatus> StatusAsync(Uri member, CancellationToken cancel);
 
-    /// <summary>The ids of the members that this one is connected to. It notices a silent link after 5 s.</summary>
-    /// <exception cref="HttpRequestException">The member does not serve its metrics at its client URL.</exception>
-    Task<IReadOnlyList<ulong>> ActivePeersAsync(Uri member, CancellationToken cancel);
+    /// <summary>The member's links to the others, by their ids. A member that it has never reached is missing.</summary>
+    /// <exception cref="EtcdException">The member does not answer, or does not serve its metrics at its client URL.</exception>
+    Task<IReadOnlyDictionary<ulong, EtcdPeerLink>> PeersAsync(Uri member, CancellationToken cancel);
 
     /// <summary>
     /// Gives free space back to the file system. The member serves nothing meanwhile: one member at a time, the leader last.
@@ -57,9 +61,6 @@ public interface IMemberMaintenance
     Task DefragmentAsync(Uri member, CancellationToken cancel);
 
     Task<IReadOnlyList<EtcdAlarm>> AlarmsAsync(Uri member, CancellationToken cancel);
-
-    /// <summary>The bytes that a member has written to a peer since it started. The peer need not have received them.</summary>
-    Task<double> BytesSentAsync(Uri member, ulong peer, CancellationToken cancel);
 
     /// <summary>Clears all active alarms.</summary>
     Task DisarmAsync(Uri member, CancellationToken cancel);
@@ -104,14 +105,31 @@ internal sealed partial class MaintenanceCalls(Calls calls, EndpointPool pool, E
         );
     }
 
-    public async Task<IReadOnlyList<ulong>> ActivePeersAsync(Uri member, CancellationToken cancel)
+    public async Task<IReadOnlyDictionary<ulong, EtcdPeerLink>> PeersAsync(Uri member, CancellationToken cancel)
     {
-        var metrics = await pool.At(member).Http.GetStringAsync(new Uri(member, "/metrics"), cancel).ConfigureAwait(false);
-        return [.. ActivePeer().Matches(metrics).Select(peer => Convert.ToUInt64(peer.Groups[1].Value, 16))];
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(options.ReadTimeout);
+        try
+        {
+            var metrics = await pool.At(member).Http.GetStringAsync(new Uri(member, "/metrics"), limit.Token).ConfigureAwait(false);
+            return PeerSample()
+                .Matches(metrics)
+                .GroupBy(sample => Convert.ToUInt64(sample.Groups["peer"].Value, 16))
+                .ToDictionary(peer => peer.Key, peer => new EtcdPeerLink(Sum(peer, "active") > 0, Sum(peer, "sent")));
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancel.IsCancellationRequested)
+        {
+            throw new EtcdException(EtcdError.Unavailable, $"etcd at {member.Authority}: cannot read its metrics: {e.Message}", e);
+        }
+
+        static double Sum(IEnumerable<Match> samples, string metric) =>
+            samples.Where(s => s.Groups[metric].Success).Sum(s => double.Parse(s.Groups["value"].ValueSpan, CultureInfo.InvariantCulture));
     }
 
-    [GeneratedRegex("""etcd_network_active_peers\{Local="[0-9a-f]+",Remote="([0-9a-f]{1,16})"\} [1-9]""")]
-    private static partial Regex ActivePeer();
+    [GeneratedRegex(
+        """etcd_network_((?<active>active_peers)|(?<sent>peer_sent_bytes_total))\{.*"(?<peer>[0-9a-f]{1,16})"\} (?<value>\S+)"""
+    )]
+    private static partial Regex PeerSample();
 
     public Task DefragmentAsync(Uri member, CancellationToken cancel) =>
         calls.AtAsync(
@@ -125,25 +143,6 @@ internal sealed partial class MaintenanceCalls(Calls calls, EndpointPool pool, E
     {
         var response = await AlarmAsync(member, AlarmRequest.Types.AlarmAction.Get, cancel).ConfigureAwait(false);
         return [.. response.Alarms.Select(a => new EtcdAlarm(a.MemberID, a.Alarm.ToString().ToUpperInvariant()))];
-    }
-
-    public async Task<double> BytesSentAsync(Uri member, ulong peer, CancellationToken cancel)
-    {
-        var series = $"etcd_network_peer_sent_bytes_total{{To=\"{peer:x}\"}} ";
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(options.ReadTimeout);
-        try
-        {
-            var metrics = await pool.At(member).Http.GetStringAsync(new Uri(member, "/metrics"), limit.Token).ConfigureAwait(false);
-            return metrics
-                .Split('\n')
-                .Where(line => line.StartsWith(series, StringComparison.Ordinal))
-                .Sum(line => double.Parse(line.AsSpan(series.Length), CultureInfo.InvariantCulture));
-        }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancel.IsCancellationRequested)
-        {
-            throw new EtcdException(EtcdError.Unavailable, $"etcd at {member.Authority}: cannot read its metrics: {e.Message}", e);
-        }
     }
 
     public async Task DisarmAsync(Uri member, CancellationToken cancel)

@@ -196,6 +196,12 @@ public sealed class FailoverTests
         var leader = await cluster.LeaderAsync(Cancel);
         var members = await client.Members.ListAsync(Cancel);
         var target = members.First(m => m.Name != leader.Name);
+        await Eventually.TrueAsync(
+            async () =>
+                (await client.Maintenance.PeersAsync(leader.ClientUrl, Cancel)).GetValueOrDefault(target.Id)
+                    is { IsActive: true, BytesSent: > 1 },
+            "the leader reports its link to the target"
+        );
         await client.Maintenance.MoveLeaderAsync(leader.ClientUrl, target.Id, Cancel);
         Assert.Equal(target.Name, (await cluster.LeaderAsync(Cancel)).Name);
 

@@ -25,11 +25,10 @@ public sealed class SilentMember(EtcdClient etcd, ISteps steps, TimeProvider tim
         if (member.Healthy || member.Name.Length == 0 || members.FirstOrDefault(m => m.Leader) is not { } leader)
             return;
         steps.Warn($"{member.Called} does not answer: waiting up to 45 s, so that its removal does not stall etcd's leader");
-        await WaitOutHangsAsync(
-            () => etcd.Maintenance.BytesSentAsync(new(leader.ClientUrl), EtcdMembership.IdOf(member), cancel),
-            time,
-            cancel
-        );
+        await WaitOutHangsAsync(BytesSentAsync, time, cancel);
+
+        async Task<double> BytesSentAsync() =>
+            (await etcd.Maintenance.PeersAsync(new(leader.ClientUrl), cancel)).GetValueOrDefault(EtcdMembership.IdOf(member)).BytesSent;
     }
 
     /// <summary>

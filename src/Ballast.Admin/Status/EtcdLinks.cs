@@ -26,10 +26,15 @@ public static class EtcdLinks
         {
             try
             {
-                var peers = await Question.AskAsync(token => etcd.Maintenance.ActivePeersAsync(new(member.Endpoint), token), time, cancel);
-                return [.. followers.Where(f => f.Id != member.Id && !peers.Contains(f.Id)).Select(f => (member.Name, f.Name))];
+                var peers = await Question.AskAsync(token => etcd.Maintenance.PeersAsync(new(member.Endpoint), token), time, cancel);
+                return
+                [
+                    .. followers
+                        .Where(f => f.Id != member.Id && !peers.GetValueOrDefault(f.Id).IsActive)
+                        .Select(f => (member.Name, f.Name)),
+                ];
             }
-            catch (Exception e) when (e is HttpRequestException or TimeoutException)
+            catch (Exception e) when (e is EtcdException or TimeoutException)
             {
                 return []; // An external etcd may serve its metrics on another port.
             }
