@@ -7,28 +7,34 @@ internal static class ClusterTracing
 {
     private const int OtlpPort = 4317;
 
-    /// <summary>Writes the file that all API servers read, and returns the spec of a new cluster that uses it.</summary>
-    public static ClusterSpec Enable(ClusterSpec spec, ClusterDirectory directory)
+    /// <summary>The spec of a new cluster that traces. Writes nothing, because a folder with files but no spec is not a cluster.</summary>
+    public static ClusterSpec Enable(ClusterSpec spec, ClusterDirectory directory) =>
+        spec with
+        {
+            TracingEndpoint = $"{spec.MachineAddress}:{OtlpPort}",
+            ExtraArguments = new Dictionary<string, IReadOnlyList<KeyValuePair<string, string>>>
+            {
+                ["kube-apiserver"] = [new("tracing-config-file", FileIn(directory))],
+            },
+        };
+
+    /// <summary>Writes the file that all API servers read, if the cluster traces and the file is missing.</summary>
+    public static void EnsureFile(ClusterSpec spec, ClusterDirectory directory)
     {
-        var (collector, file) = ($"{spec.MachineAddress}:{OtlpPort}", Path.Combine(directory.Path, "tracing.yaml"));
+        if (spec.TracingEndpoint is null || File.Exists(FileIn(directory)))
+            return;
         AtomicFile.Write(
-            file,
+            FileIn(directory),
             $"""
             apiVersion: apiserver.config.k8s.io/v1
             kind: TracingConfiguration
-            endpoint: {collector}
+            endpoint: {spec.TracingEndpoint}
             samplingRatePerMillion: 1000000
 
             """,
             AtomicFile.Public
         );
-        return spec with
-        {
-            TracingEndpoint = collector,
-            ExtraArguments = new Dictionary<string, IReadOnlyList<KeyValuePair<string, string>>>
-            {
-                ["kube-apiserver"] = [new("tracing-config-file", file)],
-            },
-        };
     }
+
+    private static string FileIn(ClusterDirectory directory) => Path.Combine(directory.Path, "tracing.yaml");
 }

@@ -251,6 +251,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
     {
         if (spec.EncryptSecrets)
             EncryptionKeys.Ensure(directory.Paths(spec.ControlPlaneHosts.First()));
+        ClusterTracing.EnsureFile(spec, directory);
         await hosts.WriteAsync(cancel);
         foreach (var host in spec.Hosts)
         {
