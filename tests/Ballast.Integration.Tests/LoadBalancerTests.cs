@@ -1,3 +1,4 @@
+using Ballast.Admin.Hosts;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests;
@@ -16,6 +17,16 @@ public sealed class LoadBalancerTests
         Assert.Equal("Ready", (string)status["backends"]!.AsArray().Single()!["state"]!);
         Assert.Empty(status["problems"]!.AsArray());
         await cluster.KubectlAsync("create", "deployment", "app", "--image=app");
+
+        var front = new HostPaths(cluster.HostFolder("load-balancer"));
+        File.Delete(front.HAProxyConfig);
+        await cluster.UpAgainAsync();
+        await TestCluster.EventuallyAsync(
+            () =>
+                Task.FromResult(File.ReadAllText(front.DaemonLog("load-balancer")).Contains("Reloading HAProxy", StringComparison.Ordinal)),
+            TimeSpan.FromSeconds(30),
+            "HAProxy loads the configuration that up has written"
+        );
 
         // Without the front nobody outside gets in; nodes and controllers go on.
         (await cluster.BallastAsync("node", "kill", "load-balancer")).MustSucceed();

@@ -71,7 +71,7 @@ public sealed class HAProxyFront(ClusterSpec spec, ClusterHost host, HostPaths p
     {
         if (
             File.Exists(paths.HAProxyPid)
-            && int.TryParse(File.ReadAllText(paths.HAProxyPid), NumberStyles.None, CultureInfo.InvariantCulture, out var master)
+            && int.TryParse(File.ReadAllText(paths.HAProxyPid).TrimEnd(), NumberStyles.None, CultureInfo.InvariantCulture, out var master)
         )
             new HostProcesses(paths).Reload(HostBalancer.Component, master);
     }

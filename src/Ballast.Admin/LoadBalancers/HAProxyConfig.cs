@@ -20,6 +20,9 @@ public sealed record HAProxyConfig(
     /// <summary>The backend name for ready servers.</summary>
     public const string Ready = "kube-apiservers";
 
+    /// <summary>The backend name for servers that are ready or draining. It holds the connections.</summary>
+    public const string Serving = "kube-apiservers-serving";
+
     /// <summary>The backend name for servers that accept connections.</summary>
     public const string Alive = "kube-apiservers-alive";
 
@@ -70,16 +73,26 @@ public sealed record HAProxyConfig(
             frontend kube-apiserver
                 bind {Bind}
                 # A server that is not ready is still better than none: without a quorum each still answers reads.
-                use_backend {Alive} if {"{"} nbsrv({Ready}) eq 0 {"}"}
-                default_backend {Ready}
+                use_backend {Alive} if {"{"} nbsrv({Ready}) eq 0 {"}"} or {"{"} nbsrv({Serving}) eq 0 {"}"}
+                default_backend {Serving}
 
-            # Drains by itself: a server that stops turns /readyz red first, gets no new connections from then on, and ends the open ones in its own time.
+            # Only finds out which servers are ready for new connections.
             backend {Ready}
+                option httpchk GET /readyz
+                http-check expect status 200
+                default-server inter 1s fastinter 500ms downinter 1s rise 1 fall 2 {TlsCheck}
+            {Lines(s => $"server {s.Name} {s.Address}")}
+
+            # A server that is not ready keeps its connections for 10 to 18 s, so it can shut down gracefully.
+            # Then they are closed. Otherwise, its clients would never leave a server that is cut off from etcd.
+            backend {Serving}
                 balance leastconn
                 option httpchk GET /readyz
                 http-check expect status 200
-                default-server inter 1s fastinter 500ms downinter 1s rise 1 fall 2 tcp-ut 10s check check-ssl verify required ca-file {CertificateAuthority} check-sni kubernetes verifyhost kubernetes
+                default-server inter 2s fastinter 5s downinter 1s rise 1 fall 3 on-marked-down shutdown-sessions tcp-ut 10s {TlsCheck}
             {Lines(s => $"server {s.Name} {s.Address}")}
+                acl degraded nbsrv({Ready}) lt {Servers.Count}
+            {ReadyServersOnly}
 
             # Servers that take connections at all. Who does not is dead: what was open there is closed, so that clients go elsewhere.
             backend {Alive}
@@ -103,6 +116,15 @@ public sealed record HAProxyConfig(
 
             """;
 
+    private string TlsCheck => $"check check-ssl verify required ca-file {CertificateAuthority} check-sni kubernetes verifyhost kubernetes";
+
+    /// <summary>A coin is tossed for each ready server, and the last one gets the rest. That is fair for two out of three.</summary>
+    private string ReadyServersOnly =>
+        string.Join(
+            '\n',
+            Servers.Select(s => UseIfReady(s.Name) + " { rand(2) eq 0 }").Concat(Servers.Reverse().Select(s => UseIfReady(s.Name)))
+        );
+
     private string Process =>
         IsService
             ? """
@@ -114,6 +136,8 @@ public sealed record HAProxyConfig(
             : """
                     log stdout format raw local0 notice
                 """;
+
+    private static string UseIfReady(string server) => $"    use-server {server} if degraded {{ srv_is_up({Ready}/{server}) }}";
 
     private string Lines(Func<(string Name, string Address), string> line) => string.Join('\n', Servers.Select(s => "    " + line(s)));
 }

@@ -82,7 +82,7 @@ public sealed class BackendReader(ClusterSpec spec, ClusterDirectory directory)
                     IsUp(ready) ? "Ready"
                         : IsUp(alive) ? "NotReady"
                         : "Down",
-                    ready.Concat(alive).Sum(r => int.Parse(r[open], CultureInfo.InvariantCulture))
+                    rows[(HAProxyConfig.Serving, host.Name)].Concat(alive).Sum(r => int.Parse(r[open], CultureInfo.InvariantCulture))
                 );
             }),
         ];

@@ -47,10 +47,11 @@ public sealed class HostBalancerTests
         const string csv = """
             # pxname,svname,qcur,scur,status,
             kube-apiserver,FRONTEND,,3,OPEN,
-            kube-apiservers,control-plane-1,0,2,UP,
+            kube-apiservers,control-plane-1,0,0,UP,
             kube-apiservers,control-plane-2,0,0,DOWN,
             kube-apiservers,control-plane-3,0,0,DOWN 1/2,
-            kube-apiservers,BACKEND,0,2,UP,
+            kube-apiservers-serving,control-plane-1,0,2,UP,
+            kube-apiservers-serving,BACKEND,0,2,UP,
             kube-apiservers-alive,control-plane-1,0,0,UP,
             kube-apiservers-alive,control-plane-2,0,1,UP 1/2,
             kube-apiservers-alive,control-plane-3,0,0,DOWN,

@@ -18,6 +18,16 @@ public sealed class DrillCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Behind_HAProxy_a_server_that_stops_is_drained_and_one_that_is_cut_off_is_left()
+    {
+        await using var cluster = await TestCluster.UpAsync("--network", "namespaces", "--load-balancer", "haproxy", "--workers", "0");
+
+        var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(8), "drill", "apiserver-stopped", "etcd-leader-partitioned");
+
+        Assert.Contains("2 passed", drill.MustSucceed().Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_game_day_plays_its_rounds_and_leaves_a_report_and_an_event()
     {
         await using var cluster = await TestCluster.UpAsync("--workers", "0");
