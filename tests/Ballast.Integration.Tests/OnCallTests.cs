@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Hosts;
 
 namespace Ballast.Integration.Tests;
 
@@ -24,29 +25,14 @@ public sealed class OnCallTests(ITestOutputHelper output)
         await using var cluster = await TestCluster.UpAsync("--workers", "1");
         var survivor = new HostPaths(cluster.HostFolder("control-plane-3"));
         var address = FreePortOn(HostIdentity.Read(survivor).Address);
-        var password = Path.Combine(survivor.Root, "password");
-        AtomicFile.Write(password, Password, AtomicFile.Secret);
         var done = new TaskCompletionSource();
-        var dashboard = cluster.BallastKilledWhenAsync(
-            done.Task,
-            "dashboard",
-            $"--bind-address={address.Address}",
-            $"--secure-port={address.Port}",
-            $"--password-file={password}",
-            $"--tls-cert-file={survivor.Pki("apiserver.crt")}",
-            $"--tls-private-key-file={survivor.Pki("apiserver.key")}"
-        );
+        var dashboard = cluster.BallastKilledWhenAsync(done.Task, DashboardOn(survivor, address));
         using var http = Readyz.TrustingClient(survivor.Pki("ca.crt"));
-        (http.BaseAddress, http.Timeout) = (new($"https://{address}"), Patience);
         try
         {
-            await TestCluster.EventuallyAsync(
-                () => ListeningPort.AnswersAsync(address.Address, address.Port, Cancel),
-                Patience,
-                "it listens"
-            );
+            await SignInAsync(http, address);
             await AllReportAsync(1, doctorExits: 0);
-            await FreezesAreShownAsync(http, survivor);
+            await FreezesAreShownAsync(http, survivor, "load-balancer", "kubelet", "kube-scheduler", "kube-apiserver", "etcd");
             await LockoutIsFoundAsync(cluster, survivor);
             (await cluster.BallastAsync("node", "kill", "control-plane-1")).MustSucceed();
             await TestCluster.EventuallyAsync(
@@ -74,12 +60,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
 
         async Task AllReportAsync(int budget, int doctorExits)
         {
-            (await http.PostAsync("/login", new FormUrlEncodedContent([new("password", Password)]), Cancel)).EnsureSuccessStatusCode();
-            await TestCluster.EventuallyAsync(
-                async () => (string?)(await ShownAsync(http))["budget"]![0]!["text"] == $"{budget}",
-                Patience,
-                $"the dashboard shows {budget}"
-            );
+            await ShowsAsync(http, budget);
             await TestCluster.EventuallyAsync(
                 async () => BudgetIn(await cluster.BallastAsync("status", "-o", "json")) == budget,
                 Patience,
@@ -103,11 +84,96 @@ public sealed class OnCallTests(ITestOutputHelper output)
         }
     }
 
-    private async Task FreezesAreShownAsync(HttpClient http, HostPaths controlPlane)
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task On_a_machine_the_dashboard_outlasts_freezes_of_etcd_of_its_network_and_of_itself()
+    {
+        await using var network = await Machines.NetworkAsync();
+        await network.OpenAsync();
+        var machines = new Machines(network);
+        var (join, key) = (await machines.InitAsync("cp1"), await machines.UploadAsync("cp1"));
+        await Task.WhenAll(machines.JoinAsync("cp2", join, key), machines.JoinAsync("cp3", join, key));
+        await TestCluster.EventuallyAsync(
+            async () => BudgetIn(await machines.BallastAsync("cp1", "status", "-o", "json")) == 1,
+            Patience,
+            "all have joined"
+        );
+        var (own, address) = (new HostPaths(network.Root("cp1")), IPEndPoint.Parse($"{network.Address(11)}:8443"));
+        using var http = Readyz.TrustingClient(own.Pki("ca.crt"));
+
+        // It starts during an outage, when etcd cannot name its members.
+        SignalEtcd(ComponentSignal.Pause, "cp1", "cp2", "cp3");
+        await network.StartAsync("cp1", TestCluster.Program, [.. DashboardOn(own, address), "--root-dir", own.Root]);
+        await SignInAsync(http, address);
+        await ShowsAsync(http, -1);
+        await TestCluster.EventuallyAsync(
+            async () => (string?)(await ShownAsync(http))["endpoint"]![0]!["health"] != "down",
+            Patience,
+            "the probes run"
+        );
+        SignalEtcd(ComponentSignal.Resume, "cp1", "cp2", "cp3");
+        await ShowsAsync(http, 1);
+        await FreezesAreShownAsync(http, new(network.Root("cp3")), "kubelet", "kube-scheduler", "kube-controller-manager", "etcd");
+        await ShowsAsync(http, 1);
+
+        await RouteToOthersAsync("add");
+        await ShowsAsync(http, -1);
+        await RouteToOthersAsync("del");
+        await ShowsAsync(http, 1);
+
+        // The quorum is lost while it is frozen. Its very first message has to say so.
+        Assert.True(await network.SignalAsync("cp1", "ballast dashboard", "STOP"));
+        SignalEtcd(ComponentSignal.Pause, "cp1", "cp2", "cp3");
+        await Task.Delay(TimeSpan.FromSeconds(5), Cancel);
+        var first = ShownAsync(http);
+        await network.SignalAsync("cp1", "ballast dashboard", "CONT");
+        Assert.Equal("-1", (string?)(await first)["budget"]![0]!["text"]);
+
+        void SignalEtcd(ComponentSignal signal, params string[] hosts) =>
+            Assert.All(hosts, host => Assert.True(new HostProcesses(new(network.Root(host))).Signal("etcd", signal)));
+
+        async Task RouteToOthersAsync(string verb)
+        {
+            foreach (var other in (string[])["cp2", "cp3"])
+                (await network.RunAsync(other, "ip", "route", verb, "blackhole", $"{address.Address}")).MustSucceed();
+        }
+    }
+
+    /// <summary>Writes the password, and returns the arguments of a dashboard that serves with the API server's certificate.</summary>
+    private static string[] DashboardOn(HostPaths host, IPEndPoint address)
+    {
+        var password = Path.Combine(host.Root, "password");
+        AtomicFile.Write(password, Password, AtomicFile.Secret);
+        return
+        [
+            "dashboard",
+            $"--bind-address={address.Address}",
+            $"--secure-port={address.Port}",
+            $"--password-file={password}",
+            $"--tls-cert-file={host.Pki("apiserver.crt")}",
+            $"--tls-private-key-file={host.Pki("apiserver.key")}",
+        ];
+    }
+
+    private static async Task SignInAsync(HttpClient http, IPEndPoint address)
+    {
+        (http.BaseAddress, http.Timeout) = (new($"https://{address}"), Patience);
+        await TestCluster.EventuallyAsync(() => ListeningPort.AnswersAsync(address.Address, address.Port, Cancel), Patience, "it listens");
+        (await http.PostAsync("/login", new FormUrlEncodedContent([new("password", Password)]), Cancel)).EnsureSuccessStatusCode();
+    }
+
+    private static Task ShowsAsync(HttpClient http, int budget) =>
+        TestCluster.EventuallyAsync(
+            async () => (string?)(await ShownAsync(http))["budget"]![0]!["text"] == $"{budget}",
+            Patience,
+            $"the dashboard shows {budget}"
+        );
+
+    private async Task FreezesAreShownAsync(HttpClient http, HostPaths controlPlane, params string[] components)
     {
         var (processes, host) = (new HostProcesses(controlPlane), HostIdentity.Read(controlPlane).Name);
         List<TimeSpan> delays = [];
-        foreach (var component in new[] { "load-balancer", "kubelet", "kube-scheduler", "kube-apiserver", "etcd" })
+        foreach (var component in components)
         {
             await UntilAsync($"{component}@{host}", "ok");
             Assert.True(processes.Signal(component, ComponentSignal.Pause));
@@ -119,6 +185,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
         }
         // The median, because a busy machine can hold up any one of them.
         Assert.InRange(delays.Order().ElementAt(delays.Count / 2).TotalSeconds, 0, 2);
+        Assert.InRange(delays.Max().TotalSeconds, 0, 10);
 
         Task UntilAsync(string id, string health) =>
             TestCluster.EventuallyAsync(

@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Ballast.Monitoring.Dashboard;
 
 /// <summary>The dashboard's HTTP interface. Only <c>/stream</c> says anything about the cluster, and nothing changes it.</summary>
-internal sealed class DashboardHandler(Func<Page> page, Sessions sessions, TimeProvider time, CancellationToken stopping) : IDisposable
+internal sealed class DashboardHandler(Func<Page?> page, Sessions sessions, TimeProvider time, CancellationToken stopping) : IDisposable
 {
     private const int MaxLoginBytes = 4096;
 
@@ -112,7 +112,10 @@ internal sealed class DashboardHandler(Func<Page> page, Sessions sessions, TimeP
         using var timer = new PeriodicTimer(Tick, time);
         do
         {
-            var (current, now) = (page(), time.GetUtcNow());
+            var now = time.GetUtcNow();
+            // Silence makes the browser say that it is out of date.
+            if (page() is not { } current)
+                continue;
             var sections = current.Sections.Where(Changed).ToDictionary();
             if (sections.Count == 0 && now.ToUnixTimeSeconds() == second)
                 continue;

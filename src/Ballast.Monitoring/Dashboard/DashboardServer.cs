@@ -28,7 +28,7 @@ public sealed class DashboardServer(Func<ISite> site, SecureServing serving, str
         var first = await new StatusReader(found.StatusSource, time).ReadAsync(cancel);
         var monitor = new ClusterMonitor(site, first, time, context.Logs.CreateLogger("Dashboard"));
         using var handler = new DashboardHandler(
-            () => Page.Of(monitor.View(), remedies, time.GetUtcNow()),
+            () => monitor.View() is { } view ? Page.Of(view, remedies, time.GetUtcNow()) : null,
             new(password, time),
             time,
             cancel

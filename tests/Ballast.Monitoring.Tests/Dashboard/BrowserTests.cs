@@ -88,6 +88,20 @@ public sealed class BrowserTests : IAsyncLifetime
         await UntilAsync($"{brightness} > 200");
     }
 
+    [Fact]
+    public async Task Neither_silence_nor_a_backlog_of_old_messages_passes_for_live()
+    {
+        _dashboard.IsSilent = true;
+        await UntilAsync("document.body.className == 'stale'");
+        _dashboard.IsSilent = false;
+        await UntilAsync("document.body.className == 'live'");
+
+        // As on a link that delivers only two of every three seconds' messages.
+        var congested = DateTimeOffset.UtcNow;
+        _dashboard.Stamp = () => congested + (DateTimeOffset.UtcNow - congested) / 1.5;
+        await UntilAsync("document.body.className == 'stale'");
+    }
+
     /// <summary>Chromium drops its requests whenever a network interface appears, as those of other tests do.</summary>
     private async Task<bool> TryOpenAsync(Uri address)
     {

@@ -147,6 +147,29 @@ public sealed class PageTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_answer_from_before_a_freeze_is_outdated_until_the_next_one()
+    {
+        var time = new FakeTimeProvider();
+        var probes = new Probes(time, () => { });
+        using var stop = new CancellationTokenSource();
+        var freeze = TimeSpan.FromMinutes(1);
+        var probing = probes.ProbeAsync(new("cp1", "kubelet", new("https://cp1")), AnswerAsync, stop.Token);
+        Assert.True(probes.AreOutdated);
+
+        freeze = TimeSpan.Zero;
+        time.Advance(Probes.Interval);
+        await Eventually.TrueAsync(() => !probes.AreOutdated);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => probing);
+
+        Task<Answer> AnswerAsync(CancellationToken limit)
+        {
+            time.Advance(freeze);
+            return Task.FromResult(Answer.Ok);
+        }
+    }
+
+    [Fact]
     public void A_restart_leaves_a_gap_in_the_traffic()
     {
         var traffic = new[] { (100, 0), (140, 10), (5, 0), (10, 0) }.Aggregate(Traffic.None, (before, counts) =>

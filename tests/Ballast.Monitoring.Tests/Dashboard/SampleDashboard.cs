@@ -22,7 +22,12 @@ internal sealed class SampleDashboard : IAsyncDisposable
     private WebApplication? _server;
 
     public SampleDashboard() =>
-        _handler = new(() => Current, new(Password, TimeProvider.System), TimeProvider.System, CancellationToken.None);
+        _handler = new(() => IsSilent ? null : Current, new(Password, TimeProvider.System), new StampClock(this), CancellationToken.None);
+
+    public bool IsSilent { get; set; }
+
+    /// <summary>The time that messages say they were sent at.</summary>
+    public Func<DateTimeOffset> Stamp { get; set; } = TimeProvider.System.GetUtcNow;
 
     public Probes Probes { get; } = new(TimeProvider.System, () => { });
 
@@ -95,5 +100,10 @@ internal sealed class SampleDashboard : IAsyncDisposable
         if (_server is not null)
             await _server.DisposeAsync();
         _handler.Dispose();
+    }
+
+    private sealed class StampClock(SampleDashboard dashboard) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => dashboard.Stamp();
     }
 }

@@ -133,19 +133,27 @@ function showLink(warning) {
 
 function connect(lastHeard) {
     const stream = new EventSource("/stream");
-    let watchdog = setTimeout(reconnect, 2 * STALE_AFTER_MS);
-    stream.onmessage = (message) => {
-        update(JSON.parse(message.data));
+    let deadline = Date.now() + 2 * STALE_AFTER_MS;
+    let clockOffset = Infinity;
+    // Goes by the clock, because timers stand still while a phone sleeps. A deadline too far ahead means that the clock was set back.
+    const isStale = () => Date.now() > deadline || Date.now() < deadline - 2 * STALE_AFTER_MS;
+    const watchdog = setInterval(() => isStale() && reconnect(), 250);
+    stream.onmessage = ({ data }) => {
+        if (isStale()) return reconnect();
+        // On a congested link, messages keep coming but are ever older. So what counts is when one was sent.
+        const message = JSON.parse(data);
+        const sent = Date.parse(message.now);
+        clockOffset = Math.min(clockOffset, Date.now() - sent);
+        lastHeard = new Date(sent + clockOffset);
+        deadline = lastHeard.getTime() + STALE_AFTER_MS;
+        update(message);
         showLink("");
-        lastHeard = new Date();
-        clearTimeout(watchdog);
-        watchdog = setTimeout(reconnect, STALE_AFTER_MS);
     };
     stream.onerror = reconnect;
 
     async function reconnect() {
         stream.close();
-        clearTimeout(watchdog);
+        clearInterval(watchdog);
         showLink(`No contact with the dashboard since ${lastHeard.toLocaleTimeString()}. This page is out of date. Reconnecting…`);
         // EventSource does not tell why it failed.
         const answer = await fetch("/stream", { signal: AbortSignal.timeout(STALE_AFTER_MS) }).catch(() => null);

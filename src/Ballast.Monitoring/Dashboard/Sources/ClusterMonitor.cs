@@ -45,8 +45,11 @@ internal sealed class ClusterMonitor
         _watches = new(_kubeconfig, time, log);
     }
 
-    public ClusterView View()
+    /// <summary>Null while what it knows is too old to be shown as live.</summary>
+    public ClusterView? View()
     {
+        if (_probes.AreOutdated)
+            return null;
         var (survey, at) = _survey;
         survey = survey with { Backends = _backends };
         return new(survey, LiveStatus.Of(survey, _probes, _watches))
@@ -107,17 +110,36 @@ internal sealed class ClusterMonitor
         _survey = read.OrNull is { } status ? new(status, at) : _survey with { Status = _survey.Status with { Problems = [read.WhyNot] } };
     }
 
-    /// <summary>Ends when hosts are added or removed.</summary>
+    /// <summary>Answers outlive a change of the targets. Otherwise, what hangs just then would pass for being behind a firewall.</summary>
     private async Task ProbeAsync(CancellationToken cancel)
     {
-        var targets = Probes.TargetsOf(_survey.Status);
+        try
+        {
+            while (!cancel.IsCancellationRequested)
+                await ProbeUntilChangeAsync(cancel);
+        }
+        finally
+        {
+            _probes.ForgetAllBut([]);
+        }
+    }
+
+    /// <summary>Ends when hosts are added or removed, or when etcd is back and can name the members that the client lacks.</summary>
+    private async Task ProbeUntilChangeAsync(CancellationToken cancel)
+    {
+        var first = _survey.Status;
+        var targets = Probes.TargetsOf(first);
         using var etcd = await _site().ConnectEtcdAsync(cancel);
         using var outdated = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var probing = _probes.RunAsync(targets, etcd, _kubeconfig, _log, outdated.Token);
-        while (!probing.IsCompleted && targets.SequenceEqual(Probes.TargetsOf(_survey.Status)))
+        while (
+            !probing.IsCompleted && targets.SequenceEqual(Probes.TargetsOf(_survey.Status)) && Unprobed(_survey.Status) == Unprobed(first)
+        )
             await Task.WhenAny(probing, Task.Delay(SurveyPause, _time, CancellationToken.None));
         await outdated.CancelAsync();
         await probing;
+
+        int Unprobed(ClusterStatus status) => status.Etcd.Count(m => m.Healthy && !etcd.Endpoints.Contains(new(m.Endpoint)));
     }
 
     private async Task CheckProcessesAsync(CancellationToken cancel)

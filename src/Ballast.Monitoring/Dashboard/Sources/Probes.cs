@@ -45,6 +45,13 @@ internal sealed class Probes(TimeProvider time, Action changed)
 
     private static readonly TimeSpan LinkInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ScrapeInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan OutdatedAfter = TimeSpan.FromSeconds(4);
+
+    /// <summary>When each target's last finished probe began.</summary>
+    private readonly ConcurrentDictionary<ProbeTarget, long> _askedAt = [];
+
+    /// <summary>True after this process was frozen, until every target has been asked again.</summary>
+    public bool AreOutdated => _askedAt.Any(asked => time.GetElapsedTime(asked.Value) > OutdatedAfter);
 
     public ConcurrentDictionary<(string Host, string Name), Answer> Answers { get; } = [];
 
@@ -90,21 +97,32 @@ internal sealed class Probes(TimeProvider time, Action changed)
         CancellationToken cancel
     )
     {
+        targets = [.. targets.Where(t => t.Name != "etcd" || etcd.Endpoints.Contains(t.Url))];
+        ForgetAllBut(targets);
         using var http = AnonymousClient.Create();
         List<(string, Func<CancellationToken, Task>)> loops = [("etcd links", token => CheckLinksAsync(etcd, token))];
         foreach (var target in targets)
         {
             if (target.Name != "etcd")
                 loops.Add(($"{target}", token => ProbeAsync(target, limit => AskAsync(http, target.Url, limit), token)));
-            else if (etcd.Endpoints.Contains(target.Url))
+            else
                 loops.Add(($"{target}", token => ProbeAsync(target, limit => AskAsync(etcd, target, limit), token)));
             if (target.Name == "kube-apiserver")
                 loops.Add(($"metrics of {target.Host}", token => ScrapeAsync(target, kubeconfig, token)));
         }
         await Parts.RunAsync(loops, log, cancel);
-        // Nothing keeps them current any more.
-        Answers.Clear();
-        Members.Clear();
+    }
+
+    /// <summary>Drops the results that nothing keeps current any more.</summary>
+    public void ForgetAllBut(IEnumerable<ProbeTarget> probed)
+    {
+        foreach (var target in _askedAt.Keys.Except(probed))
+        {
+            Answers.TryRemove((target.Host, target.Name), out _);
+            if (target.Name == "etcd")
+                Members.TryRemove(target.Host, out _);
+            _askedAt.TryRemove(target, out _);
+        }
     }
 
     internal async Task ProbeAsync(ProbeTarget target, Func<CancellationToken, Task<Answer>> ask, CancellationToken cancel)
@@ -113,6 +131,7 @@ internal sealed class Probes(TimeProvider time, Action changed)
         {
             using var timeout = new CancellationTokenSource(Timeout, time);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+            var asked = time.GetTimestamp();
             Answer answer;
             try
             {
@@ -124,10 +143,12 @@ internal sealed class Probes(TimeProvider time, Action changed)
                 answer = Answer.Silent;
             }
             var known = Answers.TryGetValue((target.Host, target.Name), out var before);
-            if (known ? answer == before : answer == Answer.Silent)
-                continue;
-            Answers[(target.Host, target.Name)] = answer;
-            changed();
+            if (known ? answer != before : answer != Answer.Silent)
+            {
+                Answers[(target.Host, target.Name)] = answer;
+                changed();
+            }
+            _askedAt[target] = asked;
         }
     }
 
