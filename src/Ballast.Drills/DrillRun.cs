@@ -22,6 +22,9 @@ public sealed class DrillRun(ISite site, DrillPlan plan, IDrillProgress progress
     private readonly string _namespace = $"ballast-drill-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
     private readonly string _owner = site.Hosts[0].Host.Name;
 
+    /// <summary>Tells the cluster's Prometheus, if it has one, that a scenario has added or removed a component.</summary>
+    public required Func<ISteps, CancellationToken, Task> UpdateMonitoringAsync { get; init; }
+
     /// <param name="cancel">Ends the drill once the current fault is repaired.</param>
     /// <exception cref="ClusterException">The cluster is not healthy, or someone else is changing it.</exception>
     public async Task<DrillReport> RunAsync(CancellationToken cancel)
@@ -34,7 +37,7 @@ public sealed class DrillRun(ISite site, DrillPlan plan, IDrillProgress progress
         using var api = ClientFactory.Create(layout.Kubeconfig, Sandbox.UserAgent);
         using var etcd = await site.ConnectEtcdAsync(cancel);
         using var application = ApplicationOn(api, layout);
-        var target = new Target(site, layout, api, etcd, application, time);
+        var target = new Target(site, layout, api, etcd, application, time) { UpdateMonitoringAsync = UpdateMonitoringAsync };
         var report = new DrillReport(layout.Name, BallastVersion.Text, started, plan.Seed, [])
         {
             Hosts = string.Join(", ", layout.Hosts.CountBy(h => h.Role).Select(role => $"{role.Value} × {role.Key}")),

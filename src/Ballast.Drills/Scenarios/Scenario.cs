@@ -36,6 +36,7 @@ public abstract class Scenario
         new EtcdFull(),
         new BackupRestored(),
         new CertificatesExpiring(),
+        new BackupDamaged(),
         new WorkerLost(),
         new ZoneLost(),
         new ClockJump(),

@@ -1,3 +1,4 @@
+using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Sites;
 using Ballast.Admin.Status;
@@ -22,6 +23,9 @@ internal sealed record Target(ISite Site, ClusterStatus Layout, ApiClient Api, E
 
     /// <summary>The scheduler and the controller manager listen there once they are ready to take over.</summary>
     private static readonly int[] CandidatePorts = [10257, 10259];
+
+    /// <inheritdoc cref="DrillRun.UpdateMonitoringAsync"/>
+    public required Func<ISteps, CancellationToken, Task> UpdateMonitoringAsync { get; init; }
 
     public IReadOnlyList<string> ControlPlanes => Named("control-plane");
 

@@ -41,15 +41,20 @@ public sealed class AlertProof(PrometheusApi prometheus, TimeProvider time)
         }
     }
 
-    /// <summary>An alert that was already firing before the fault proves nothing. Null if none of its drills was run.</summary>
+    /// <summary>
+    /// An alert that was already firing before the fault proves nothing. Neither does one that is over within <see cref="Lag"/>: it may
+    /// come from a scrape during the scenario before. Null if none of its drills was run.
+    /// </summary>
     internal static AlertVerdict? Judge(Rule alert, IEnumerable<Drill> drills, IEnumerable<Episode> episodes) =>
         (
             from drill in drills
             where alert.Drills().Contains(drill.Scenario)
-            let started = drill.Started.ToUnixTimeSeconds()
+            let started = drill.Started.ToUnixTimeMilliseconds() / 1000.0
             let fault = started + drill.FaultAt
             let repair = started + drill.RepairedAt ?? drill.Finished.ToUnixTimeSeconds()
-            let episode = episodes.Where(e => e.From >= fault && e.From <= repair + Lag).MinBy(e => e.From)
+            let episode = episodes
+                .Where(e => e.From >= fault && e.From <= repair + Lag && (e.Until is null || e.Until > fault + Lag))
+                .MinBy(e => e.From)
             select new AlertVerdict(alert.Alert!, drill.Scenario, (int?)(episode?.From - fault), (int?)(episode?.Until - repair))
         ).MaxBy(verdict => (verdict.Passed, verdict.FiredAfter is not null));
 

@@ -47,6 +47,8 @@ internal sealed class PrometheusDaemon(HostPaths paths)
         [
             DebianPackages.Find(Program)!,
             $"--config.file={Home}/{Etc}/{MonitoringFiles.Configuration}",
+            // A restart marks no series as stale. By default, the alerts of a removed target would go on for five minutes.
+            "--query.lookback-delta=1m",
             $"--storage.tsdb.path={Home}/{Data}",
             "--storage.tsdb.retention.size=1GB",
             $"--web.config.file={Home}/{Etc}/{WebConfig}",

@@ -265,6 +265,7 @@ groups:
         annotations:
           summary: "No backup of the last 25 hours has been proven."
           runbook_url: runbooks/backups.md
+          drills: backup-damaged
 
       - alert: BallastBackupNotProven
         expr: ballast_backup_last_verdict == 0 and ballast_backups > 0
@@ -273,6 +274,7 @@ groups:
         annotations:
           summary: "The newest backup failed its trial restore."
           runbook_url: runbooks/backups.md
+          drills: backup-damaged
 
       - alert: BallastDrillFailed
         expr: max by (cluster, scenario) (ballast_drill_success) == 0

@@ -44,13 +44,9 @@ internal sealed class SiteSelection
         : "";
 
     /// <summary>Updates the targets of <c>up --monitoring</c>, after a component was added or removed.</summary>
-    public Task UpdateMonitoringAsync(ParseResult result, CancellationToken cancel) =>
+    public Task UpdateMonitoringAsync(ParseResult result, ISteps steps, CancellationToken cancel) =>
         Machine(result) is null
-            ? new ClusterPrometheus(_cluster.Directory(result), TimeProvider.System).ApplyAsync(
-                enabled: null,
-                new ConsoleSteps(TimeProvider.System),
-                cancel
-            )
+            ? new ClusterPrometheus(_cluster.Directory(result), TimeProvider.System).ApplyAsync(enabled: null, steps, cancel)
             : Task.CompletedTask;
 
     private HostPaths? Machine(ParseResult result)

@@ -10,6 +10,8 @@ public sealed class AlertProofTests
     [InlineData(5, 5, 105, 110, 115, 120)]
     [InlineData(20, 10, 90, 95, 120, 125)]
     [InlineData(null, null, 95, 100, 105, 110)]
+    [InlineData(null, null, 100, 105)]
+    [InlineData(15, 10, 100, 115, 120, 125)]
     [InlineData(null, null, 140)]
     [InlineData(35, null, 135, 140, 145, 150)]
     public void An_alert_must_begin_during_the_fault_and_end(int? fired, int? ended, params int[] firing)

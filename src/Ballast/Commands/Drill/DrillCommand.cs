@@ -138,7 +138,10 @@ internal sealed class DrillCommand
         DrillReport report;
         using (var progress = new DrillProgress(table, folder))
             report = await ApiAnswers.OrSentenceAsync(() =>
-                new DrillRun(site, plan, progress, _steps, TimeProvider.System).RunAsync(cancel)
+                new DrillRun(site, plan, progress, _steps, TimeProvider.System)
+                {
+                    UpdateMonitoringAsync = (steps, token) => _site.UpdateMonitoringAsync(result, steps, token),
+                }.RunAsync(cancel)
             );
         var next = folder is null ? "For timelines, add --report DIR." : $"Timelines: {Path.Combine(folder, "report.html")}";
         await table.WriteLineAsync($"\n{report.Summary}. {next}");

@@ -45,7 +45,7 @@ internal static class SnapshotScheduleCommand
                             : "No backups were scheduled."
                     );
                     Output.WriteLines(site.Elsewhere("Run on every other control plane too: ballast etcd snapshot schedule --remove"));
-                    await scope.UpdateMonitoringAsync(result, cancel);
+                    await scope.UpdateMonitoringAsync(result, new ConsoleSteps(TimeProvider.System), cancel);
                 }
                 else if (result.GetValue(cron) is { } text)
                 {
@@ -77,7 +77,7 @@ internal static class SnapshotScheduleCommand
                 target.Credentials(result) ?? schedule.S3CredentialsFile,
                 cancel
             );
-            await scope.UpdateMonitoringAsync(result, cancel);
+            await scope.UpdateMonitoringAsync(result, new ConsoleSteps(TimeProvider.System), cancel);
             Console.WriteLine(
                 hosts.Count > 0
                     ? $"Backups are taken at \"{settings.Schedule}\" (UTC) into {settings.Target}; {settings.Keep} are kept. The first one "
