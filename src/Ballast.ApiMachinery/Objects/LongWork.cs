@@ -10,6 +10,9 @@ public static class LongWork
     // Takes under a millisecond, yet makes the cost of cancellation checks negligible.
     private const int StepsBetweenLooks = 1024;
 
+    // About a second. An ordinary pattern takes five to ten steps for each character of a text.
+    private const long MaxPatternSteps = 50_000_000;
+
     private static readonly AsyncLocal<Scope?> Current = new();
 
     [ThreadStatic]
@@ -28,11 +31,31 @@ public static class LongWork
             Current.Value?.Cancel.ThrowIfCancellationRequested();
     }
 
-    // Anything that a request starts and that outlives it (a connection, a timer) still has its scope, which then cancels nothing.
+    /// <summary>
+    /// Charges the compiling or matching of a regular expression. The request has one budget for all of them, because CEL's costs go by the
+    /// length of a pattern, which says little about the work, and a schema's <c>pattern</c> has no cost at all.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The work was cancelled.</exception>
+    /// <exception cref="StatusException">RequestEntityTooLarge: the budget is used up.</exception>
+    public static void SpendOnPatterns(int steps) => Current.Value?.SpendOnPatterns(steps);
+
+    // Anything that a request starts and that outlives it (a connection, a timer) still has its scope, which then limits nothing.
     private sealed class Scope(CancellationToken cancel) : IDisposable
     {
+        private long _patternStepsLeft = MaxPatternSteps;
+
         public CancellationToken Cancel { get; private set; } = cancel;
 
-        public void Dispose() => Cancel = CancellationToken.None;
+        public void SpendOnPatterns(int steps)
+        {
+            Cancel.ThrowIfCancellationRequested();
+            if (Interlocked.Add(ref _patternStepsLeft, -steps) < 0)
+                throw StatusException.RequestEntityTooLarge(
+                    $"Request entity too large: its regular expressions take more than {MaxPatternSteps} steps; "
+                        + "use fewer or simpler patterns, or shorter strings"
+                );
+        }
+
+        public void Dispose() => (Cancel, _patternStepsLeft) = (CancellationToken.None, long.MaxValue);
     }
 }

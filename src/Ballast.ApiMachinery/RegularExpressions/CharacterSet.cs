@@ -4,14 +4,19 @@ using System.Text;
 
 namespace Ballast.ApiMachinery.RegularExpressions;
 
-/// <summary>A set of code points. Prints as the part of a .NET regular expression that matches one of them, in UTF-16.</summary>
+/// <summary>A set of code points.</summary>
 internal sealed class CharacterSet
 {
     private const int Last = 0x10ffff;
-    private const int LastInOneUnit = 0xffff;
+    private const int LastWithCase = 0x1ffff;
 
-    private static readonly ConcurrentDictionary<string, CharacterSet?> Categories = new();
+    private static readonly HashSet<string> CategoryNames =
+    [
+        .. Enum.GetValues<UnicodeCategory>().Select(Abbreviation).Where(name => name != "--").SelectMany(name => new[] { name, name[..1] }),
+    ];
+    private static readonly ConcurrentDictionary<string, CharacterSet> Categories = new();
     private static readonly Lazy<Dictionary<string, CharacterSet>> Scripts = new(ReadScripts);
+    private static readonly Lazy<(int[] Letters, CharacterSet[] Cases)> Letters = new(FindLetters);
 
     /// <summary>Sorted and disjoint.</summary>
     private readonly List<(int First, int Last)> _ranges;
@@ -26,14 +31,16 @@ internal sealed class CharacterSet
                 _ranges.Add(range);
     }
 
-    public static CharacterSet Empty { get; } = new([]);
-
     /// <summary>Excludes surrogates.</summary>
     public static CharacterSet All { get; } = new([(0, 0xd7ff), (0xe000, Last)]);
 
+    public static CharacterSet AllButNewline { get; } = All.Except(Of('\n', '\n'));
+
+    public int RangeCount => _ranges.Count;
+
     public static CharacterSet Of(int first, int last) => new([(first, last)]);
 
-    public CharacterSet Union(CharacterSet other) => new(_ranges.Concat(other._ranges));
+    public static CharacterSet Union(IEnumerable<CharacterSet> sets) => new(sets.SelectMany(set => set._ranges));
 
     public CharacterSet Except(CharacterSet other)
     {
@@ -90,64 +97,46 @@ internal sealed class CharacterSet
     /// <summary><c>L</c>, <c>Lu</c>, <c>Greek</c>, <c>Any</c>: a general category or a script; null if there is none.</summary>
     public static CharacterSet? Category(string name) =>
         name == "Any" ? All
-        : name is [>= 'A' and <= 'Z'] or [>= 'A' and <= 'Z', >= 'a' and <= 'z'] && Categories.GetOrAdd(name, FindCategory) is { } found
-            ? found
+        : CategoryNames.Contains(name) ? Categories.GetOrAdd(name, FindCategory)
         : Scripts.Value.GetValueOrDefault(name);
 
-    public override string ToString()
+    public bool Contains(int character)
     {
-        var units = _ranges.Where(r => r.First <= LastInOneUnit).Select(r => (r.First, Math.Min(r.Last, LastInOneUnit))).ToList();
-        var alternatives = new List<string>();
-        if (units.Count > 0)
-            alternatives.Add(Class(units));
-        // One alternative for each first unit, not for each range: the automaton has a copy of all for each repetition.
-        alternatives.AddRange(
-            _ranges
-                .Where(r => r.Last > LastInOneUnit)
-                .SelectMany(r => Pairs(Math.Max(r.First, LastInOneUnit + 1) - 0x10000, r.Last - 0x10000))
-                .GroupBy(pair => pair.High, (high, pairs) => Class([high]) + Class([.. pairs.Select(pair => pair.Low)]))
-        );
-        return alternatives.Count switch
+        for (var (low, high) = (0, _ranges.Count - 1); low <= high; )
         {
-            // Matches nothing.
-            0 => @"[^\0-\uffff]",
-            1 => alternatives[0],
-            _ => $"(?:{string.Join('|', alternatives)})",
-        };
+            var middle = (low + high) / 2;
+            var (first, last) = _ranges[middle];
+            if (character < first)
+                high = middle - 1;
+            else if (character > last)
+                low = middle + 1;
+            else
+                return true;
+        }
+        return false;
     }
 
-    /// <summary>Characters beyond U+FFFF are two units: ten bits each.</summary>
-    private static List<((int, int) High, (int, int) Low)> Pairs(int first, int last)
+    /// <summary>For each letter in the set, all its cases: <c>k</c>, <c>K</c> and the Kelvin sign.</summary>
+    public IEnumerable<CharacterSet> Cases()
     {
-        var (high, low) = (first >> 10, first & 0x3ff);
-        var (lastHigh, lastLow) = (last >> 10, last & 0x3ff);
-        if (high == lastHigh)
-            return [Pair(high, high, low, lastLow)];
-        var pairs = new List<((int, int) High, (int, int) Low)>();
-        if (low > 0)
-            pairs.Add(Pair(high, high++, low, 0x3ff));
-        if (lastLow < 0x3ff)
-            pairs.Add(Pair(lastHigh, lastHigh--, 0, lastLow));
-        if (high <= lastHigh)
-            pairs.Add(Pair(high, lastHigh, 0, 0x3ff));
-        return pairs;
+        var (letters, cases) = Letters.Value;
+        foreach (var (first, last) in _ranges)
+        {
+            var found = Array.BinarySearch(letters, first);
+            for (var i = found < 0 ? ~found : found; i < letters.Length && letters[i] <= last; i++)
+                yield return cases[i];
+        }
     }
 
-    private static ((int, int) High, (int, int) Low) Pair(int high, int lastHigh, int low, int lastLow) =>
-        ((0xd800 + high, 0xd800 + lastHigh), (0xdc00 + low, 0xdc00 + lastLow));
-
-    private static string Class(List<(int First, int Last)> ranges)
+    private static (int[], CharacterSet[]) FindLetters()
     {
-        if (ranges is [var (only, same)] && only == same)
-            return Unit(only);
-        var text = new StringBuilder("[");
-        foreach (var (first, last) in ranges)
-            text.Append(Unit(first)).Append(first == last ? "" : "-" + Unit(last));
-        return text.Append(']').ToString();
-    }
+        var others = Enumerable.Range(0, LastWithCase + 1).Where(code => Rune.IsValid(code) && Fold(code) != code).ToLookup(Fold);
+        int[] letters = [.. others.SelectMany(cases => cases.Append(cases.Key)).Order()];
+        return (letters, [.. letters.Select(Fold).Select(lower => new CharacterSet(others[lower].Append(lower).Select(c => (c, c))))]);
 
-    private static string Unit(int unit) =>
-        char.IsAsciiLetterOrDigit((char)unit) ? ((char)unit).ToString() : string.Create(CultureInfo.InvariantCulture, $@"\u{unit:x4}");
+        // .NET leaves the long s alone.
+        static int Fold(int code) => code == 'ſ' ? 's' : Rune.ToLowerInvariant(Rune.ToUpperInvariant(new(code))).Value;
+    }
 
     /// <summary>Pairs of the first and the last of each range.</summary>
     private static CharacterSet Range(string ends) => new(ends.Chunk(2).Select(r => ((int)r[0], (int)r[1])));
@@ -165,7 +154,7 @@ internal sealed class CharacterSet
         static (int, int) Ends(string[] hex) => (Convert.ToInt32(hex[0], 16), Convert.ToInt32(hex[^1], 16));
     }
 
-    private static CharacterSet? FindCategory(string name)
+    private static CharacterSet FindCategory(string name)
     {
         var ranges = new List<(int, int)>();
         for (var code = 0; code <= Last; code++)
@@ -174,7 +163,7 @@ internal sealed class CharacterSet
                 && Abbreviation(CharUnicodeInfo.GetUnicodeCategory(code)).StartsWith(name, StringComparison.Ordinal)
             )
                 ranges.Add((code, code));
-        return ranges.Count == 0 ? null : new(ranges);
+        return new(ranges);
     }
 
     private static string Abbreviation(UnicodeCategory category) =>

@@ -1,60 +1,44 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using System.Text.RegularExpressions;
 using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.ApiMachinery.RegularExpressions;
 
-/// <summary>Compiled regular expressions. Matching is linear in the input for any pattern.</summary>
+/// <summary>Compiles regular expressions, and keeps about 16 MB of them.</summary>
 public static class Patterns
 {
-    private const int MaxKept = 256;
+    private const int MaxKeptCost = 4_000_000;
+    private const int CostOfException = 10_000;
 
-    // An automaton grows with the text that .NET compiles. One Unicode class is thousands of characters there, and takes megabytes.
-    private const int MaxKeptCharacters = 256 * 1024;
+    private static readonly ConcurrentDictionary<string, Pattern> Kept = new();
+    private static int _keptCost;
 
-    private static readonly ConcurrentDictionary<string, (Regex? Regex, string Problem)> Kept = new();
-    private static int _keptCharacters;
-
-    // Re2 limits the work for each character. .NET counts a hundred nodes for one "\pL", and "^\pL{0,1000}$" must fit.
-    static Patterns() => AppContext.SetData("REGEX_NONBACKTRACKING_MAX_AUTOMATA_SIZE", 1_000_000);
-
-    /// <param name="pattern">In RE2's syntax.</param>
-    /// <param name="regex">Matches as RE2 does.</param>
+    /// <param name="text">In RE2's syntax.</param>
+    /// <param name="pattern">Null if the text is invalid.</param>
     /// <param name="problem">In upstream's wording.</param>
     /// <exception cref="OperationCanceledException">The pattern is new, and the request has ended.</exception>
-    public static bool TryGet(string pattern, [NotNullWhen(true)] out Regex? regex, out string problem)
+    /// <exception cref="StatusException">The pattern is new, and the request has used up its budget for patterns.</exception>
+    public static bool TryGet(string text, [NotNullWhen(true)] out Pattern? pattern, out string problem)
     {
-        if (!Kept.TryGetValue(pattern, out var found))
-        {
-            LongWork.Cancel.ThrowIfCancellationRequested();
-            found = Compile(pattern);
-            var length = found.Regex?.ToString().Length ?? pattern.Length;
-            if (Interlocked.Add(ref _keptCharacters, length) > MaxKeptCharacters || Kept.Count >= MaxKept)
-            {
-                Kept.Clear();
-                _keptCharacters = length;
-            }
-            Kept[pattern] = found;
-        }
-        (regex, problem) = found;
-        return regex is not null;
-    }
-
-    private static (Regex?, string) Compile(string pattern)
-    {
+        problem = "";
+        if (Kept.TryGetValue(text, out pattern))
+            return true;
         try
         {
-            return (new Regex(Re2.Translate(pattern), RegexOptions.CultureInvariant | RegexOptions.NonBacktracking), "");
+            pattern = Re2.Compile(text);
         }
         catch (FormatException wrong)
         {
-            return (null, $"error parsing regexp: {wrong.Message}");
+            LongWork.SpendOnPatterns(CostOfException);
+            problem = $"error parsing regexp: {wrong.Message}";
+            return false;
         }
-        // The pattern is valid, but its automaton would be too large.
-        catch (NotSupportedException)
+        if (Interlocked.Add(ref _keptCost, pattern.Cost) > MaxKeptCost)
         {
-            return (null, "error parsing regexp: expression too large");
+            Kept.Clear();
+            _keptCost = pattern.Cost;
         }
+        Kept[text] = pattern;
+        return true;
     }
 }

@@ -1,24 +1,29 @@
 using System.Globalization;
 using System.Text;
+using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.ApiMachinery.RegularExpressions;
 
-/// <summary>
-/// Reads a regular expression as RE2 does, and writes it for .NET. What differs: <c>$</c> is the end of the text, <c>\d</c>, <c>\w</c> and
-/// <c>\s</c> are ASCII, and <c>.</c> is a whole character, even if that is two in UTF-16.
-/// </summary>
+/// <summary>Compiles a regular expression in RE2's syntax. Groups capture nothing, because no caller asks for them.</summary>
 internal sealed class Re2
 {
     private const int MaxLength = 10_000;
-    private const int MaxTranslatedLength = 1_000_000;
     private const int MaxDepth = 250;
     private const int MaxRepeat = 1000;
+    private const int MaxCountLength = 24;
 
     // Atoms, with all repetitions written out. Each character of a text may take that many steps.
     private const int MaxSize = 10_000;
 
+    // What compiling costs, in the steps of a search.
+    private const int CostOfCharacter = 30;
+    private const int CostOfRange = 10;
+    private const int CostOfInstruction = 4;
+    private const int MaxCost = 1_000_000;
+
     private readonly string _pattern;
-    private readonly StringBuilder _result = new();
+    private readonly List<Instruction> _program = [];
+    private int _cost;
     private int _size;
     private int _at;
     private int _depth;
@@ -41,13 +46,14 @@ internal sealed class Re2
     private bool AtEnd => _at >= _pattern.Length;
 
     /// <exception cref="FormatException">The pattern is invalid, in upstream's wording.</exception>
-    public static string Translate(string pattern)
+    public static Pattern Compile(string pattern)
     {
         if (pattern.Length > MaxLength)
             throw new FormatException("expression too large");
         var reader = new Re2(pattern);
+        reader.Charge(CostOfCharacter * (pattern.Length + 1));
         reader.ReadAlternatives();
-        return reader.AtEnd ? reader._result.ToString() : throw new FormatException($"unexpected ): `{pattern}`");
+        return reader.AtEnd ? new([.. reader._program], reader._cost) : throw new FormatException($"unexpected ): `{pattern}`");
     }
 
     /// <summary>Returns how often the innermost part is repeated at most: nested repetitions multiply.</summary>
@@ -55,29 +61,37 @@ internal sealed class Re2
     {
         if (++_depth > MaxDepth)
             throw new FormatException("expression nests too deeply");
-        var repeats = 1;
+        var (repeats, start, exits) = (1, _program.Count, new List<int>());
         while (!AtEnd && Current != ')')
         {
-            if (Current == '|')
+            if (Current != '|')
             {
-                _result.Append('|');
-                _at++;
+                repeats = Math.Max(repeats, ReadRepeated());
                 continue;
             }
-            repeats = Math.Max(repeats, ReadRepeated());
-            if (_result.Length > MaxTranslatedLength)
-                throw new FormatException("expression too large");
+            _at++;
+            Charge(_program.Count - start);
+            _program.Insert(start, new(Operation.ForkNext, _program.Count - start + 2));
+            exits.Add(_program.Count);
+            _program.Add(new(Operation.Jump));
+            start = _program.Count;
         }
+        foreach (var exit in exits)
+            _program[exit] = new(Operation.Jump, _program.Count - exit);
         _depth--;
         return repeats;
     }
 
     private int ReadRepeated()
     {
-        var (start, sizeBefore) = (_result.Length, _size++);
+        var (start, sizeBefore, isGroup) = (_program.Count, _size++, Current == '(');
         if (IsRepetition(_at, out _, out _, out var misplaced))
             throw new FormatException($"missing argument to repetition operator: `{_pattern[_at..misplaced]}`");
-        var repeats = ReadAtom(out var isEmpty);
+        var repeats = 1;
+        if (isGroup)
+            repeats = ReadGroup();
+        else
+            ReadAtom();
         var operatorStart = _at;
         if (!IsRepetition(_at, out var min, out var max, out var end))
             return repeats;
@@ -96,12 +110,28 @@ internal sealed class Re2
         }
         if (IsRepetition(_at, out _, out _, out var next))
             throw new FormatException($"invalid nested repetition operator: `{_pattern[operatorStart..next]}`");
-        // Repeating what matches nothing is allowed, and changes nothing.
-        if (isEmpty)
-            return repeats;
-        _result.Insert(start, "(?:").Append(')');
-        _result.Append(CultureInfo.InvariantCulture, $"{{{min},{max}}}").Append(isLazy ? "?" : "");
+        // "\Qab\E*" repeats only the last character.
+        Repeat(isGroup ? start : Math.Max(start, _program.Count - 1), min, max, isLazy);
         return repeats * Math.Max(1, times);
+    }
+
+    /// <summary>Repeats the instructions from <paramref name="start"/> on: <c>x{1,3}</c> is <c>x(x(x)?)?</c>.</summary>
+    private void Repeat(int start, int min, int? max, bool isLazy)
+    {
+        var (length, copies) = (_program.Count - start, max ?? Math.Max(1, min));
+        Charge(CostOfInstruction * (length + 1L) * (copies + 1));
+        var (enter, again) = isLazy ? (Operation.ForkJump, Operation.ForkNext) : (Operation.ForkNext, Operation.ForkJump);
+        var end = start + (copies * length) + (copies - min) + (max is null ? 1 : 0);
+        var body = _program[start..];
+        _program.RemoveRange(start, length);
+        for (var i = 0; i < copies; i++)
+        {
+            if (i >= min)
+                _program.Add(new(enter, end - _program.Count));
+            _program.AddRange(body);
+        }
+        if (max is null)
+            _program.Add(new(again, -length));
     }
 
     private bool IsRepetition(int at, out int min, out int? max, out int end)
@@ -119,7 +149,7 @@ internal sealed class Re2
                 return true;
             case '{':
                 // "{,2}" and "{x" are ordinary text.
-                var close = _pattern.IndexOf('}', at);
+                var close = _pattern.IndexOf('}', at, Math.Min(MaxCountLength, _pattern.Length - at));
                 if (close < 0)
                     return false;
                 var parts = _pattern[(at + 1)..close].Split(',');
@@ -148,55 +178,42 @@ internal sealed class Re2
             && (text.Length > 6 || int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count));
     }
 
-    private int ReadAtom(out bool isEmpty)
+    private void ReadAtom()
     {
-        isEmpty = false;
-        switch (Current)
-        {
-            case '(':
-                return ReadGroup(out isEmpty);
-            case '[':
-                Write(ReadClass());
-                return 1;
-            case '.':
-                _at++;
-                Write(_flags.HasFlag(Flags.DotAll) ? CharacterSet.All : CharacterSet.All.Except(CharacterSet.Of('\n', '\n')));
-                return 1;
-            case '^':
-                _at++;
-                isEmpty = true;
-                _result.Append(_flags.HasFlag(Flags.Multiline) ? "(?m:^)" : @"\A");
-                return 1;
-            case '$':
-                _at++;
-                isEmpty = true;
-                _result.Append(_flags.HasFlag(Flags.Multiline) ? "(?m:$)" : @"\z");
-                return 1;
-            case '\\':
-                return ReadEscape(out isEmpty);
-            default:
-                WriteLiteral(ReadCharacter());
-                return 1;
-        }
+        var isMultiline = _flags.HasFlag(Flags.Multiline);
+        if (TryRead("^"))
+            _program.Add(new(isMultiline ? Operation.LineStart : Operation.TextStart));
+        else if (TryRead("$"))
+            _program.Add(new(isMultiline ? Operation.LineEnd : Operation.TextEnd));
+        else if (TryRead("."))
+            Write(_flags.HasFlag(Flags.DotAll) ? CharacterSet.All : CharacterSet.AllButNewline);
+        else if (Current == '[')
+            Write(ReadClass());
+        else if (Current == '\\')
+            ReadEscape();
+        else
+            WriteLiteral(ReadCharacter());
     }
 
-    private int ReadGroup(out bool isEmpty)
+    private bool TryRead(string text)
+    {
+        if (!_pattern.AsSpan(_at).StartsWith(text))
+            return false;
+        _at += text.Length;
+        return true;
+    }
+
+    private int ReadGroup()
     {
         var outer = _flags;
         var start = _at++;
-        isEmpty = false;
+        // "(?i)" holds to the end of the group around it.
         if (Current == '?' && !ReadGroupKind(start))
-        {
-            // "(?i)" holds to the end of the group around it.
-            isEmpty = true;
             return 1;
-        }
-        _result.Append("(?:");
         var repeats = ReadAlternatives();
         if (AtEnd)
             throw new FormatException($"missing closing ): `{_pattern}`");
         _at++;
-        _result.Append(')');
         _flags = outer;
         return repeats;
     }
@@ -244,28 +261,23 @@ internal sealed class Re2
 
     private void Set(Flags flag, bool isSet) => _flags = isSet ? _flags | flag : _flags & ~flag;
 
-    private int ReadEscape(out bool isEmpty)
+    private void ReadEscape()
     {
-        var next = _at + 1 < _pattern.Length ? _pattern[_at + 1] : '\0';
-        isEmpty = next is 'A' or 'z' or 'b' or 'B';
-        if (isEmpty)
-        {
-            _result.Append('\\').Append(next);
-            _at += 2;
-        }
-        else if (next == 'Q')
-        {
-            var end = _pattern.IndexOf(@"\E", _at + 2, StringComparison.Ordinal);
-            var stop = end < 0 ? _pattern.Length : end;
-            for (_at += 2; _at < stop; )
+        if (TryRead(@"\A"))
+            _program.Add(new(Operation.TextStart));
+        else if (TryRead(@"\z"))
+            _program.Add(new(Operation.TextEnd));
+        else if (TryRead(@"\b"))
+            _program.Add(new(Operation.WordBoundary));
+        else if (TryRead(@"\B"))
+            _program.Add(new(Operation.NoWordBoundary));
+        else if (TryRead(@"\Q"))
+            while (!AtEnd && !TryRead(@"\E"))
                 WriteLiteral(ReadCharacter());
-            _at = end < 0 ? stop : end + 2;
-        }
         else if (TryReadNamedClass() is { } set)
             Write(set);
         else
             WriteLiteral(ReadEscapedCharacter());
-        return 1;
     }
 
     /// <summary><c>\d</c>, <c>\pL</c> and their like; null if there is none here.</summary>
@@ -277,7 +289,7 @@ internal sealed class Re2
         if (CharacterSet.Perl(char.ToLowerInvariant(letter)) is { } perl)
         {
             _at += 2;
-            return char.IsAsciiLetterUpper(letter) ? CharacterSet.All.Except(perl) : perl;
+            return Cased(perl, char.IsAsciiLetterUpper(letter));
         }
         if (letter is not ('p' or 'P'))
             return null;
@@ -296,7 +308,7 @@ internal sealed class Re2
         var isNegated = letter == 'P' ^ name.StartsWith('^');
         if (CharacterSet.Category(name.TrimStart('^')) is not { } category)
             throw new FormatException($"invalid character class range: `{_pattern[start.._at]}`");
-        return isNegated ? CharacterSet.All.Except(category) : category;
+        return Cased(category, isNegated);
     }
 
     private CharacterSet ReadClass()
@@ -305,14 +317,15 @@ internal sealed class Re2
         var isNegated = Current == '^';
         if (isNegated)
             _at++;
-        var set = CharacterSet.Empty;
-        for (var isFirst = true; Current != ']' || isFirst; isFirst = false)
+        var parts = new List<CharacterSet>();
+        while (Current != ']' || parts.Count == 0)
         {
             if (AtEnd)
                 throw new FormatException($"missing closing ]: `{_pattern[start..]}`");
-            set = set.Union(TryReadPosixClass() ?? TryReadNamedClass() ?? ReadRange());
+            parts.Add(TryReadPosixClass() ?? TryReadNamedClass() ?? Cased(ReadRange()));
         }
         _at++;
+        var set = CharacterSet.Union(parts);
         return isNegated ? CharacterSet.All.Except(set) : set;
     }
 
@@ -327,7 +340,7 @@ internal sealed class Re2
         if (CharacterSet.Posix(name.TrimStart('^')) is not { } set)
             throw new FormatException($"invalid character class range: `{_pattern[_at..(end + 2)]}`");
         _at = end + 2;
-        return name.StartsWith('^') ? CharacterSet.All.Except(set) : set;
+        return Cased(set, name.StartsWith('^'));
     }
 
     private CharacterSet ReadRange()
@@ -387,7 +400,28 @@ internal sealed class Re2
         throw new FormatException($"invalid escape sequence: `{_pattern[start.._at]}`");
     }
 
-    private void WriteLiteral(int character) => Write(CharacterSet.Of(character, character));
+    private void WriteLiteral(int character) => Write(Cased(CharacterSet.Of(character, character)));
 
-    private void Write(CharacterSet set) => _result.Append(_flags.HasFlag(Flags.IgnoreCase) ? $"(?i:{set})" : set.ToString());
+    private void Write(CharacterSet set) => _program.Add(new(Operation.Read, Characters: set));
+
+    /// <summary>Other cases are added before negation: <c>(?i)[^a]</c> does not match <c>A</c>.</summary>
+    private CharacterSet Cased(CharacterSet set, bool isNegated = false)
+    {
+        Charge(CostOfRange * set.RangeCount);
+        if (_flags.HasFlag(Flags.IgnoreCase))
+        {
+            CharacterSet[] cases = [.. set.Cases()];
+            Charge(CostOfRange * 2 * cases.Length);
+            set = CharacterSet.Union(cases.Append(set));
+        }
+        return isNegated ? CharacterSet.All.Except(set) : set;
+    }
+
+    private void Charge(long steps)
+    {
+        if (_cost + steps > MaxCost)
+            throw new FormatException("expression too large");
+        _cost += (int)steps;
+        LongWork.SpendOnPatterns((int)steps);
+    }
 }

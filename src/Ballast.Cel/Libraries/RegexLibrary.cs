@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Ballast.ApiMachinery.RegularExpressions;
 using Ballast.Cel.Costs;
 using static Ballast.Cel.Libraries.Signatures;
@@ -21,7 +20,7 @@ internal static class RegexLibrary
                     S,
                     S,
                     S,
-                    (s, p) => With(p, r => CelValue.Of(r.Match(s.AsString).Value)),
+                    (s, p) => With(p, r => CelValue.Of(r.Matches(s.AsString).FirstOrDefault(""))),
                     CallCost.Match
                 ),
                 Member("findAll", "string_find_all_string", S, S, CelType.List(S), (s, p) => FindAll(s, p, -1), CallCost.Match),
@@ -36,14 +35,15 @@ internal static class RegexLibrary
             ],
         };
 
-    private static CelValue FindAll(CelValue text, CelValue pattern, long limit) => With(pattern, regex =>
-        {
-            var found = new List<CelValue>();
-            for (var match = regex.Match(text.AsString); match.Success && found.Count != limit; match = match.NextMatch())
-                found.Add(CelValue.Of(match.Value));
-            return CelValue.Of(CelList.Of(found));
-        });
+    private static CelValue FindAll(CelValue text, CelValue pattern, long limit) =>
+        With(pattern, regex =>
+            CelValue.Of(
+                CelList.Of([
+                    .. regex.Matches(text.AsString).Take(limit < 0 ? int.MaxValue : int.CreateSaturating(limit)).Select(CelValue.Of),
+                ])
+            )
+        );
 
-    private static CelValue With(CelValue pattern, Func<Regex, CelValue> use) =>
+    private static CelValue With(CelValue pattern, Func<Pattern, CelValue> use) =>
         Patterns.TryGet(pattern.AsString, out var regex, out var problem) ? use(regex) : CelValue.Error($"Illegal regex: {problem}");
 }
