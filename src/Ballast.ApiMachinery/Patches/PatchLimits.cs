@@ -15,7 +15,7 @@ internal sealed class PatchLimits
     private const long MaxSteps = 200_000_000;
 
     // Each value takes far more memory than its JSON text.
-    private const int MaxCopiedValues = 100_000;
+    private const int MaxCopiedValues = ValueCount.MaxObjectsInLists;
 
     private long _copied;
     private long _copiedValues;

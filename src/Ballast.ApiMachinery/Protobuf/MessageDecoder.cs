@@ -4,10 +4,11 @@ using Ballast.ApiMachinery.Objects;
 namespace Ballast.ApiMachinery.Protobuf;
 
 /// <summary>Turns protobuf into a document. Go writes the zero of every field that is not a pointer; those are left out.</summary>
-internal static class MessageDecoder
+/// <param name="count">Null for stored objects, which must be readable whatever their size.</param>
+internal sealed class MessageDecoder(ValueCount? count)
 {
     /// <exception cref="FormatException">The bytes are not a message of this type.</exception>
-    public static JsonObject Decode(ReadOnlySpan<byte> bytes, MessageType type, JsonObject into, int depth = 0)
+    public JsonObject Decode(ReadOnlySpan<byte> bytes, MessageType type, JsonObject into, int depth = 0)
     {
         if (depth > JsonText.MaxDepth)
             throw new FormatException("protobuf: nested too deeply");
@@ -25,12 +26,12 @@ internal static class MessageDecoder
             else if (field.Name.Length == 0)
                 Decode(reader.ReadBytes(), field.Message, into, depth);
             else if (ReadValue(ref reader, field, depth) is var value && !TypedForm.IsEmpty(value, field))
-                into[field.Name] = value;
+                into[field.Name] = Counted(value);
         }
         return into;
     }
 
-    private static void ReadEntry(ReadOnlySpan<byte> bytes, MessageField field, JsonObject map, int depth)
+    private void ReadEntry(ReadOnlySpan<byte> bytes, MessageField field, JsonObject map, int depth)
     {
         var key = "";
         JsonNode? value = null;
@@ -44,21 +45,21 @@ internal static class MessageDecoder
             else
                 reader.Skip();
         }
-        map[key] = value;
+        map[key] = Counted(value);
     }
 
-    private static void ReadItem(ref WireReader reader, MessageField field, JsonArray list, int depth)
+    private void ReadItem(ref WireReader reader, MessageField field, JsonArray list, int depth)
     {
         if (field.Type is not (FieldType.Int32 or FieldType.Int64 or FieldType.Bool) || reader.WireType != 2)
         {
-            list.Add(ReadValue(ref reader, field, depth));
+            list.Add(Counted(ReadValue(ref reader, field, depth), isItem: true));
             return;
         }
         for (var packed = new WireReader(reader.ReadBytes()); !packed.IsAtEnd; )
-            list.Add(ReadValue(ref packed, field, depth));
+            list.Add(Counted(ReadValue(ref packed, field, depth)));
     }
 
-    private static JsonNode? ReadValue(ref WireReader reader, MessageField field, int depth) =>
+    private JsonNode? ReadValue(ref WireReader reader, MessageField field, int depth) =>
         field.Type switch
         {
             FieldType.String => reader.ReadText(),
@@ -71,12 +72,24 @@ internal static class MessageDecoder
             FieldType.MicroTime => ReadTime(reader.ReadBytes(), KubernetesTime.FormatMicro),
             FieldType.Quantity => WireReader.TextAt(reader.ReadBytes(), 1) is { Length: > 0 } amount ? amount : "0",
             FieldType.IntOrString => ReadIntOrString(reader.ReadBytes()),
-            FieldType.Json => WireReader.BytesAt(reader.ReadBytes(), 1) is { IsEmpty: false } json ? JsonText.Parse(json) : null,
+            FieldType.Json => WireReader.BytesAt(reader.ReadBytes(), 1) is { IsEmpty: false } json ? ReadJson(json) : null,
             _ when field.Message.IsOneOf => ReadOneOf(reader.ReadBytes(), field.Message, depth),
             _ => Decode(reader.ReadBytes(), field.Message, [], depth + 1),
         };
 
-    private static JsonNode? ReadOneOf(ReadOnlySpan<byte> bytes, MessageType type, int depth)
+    private JsonNode? Counted(JsonNode? value, bool isItem = false)
+    {
+        count?.AddOne(isItem && value is JsonObject);
+        return value;
+    }
+
+    private JsonNode? ReadJson(ReadOnlySpan<byte> json)
+    {
+        count?.AddJson(json);
+        return JsonText.Parse(json);
+    }
+
+    private JsonNode? ReadOneOf(ReadOnlySpan<byte> bytes, MessageType type, int depth)
     {
         var values = Decode(bytes, type, [], depth).TakeAll().Select(f => f.Value).ToArray();
         return values.OfType<JsonObject>().FirstOrDefault()

@@ -18,10 +18,12 @@ public static class ProtobufObject
 
     /// <summary>The document without its empty fields; <see cref="TypedForm"/> adds those that upstream's JSON shows.</summary>
     /// <exception cref="FormatException">Not in this form, or not of a built-in kind.</exception>
-    public static JsonObject Decode(ReadOnlySpan<byte> bytes) => Decode(bytes, static (apiVersion, _) => apiVersion);
+    /// <exception cref="StatusException">More values than <paramref name="count"/> allows.</exception>
+    public static JsonObject Decode(ReadOnlySpan<byte> bytes, ValueCount? count = null) =>
+        Decode(bytes, static (apiVersion, _) => apiVersion, count);
 
     /// <summary>Decodes it as the version that <paramref name="readAs"/> gives for its apiVersion and kind.</summary>
-    internal static JsonObject Decode(ReadOnlySpan<byte> bytes, Func<string, string, string> readAs)
+    internal static JsonObject Decode(ReadOnlySpan<byte> bytes, Func<string, string, string> readAs, ValueCount? count = null)
     {
         if (!bytes.StartsWith(Magic))
             throw new FormatException("provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]");
@@ -36,7 +38,11 @@ public static class ProtobufObject
                 : MessageType.Of(GroupVersion.Parse(apiVersion).WithKind(kind));
         return type is null
             ? throw new FormatException($"no kind \"{kind}\" is registered for version \"{apiVersion}\" in protobuf")
-            : MessageDecoder.Decode(WireReader.BytesAt(envelope, 2), type, new() { ["kind"] = kind, ["apiVersion"] = apiVersion });
+            : new MessageDecoder(count).Decode(
+                WireReader.BytesAt(envelope, 2),
+                type,
+                new() { ["kind"] = kind, ["apiVersion"] = apiVersion }
+            );
     }
 
     /// <summary>Encodes a JSON object as the kind that it names. Null if that kind is not built in.</summary>

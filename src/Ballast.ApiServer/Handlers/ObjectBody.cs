@@ -21,7 +21,7 @@ internal static class ObjectBody
         DecodedBody body;
         try
         {
-            body = RequestBody.Decode(bytes, format);
+            body = await RequestBody.DecodeAsync(request, bytes, format);
         }
         catch (FormatException failure)
         {

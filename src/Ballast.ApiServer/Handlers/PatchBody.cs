@@ -40,7 +40,7 @@ internal sealed record PatchBody(string Type, JsonNode? Body, IReadOnlyCollectio
         DecodedBody body;
         try
         {
-            body = RequestBody.Decode(bytes, type == MediaTypes.ApplyPatch ? BodyFormat.Yaml : BodyFormat.Json);
+            body = await RequestBody.DecodeAsync(request, bytes, type == MediaTypes.ApplyPatch ? BodyFormat.Yaml : BodyFormat.Json);
         }
         catch (FormatException failure)
         {

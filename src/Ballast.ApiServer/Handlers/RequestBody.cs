@@ -6,6 +6,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiMachinery.Yaml;
+using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Handlers;
 
@@ -25,6 +26,9 @@ public enum BodyFormat
 public static class RequestBody
 {
     public const int Limit = 3 * 1024 * 1024;
+
+    // JSON has at least about this many bytes for each value, unless it was made to do harm.
+    private const int BytesPerValue = 8;
 
     /// <summary>A large body is returned when the request has its turn.</summary>
     /// <exception cref="StatusException">RequestEntityTooLarge; TooManyRequests.</exception>
@@ -54,20 +58,35 @@ public static class RequestBody
         }
     }
 
-    /// <exception cref="FormatException">Not JSON, or not protobuf.</exception>
-    /// <exception cref="StatusException">Not YAML.</exception>
-    public static DecodedBody Decode(ReadOnlyMemory<byte> body, BodyFormat format)
+    /// <summary>Decodes an object or a patch. A short body that expands to a large document waits for its turn too.</summary>
+    /// <inheritdoc cref="Decode"/>
+    public static async ValueTask<DecodedBody> DecodeAsync(ApiRequest request, ReadOnlyMemory<byte> body, BodyFormat format)
     {
+        var count = new ValueCount();
+        var decoded = Decode(body, format, count);
+        if (request.Turn is { } turn)
+            await turn.TakeAsync(count.Values * BytesPerValue, request.Cancel);
+        return decoded;
+    }
+
+    /// <exception cref="FormatException">Not JSON, or not protobuf.</exception>
+    /// <exception cref="StatusException">Not YAML, or too many values.</exception>
+    public static DecodedBody Decode(ReadOnlyMemory<byte> body, BodyFormat format, ValueCount? count = null)
+    {
+        count ??= new();
         switch (format)
         {
             case BodyFormat.Yaml when TryReadAsJson(body.Span) is { } json:
+                CountIfLarge(body.Span, count);
                 return new(json, []);
             case BodyFormat.Yaml:
                 var yaml = YamlBody.Parse(Utf8(body.Span));
+                count.AddTree(yaml.Value);
                 return new(yaml.Value, yaml.Duplicates);
             case BodyFormat.Protobuf:
-                return new(ProtobufObject.Decode(body.Span), []);
+                return new(ProtobufObject.Decode(body.Span, count), []);
         }
+        CountIfLarge(body.Span, count);
         try
         {
             JsonText.CheckUnicode(body.Span);
@@ -78,6 +97,13 @@ public static class RequestBody
             // Bodies with a field twice are rare: only they are read a second time.
             return TryKeepTheLast(body.Span) ?? throw new FormatException(JsonSyntax.FirstError(body.Span) ?? failure.Message, failure);
         }
+    }
+
+    /// <summary>Short JSON cannot reach a limit, so most writes are spared a second pass.</summary>
+    private static void CountIfLarge(ReadOnlySpan<byte> json, ValueCount count)
+    {
+        if (json.Length >= LargeObjects.LargeFrom)
+            count.AddJson(json);
     }
 
     /// <summary>

@@ -1,4 +1,6 @@
 using System.Text;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ApiServer.Handlers;
 
@@ -16,5 +18,38 @@ public sealed class RequestBodyTests
         var (expected, read) = (YamlBody.Parse(text), RequestBody.Decode(Encoding.UTF8.GetBytes(text), BodyFormat.Yaml));
         Assert.Equal(expected.Value!.ToJsonString(), read.Document!.ToJsonString());
         Assert.Equal(expected.Duplicates, read.Duplicates);
+    }
+
+    [Theory]
+    [InlineData(BodyFormat.Json)]
+    [InlineData(BodyFormat.Yaml)]
+    [InlineData(BodyFormat.Protobuf)]
+    public void A_body_has_only_so_many_values(BodyFormat format)
+    {
+        Assert.NotNull(RequestBody.Decode(Pod(Times("{}", ValueCount.MaxObjectsInLists)), format).Document);
+        AssertTooMany("60000 objects in lists", Pod(Times("{}", ValueCount.MaxObjectsInLists + 1)), format);
+        AssertTooMany("250000 values", Pod($$"""{"args":[{{Times("\"\"", ValueCount.MaxValues)}}]}"""), format);
+
+        ReadOnlyMemory<byte> Pod(string containers)
+        {
+            var json = Encoding.UTF8.GetBytes($$$"""{"apiVersion":"v1","kind":"Pod","spec":{"containers":[{{{containers}}}]}}""");
+            return format == BodyFormat.Protobuf ? ProtobufObject.Encode(json)!.Value : json;
+        }
+    }
+
+    [Fact]
+    public void Aliases_count_as_what_they_stand_for() =>
+        AssertTooMany(
+            "60000 objects in lists",
+            Encoding.UTF8.GetBytes($"[&a [{Times("{}, null", 100)}], {Times("*a ", 300)}]"),
+            BodyFormat.Yaml
+        );
+
+    private static string Times(string item, int count) => string.Join(',', Enumerable.Repeat(item, count));
+
+    private static void AssertTooMany(string limit, ReadOnlyMemory<byte> body, BodyFormat format)
+    {
+        var refusal = Assert.Throws<StatusException>(() => RequestBody.Decode(body, format));
+        Assert.Equal((413, $"Request entity too large: limit is {limit}"), (refusal.Code, refusal.Message));
     }
 }
