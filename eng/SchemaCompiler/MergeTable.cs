@@ -1,8 +1,10 @@
+using System.Text.RegularExpressions;
+
 namespace Ballast.SchemaCompiler;
 
 /// <summary>
 /// Reads the merge table: a line with a type's name, below it an indented line per field (<c>.</c> for the type itself) with words
-/// <c>list=</c>, <c>keys=</c>, <c>map=</c>, <c>patch=</c>, <c>patch-key=</c>, <c>default=</c>.
+/// <c>list=</c>, <c>keys=</c>, <c>map=</c>, <c>patch=</c>, <c>patch-key=</c>, <c>default=</c>, <c>enum=</c>.
 /// </summary>
 internal sealed class MergeTable
 {
@@ -19,7 +21,7 @@ internal sealed class MergeTable
                 type = line.Trim();
                 continue;
             }
-            var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+            var words = Regex.Split(line.Trim(), " +(?=[a-z-]+=)");
             table._rows.Add((type, words[0]), words.Skip(1).Select(w => w.Split('=', 2)).ToDictionary(w => w[0], w => w[1]));
         }
         return table;

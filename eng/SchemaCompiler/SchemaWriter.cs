@@ -114,6 +114,8 @@ internal sealed class SchemaWriter(ModelSet models, XmlDocs docs, MergeTable mer
     {
         if (row.TryGetValue("default", out var value))
             schema["default"] = value;
+        if (row.TryGetValue("enum", out var values))
+            (schema["items"] ?? schema)["enum"] = new JsonArray([.. values.Split(',').Select(v => (JsonNode)v)]);
         if (row.TryGetValue("keys", out var keys))
             schema["x-kubernetes-list-map-keys"] = new JsonArray([.. keys.Split(',').Select(k => (JsonNode)k)]);
         if (row.TryGetValue("list", out var list))

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.RegularExpressions;
@@ -122,9 +121,9 @@ public static class SchemaValidator
         var length = text.EnumerateRunes().Count();
         if (rules.MaxLength is { } max && length > max)
             errors.Add(FieldError.TooLong(path, (int)max));
-        if (rules.MinLength is { } min && length < min)
+        else if (rules.MinLength is { } min && length < min)
             errors.Add(FieldError.Invalid(path, text, $"{path} in body should be at least {min} chars long"));
-        if (rules.Pattern is { } pattern && !(Patterns.TryGet(pattern, out var regex, out _) && regex.IsMatch(text)))
+        else if (rules.Pattern is { } pattern && !(Patterns.TryGet(pattern, out var regex, out _) && regex.IsMatch(text)))
             errors.Add(FieldError.Invalid(path, text, $"{path} in body should match '{pattern}'"));
     }
 
@@ -148,45 +147,58 @@ public static class SchemaValidator
 
     private static void CheckCombinations(JsonNode value, Before before, ValueRules rules, FieldPath path, FieldErrors errors)
     {
-        foreach (var part in rules.AllOf)
-            Check(value, before, part, path, errors);
-        if (rules.AnyOf.Count > 0 && !rules.AnyOf.Any(s => Fits(value, s)))
-            errors.Add(FieldError.Invalid(path, value, $"{path} in body must validate at least one schema (anyOf)"));
-        if (rules.OneOf.Count > 0 && rules.OneOf.Count(s => Fits(value, s)) is not 1 and var fitting)
-            errors.Add(
-                FieldError.Invalid(
-                    path,
-                    value,
-                    $"{path} in body must validate one and only one schema (oneOf). {(fitting == 0 ? "Found none valid" : $"Found {fitting} valid alternatives")}"
-                )
+        if (rules.AnyOf.Count > 0 && CountFitting(value, rules.AnyOf, path) is (0, var ofAny))
+            Refuse("must validate at least one schema (anyOf)", ofAny);
+        if (rules.OneOf.Count > 0 && CountFitting(value, rules.OneOf, path) is (not 1 and var fitting, var ofOne))
+            Refuse(
+                $"must validate one and only one schema (oneOf). Found {(fitting == 0 ? "none valid" : $"{fitting} valid alternatives")}",
+                ofOne
             );
-        if (rules.Not is { } not && Fits(value, not))
-            errors.Add(FieldError.Invalid(path, value, $"{path} in body must not validate the schema (not)"));
+        var failed = 0;
+        foreach (var part in rules.AllOf)
+        {
+            var known = errors.Count;
+            Check(value, before, part, path, errors);
+            failed += errors.Count > known ? 1 : 0;
+        }
+        if (failed > 0)
+            Refuse($"must validate all the schemas (allOf){(failed == rules.AllOf.Count ? ". None validated" : "")}", []);
+        if (rules.Not is { } not && CountFitting(value, [not], path).Count > 0)
+            Refuse("must not validate the schema (not)", []);
+
+        void Refuse(string what, IEnumerable<FieldError> causes)
+        {
+            foreach (var error in causes.Prepend(FieldError.Invalid(FieldPath.Of("<nil>"), "", $"\"{path}\" {what}")))
+                errors.Add(error);
+        }
     }
 
-    private static bool Fits(JsonNode value, Schema schema) =>
-        FieldErrors.Collect(errors => Check(value, Before.Nothing, schema, FieldPath.Root, errors)).Count == 0;
+    /// <summary>If no alternative fits, the errors are those of the first.</summary>
+    private static (int Count, IEnumerable<FieldError> Errors) CountFitting(
+        JsonNode value,
+        IEnumerable<Schema> alternatives,
+        FieldPath path
+    )
+    {
+        (int Count, IEnumerable<FieldError>? First) found = default;
+        foreach (var schema in alternatives)
+        {
+            var errors = FieldErrors.Collect(all => Check(value, Before.Nothing, schema, path, all));
+            found = (found.Count + (errors.Count == 0 ? 1 : 0), found.First ?? errors);
+        }
+        return (found.Count, found.Count == 0 ? found.First! : []);
+    }
 
     private static void CheckFormat(JsonNode value, Schema schema, FieldPath path, FieldErrors errors)
     {
-        if (value.GetValueKind() == JsonValueKind.String && !HasFormat(value.GetValue<string>(), schema.Format))
-            errors.Add(FieldError.Invalid(path, value, $"{path} in body must be of type {schema.Format}: {value.ToJsonString()}"));
+        if (value.GetValueKind() == JsonValueKind.String && StringFormats.Find(schema.Format)?.Invoke(value.ToString()) == false)
+            errors.Add(FieldError.TypeInvalid(path, value, $"{path} in body must be of type {schema.Format}: {FieldError.Quote(value)}"));
+        else if (
+            schema is { Type: "integer", Format: "int32" }
+            && !int.TryParse(value.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out _)
+        )
+            errors.Add(FieldError.Invalid(FieldPath.Of("<nil>"), "", $"Checked value must be of type integer with format int32 in {path}"));
     }
-
-    private static bool HasFormat(string text, string format) =>
-        format switch
-        {
-            "date-time" => Objects.KubernetesTime.TryParse(text, out _),
-            "date" => DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out _),
-            "byte" => System.Buffers.Text.Base64.IsValid(text),
-            "ipv4" => IPAddress.TryParse(text, out var v4) && v4.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork,
-            "ipv6" => IPAddress.TryParse(text, out var v6) && v6.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6,
-            "cidr" => IPNetwork.TryParse(text, out _),
-            "uuid" => Guid.TryParseExact(text, "D", out _),
-            "uri" => Uri.TryCreate(text, UriKind.Absolute, out _),
-            "email" => System.Net.Mail.MailAddress.TryCreate(text, out _),
-            _ => true,
-        };
 
     private static bool HasType(JsonNode value, Schema schema) =>
         schema.IntOrString
@@ -216,7 +228,7 @@ public static class SchemaValidator
             JsonValueKind.Array => "array",
             JsonValueKind.String => "string",
             JsonValueKind.True or JsonValueKind.False => "boolean",
-            _ => IsInteger(value) ? "integer" : "number",
+            _ => long.TryParse(value.ToString(), CultureInfo.InvariantCulture, out _) ? "integer" : "number",
         };
 
     private static string Text(decimal number) => number.ToString("0.#############", CultureInfo.InvariantCulture);

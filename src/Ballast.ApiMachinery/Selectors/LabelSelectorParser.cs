@@ -82,7 +82,7 @@ internal sealed class LabelSelectorParser
         if (token == Token.Close)
         {
             _ = TakeValue();
-            return [];
+            return [""];
         }
         if (token is not (Token.Identifier or Token.Comma))
             throw RequirementError($"found '{text}', expected: ',', ')' or identifier");

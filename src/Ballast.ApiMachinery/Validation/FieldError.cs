@@ -106,7 +106,7 @@ public sealed record FieldError(FieldErrorType Type, string Field, string Messag
     private static FieldError Make(FieldErrorType type, FieldPath path, string summary, string detail) =>
         new(type, path.ToString(), detail.Length == 0 ? summary : $"{summary}: {detail}");
 
-    private static string Quote(object? value) =>
+    internal static string Quote(object? value) =>
         value switch
         {
             null => "null",

@@ -40,7 +40,8 @@ internal sealed record AuditPolicy
     {
         policy["rules"].Required("a policy needs at least one rule");
         foreach (var stage in policy["rules"].Items.Append(policy).SelectMany(owner => owner["omitStages"].Items))
-            stage.RequiredOneOf(Enum.GetNames<AuditStage>());
+            if (!Enum.GetNames<AuditStage>().Contains(stage.Text))
+                stage.Invalid($"allowed stages are {string.Join(',', Enum.GetNames<AuditStage>())}");
         foreach (var rule in policy["rules"].Items)
         {
             rule["level"].RequiredOneOf(Enum.GetNames<AuditLevel>());

@@ -70,7 +70,8 @@ internal sealed record AuthorizationConfiguration(IReadOnlyList<AuthorizerSettin
         if (kubeconfig.Required() && !Path.IsPathRooted(kubeconfig.Text))
             kubeconfig.Invalid("must be an absolute path");
         if (!conditions.IsEmpty)
-            webhook["matchConditionSubjectAccessReviewVersion"].RequiredOneOf("v1");
+            webhook["matchConditionSubjectAccessReviewVersion"].Required("required if match conditions are specified");
+        webhook["matchConditionSubjectAccessReviewVersion"].UnlessEmpty().OneOf("v1");
         conditions.MaxItems(64);
         conditions.UniqueItems("expression");
         foreach (var condition in conditions.Items)

@@ -7,4 +7,11 @@ internal static class EndpointMetrics
 {
     public static Counter WatchEvents { get; } =
         Metrics.CreateCounter("apiserver_watch_events_total", "Number of events sent in watch clients", "group", "version", "resource");
+
+    public static Gauge RequestedDeprecatedApis { get; } =
+        Metrics.CreateGauge(
+            "apiserver_requested_deprecated_apis",
+            "1 for each deprecated API that has been requested.",
+            ["group", "version", "resource", "subresource", "removed_release"]
+        );
 }

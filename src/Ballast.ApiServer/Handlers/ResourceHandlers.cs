@@ -56,12 +56,22 @@ public sealed class ResourceHandlers
         var scope = new ResourceScope(store, store.Definition.Versions.First(v => v.Name == info.Version));
         CheckPath(info, scope.Definition);
         if (scope.Version.DeprecationWarning is { } warning)
-            request.Warnings.Add(warning);
+            ReportDeprecated(request, warning);
 
         if (info.Verb is not ("get" or "list" or "watch"))
             request.Fence = LeaseHeaders.Read(request.Http.Request, _catalog);
         await DispatchAsync(request, scope);
         return true;
+    }
+
+    private static void ReportDeprecated(ApiRequest request, string warning)
+    {
+        var info = request.Info;
+        request.Warnings.Add(warning);
+        request.AuditAnnotations?.Add("k8s.io/deprecated", "true");
+        // A made-up subresource must not become a series. None of the deprecated APIs has a release in which it is removed.
+        if (request.IsServed)
+            EndpointMetrics.RequestedDeprecatedApis.WithLabels(info.Group, info.Version, info.Resource, info.Subresource, "").Set(1);
     }
 
     private Task DispatchAsync(ApiRequest request, ResourceScope scope) =>

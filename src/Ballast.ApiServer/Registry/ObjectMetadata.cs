@@ -56,6 +56,37 @@ internal static class ObjectMetadata
         EndWithManagedFields(metadata);
     }
 
+    /// <summary>Keeps the first of owner references that are equal in every field. Returns the warning, if there were any.</summary>
+    public static string[] MergeOwners(JsonObject document, bool isAfterAdmission)
+    {
+        if (document.Metadata["ownerReferences"] is not JsonArray { Count: > 1 } owners)
+            return [];
+        var seen = new HashSet<(string, string, string, string, bool?, bool?)>();
+        var repeated = owners
+            .OfType<JsonObject>()
+            .Where(o =>
+                !seen.Add(
+                    (
+                        o.Text("uid"),
+                        o.Text("apiVersion"),
+                        o.Text("kind"),
+                        o.Text("name"),
+                        o.Bool("controller"),
+                        o.Bool("blockOwnerDeletion")
+                    )
+                )
+            )
+            .ToHashSet();
+        if (owners.RemoveAll(owner => owner is JsonObject reference && repeated.Contains(reference)) == 0)
+            return [];
+        return
+        [
+            $".metadata.ownerReferences contains duplicate entries{(isAfterAdmission ? " after mutating admission happens" : "")}; "
+                + "API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; "
+                + $"duplicate UID(s) observed: {string.Join(", ", repeated.Select(o => o.Text("uid")))}",
+        ];
+    }
+
     /// <summary>Removes fields that are not stored, and those that are meaningless when empty.</summary>
     public static void Tidy(JsonObject document)
     {

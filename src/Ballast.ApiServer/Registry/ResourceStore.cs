@@ -41,10 +41,12 @@ public sealed partial class ResourceStore(
             document.Metadata.Remove("namespace");
         strategy.Default(TypedForm.Apply(document));
         ObjectMetadata.Wipe(document);
+        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: false));
         // Here and on updates before the server adds anything: that belongs to nobody.
         await _ownership.TrackAsync(request, null, document, cancel);
         var place = await PlaceAsync(request, cancel);
         await admission.MutateAsync(new(AdmissionOperation.Create, definition, request, document, null), cancel);
+        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: true));
         ObjectMetadata.PrepareForCreate(document, strategy.HasGeneration, time);
         Warn(request, strategy.ReplaceDeprecated(document));
         strategy.PrepareForCreate(document);
@@ -188,8 +190,10 @@ public sealed partial class ResourceStore(
         // Differences caused only by a change to the kind itself are not the client's.
         strategy.BringUpToDate(old);
         strategy.Default(TypedForm.Apply(document));
+        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: false));
         await _ownership.TrackAsync(request, old, document, cancel);
         await admission.MutateAsync(new(AdmissionOperation.Update, definition, request, document, old), cancel);
+        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: true));
         ObjectMetadata.PrepareForUpdate(document, old);
         strategy.PrepareForUpdate(document, old);
         TypedForm.Apply(document);

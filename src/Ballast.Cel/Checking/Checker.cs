@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.RegularExpressions;
 using Ballast.Cel.Libraries;
 using Ballast.Cel.Syntax;
@@ -166,9 +167,9 @@ internal sealed class Checker
     private static bool IsUsable(string function, string text) =>
         function switch
         {
-            "duration" => Times.ParseDuration(text) is not null,
+            "duration" => Durations.Parse(text) is not null,
             "timestamp" => Times.ParseTimestamp(text) is not null,
-            "matches" => Patterns.TryGet(text, out _, out _),
+            "matches" or "find" or "findAll" => Patterns.TryGet(text, out _, out _),
             _ => true,
         };
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Ballast.ApiMachinery.Objects;
 using Ballast.Cel.Costs;
 using Ballast.Cel.Values;
 using static Ballast.Cel.Libraries.Signatures;
@@ -49,7 +50,7 @@ internal static class Conversions
             To("duration", CelType.Duration, CelType.Duration, v => v),
             To("duration", CelType.Int, CelType.Duration, v => CelValue.OfDuration(v.AsInt)),
             To("duration", CelType.String, CelType.Duration, v =>
-                Times.ParseDuration(v.AsString) is { } d ? CelValue.OfDuration(d) : Unreadable(v, "google.protobuf.Duration")
+                Durations.Parse(v.AsString) is { } d ? CelValue.OfDuration(d) : Unreadable(v, "google.protobuf.Duration")
             ),
             To("timestamp", CelType.Timestamp, CelType.Timestamp, v => v),
             To("timestamp", CelType.Int, CelType.Timestamp, v => ToTimestamp(v.AsInt)),

@@ -53,7 +53,7 @@ internal static class Macros
     private static Selection Has(int position, Expression? target, Expression[] arguments) =>
         arguments[0] is Selection { IsTest: false } selection
             ? new(position, selection.Operand, selection.Field, isTest: true)
-            : throw new MacroException(position, "invalid argument to has() macro");
+            : throw new MacroException(arguments[0].Position, "invalid argument to has() macro");
 
     private static Comprehension All(int at, Expression range, (string, string?) variables, Expression predicate) =>
         Loop(at, range, variables, Boolean(at, true), Continue(at, Accumulated(at)), Call(at, Operators.And, Accumulated(at), predicate));

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.Cel.Values;
 
@@ -49,7 +50,7 @@ internal static class JsonValues
         return type.Kind switch
         {
             CelKind.String => text,
-            CelKind.Duration => Times.ParseDuration(text.AsString) is { } duration
+            CelKind.Duration => Durations.ParseLeniently(text.AsString) is { } duration
                 ? CelValue.OfDuration(duration)
                 : CelValue.Error($"Invalid duration {text}"),
             CelKind.Timestamp => (Times.ParseTimestamp(text.AsString) ?? Times.ParseTimestamp(text.AsString + "T00:00:00Z")) is { } time

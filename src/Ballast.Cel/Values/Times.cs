@@ -39,40 +39,6 @@ internal static partial class Times
         return timestamp.IsInRange ? timestamp : null;
     }
 
-    /// <summary>Parses a Go duration: <c>1h30m</c>, <c>-1.5s</c>. In nanoseconds; null if it is invalid, or out of range.</summary>
-    public static long? ParseDuration(string text)
-    {
-        if (!GoDuration().IsMatch(text))
-            return null;
-        if (text.TrimStart('+', '-') == "0")
-            return 0;
-        decimal total = 0;
-        foreach (Match part in DurationPart().Matches(text))
-        {
-            var unit = part.Groups[2].Value switch
-            {
-                "h" => 3600 * Second,
-                "m" => 60 * Second,
-                "s" => Second,
-                "ms" => 1_000_000,
-                "ns" => 1,
-                _ => 1000,
-            };
-            var number = part.Groups[1].Value;
-            if (
-                number.Length > 40
-                || !decimal.TryParse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var amount)
-            )
-                return null;
-            if (amount > long.MaxValue)
-                return null;
-            total += decimal.Truncate(amount * unit);
-            if (total > long.MaxValue)
-                return null;
-        }
-        return text[0] == '-' ? -(long)total : (long)total;
-    }
-
     /// <summary>Converts to a time zone: <c>Europe/Berlin</c>, <c>+02:00</c>. Null if there is no such zone.</summary>
     public static DateTimeOffset? InZone(CelTimestamp time, string zone)
     {
@@ -102,12 +68,6 @@ internal static partial class Times
 
     [GeneratedRegex(@"\A\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d([.,]\d+)?([Zz]|[+-]\d\d:\d\d)\z", RegexOptions.ECMAScript)]
     private static partial Regex Rfc3339();
-
-    [GeneratedRegex(@"\A[+-]?(0|((\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h))+)\z", RegexOptions.ExplicitCapture)]
-    private static partial Regex GoDuration();
-
-    [GeneratedRegex(@"([0-9.]+)([^0-9.]+)")]
-    private static partial Regex DurationPart();
 
     [GeneratedRegex(@"\A([+-]?)([0-9]{2}):([0-9]{2})\z")]
     private static partial Regex Offset();

@@ -29,6 +29,8 @@ public sealed class LabelSelectorTests
     [InlineData("other notin (x)", true)]
     [InlineData("app=", false)]
     [InlineData("app in (,web)", true)]
+    [InlineData("app in ()", false)]
+    [InlineData("app notin ()", true)]
     [InlineData("in=in", false)]
     public void Matches_as_upstream(string selector, bool expected) => Assert.Equal(expected, LabelSelector.Parse(selector).Matches(Web));
 
@@ -38,10 +40,6 @@ public sealed class LabelSelectorTests
     [InlineData("app in web", "unable to parse requirement: found 'web' expected: '('")]
     [InlineData("app ! web", "unable to parse requirement: found '!', expected: in, notin, =, ==, !=, gt, lt")]
     [InlineData("app=(web)", "unable to parse requirement: found '(', expected: identifier")]
-    [InlineData(
-        "app in ()",
-        "unable to parse requirement: values: Invalid value: []: for 'in', 'notin' operators, values set can't be empty"
-    )]
     [InlineData(
         "app>x",
         "unable to parse requirement: values[0]: Invalid value: \"x\": for 'Gt', 'Lt' operators, the value must be an integer"

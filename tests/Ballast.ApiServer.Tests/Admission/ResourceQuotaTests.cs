@@ -1,3 +1,6 @@
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Tests.Groups;
+
 namespace Ballast.ApiServer.Tests.Admission;
 
 public sealed class ResourceQuotaTests : AdmissionTests
@@ -117,6 +120,29 @@ public sealed class ResourceQuotaTests : AdmissionTests
 
         await QuotaAsync("""{"requests.cpu":"3"}""", """{"requests.cpu":"0"}""", """{"scopes":["NotBestEffort"]}""");
         await CreateAsync(Plugin, "pods", limited);
+    }
+
+    [Theory]
+    [InlineData("pods", "PriorityClass, operator: In, values: [high]", "priorityClassName: high", "priorityClassName: low")]
+    [InlineData("pods", "PriorityClass, operator: NotIn, values: [high]", "nodeName: a", "priorityClassName: high")]
+    [InlineData("pods", "PriorityClass, operator: DoesNotExist", "nodeName: a", "priorityClassName: high")]
+    [InlineData(
+        "pods",
+        "CrossNamespacePodAffinity, operator: Exists",
+        "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{namespaceSelector: {}}]}}",
+        "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: a}]}}"
+    )]
+    [InlineData("persistentvolumeclaims", "VolumeAttributesClass, operator: Exists", "volumeAttributesClassName: a", "volumeName: a")]
+    public async Task A_scope_selector_chooses_what_is_charged(string resource, string scope, string inside, string outside)
+    {
+        var none = Json($"{resource}: '0'");
+        await QuotaAsync(none, none, Json($"scopeSelector: {{matchExpressions: [{{scopeName: {scope}}}]}}"));
+        await CreateWithAsync(outside);
+        Assert.Contains("exceeded quota", (await Assert.ThrowsAsync<StatusException>(() => CreateWithAsync(inside))).Message);
+
+        static string Json(string yaml) => BuiltIns.Yaml(yaml).ToJsonString();
+        Task CreateWithAsync(string field) =>
+            CreateAsync(Plugin, resource, Json($"metadata: {{name: a, namespace: a}}\nspec: {{containers: [], {field}}}"));
     }
 
     [Fact]

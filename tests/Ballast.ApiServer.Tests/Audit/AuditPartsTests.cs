@@ -42,6 +42,10 @@ public sealed class AuditPartsTests
 
     [Theory]
     [InlineData("[]", "rules: Required value")]
+    [InlineData(
+        "[{level: None, omitStages: [All]}]",
+        "rules[0].omitStages[0]: Invalid value: \"All\": allowed stages are RequestReceived,ResponseStarted,ResponseComplete,Panic"
+    )]
     [InlineData("[{level: All}]", "rules[0].level: Unsupported value: \"All\"")]
     [InlineData("[{level: None, user: [a]}]", "unknown field \"rules[0].user\"")]
     public void A_wrong_policy_is_refused(string rules, string message) =>

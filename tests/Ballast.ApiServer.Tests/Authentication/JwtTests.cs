@@ -62,6 +62,8 @@ public sealed class JwtTests(FakeBackend backend) : IDisposable
         RefusedAsync(Start(_issuer.Configuration(fields)), _issuer.Token(claims), why);
 
     [Theory]
+    [InlineData("claimMappings: {username: {expression: claims.sub, prefix: a}}", "may not be specified when expression is set")]
+    [InlineData(BySubject + ", userValidationRules: [{expression: 1 > 0}, {expression: 1 > 0}]", "[1].expression: Duplicate value")]
     [InlineData("claimMappings: {}", "jwt[0].claimMappings.username: Required value: claim or expression is required")]
     [InlineData("claimMappings: {username: {claim: sub}}", "jwt[0].claimMappings.username.prefix: Required value")]
     [InlineData("claimMappings: {username: {expression: claim.sub}}", "compilation failed: ERROR: <input>:1:1: undeclared reference")]

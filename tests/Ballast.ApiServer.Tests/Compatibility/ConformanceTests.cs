@@ -108,6 +108,10 @@ public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<A
         using var answer = await fixture.Server.Admin.SendAsync(request, Cancel);
         Assert.Equal("application/json", answer.Content.Headers.ContentType!.MediaType);
         Assert.Equal("\"old.example.com/v1beta1 Thing is deprecated; use old.example.com/v1 Thing\"", answer.Headers.Warning.Single().Text);
+        Assert.Contains(
+            """apiserver_requested_deprecated_apis{group="old.example.com",version="v1beta1",resource="things",subresource="",removed_release=""} 1""",
+            await ExportedMetrics.ReadAsync()
+        );
     }
 
     [Fact]
@@ -322,6 +326,10 @@ public sealed class ConformanceTests(ApiServerFixture fixture) : IClassFixture<A
         );
         Assert.Equal(expected, code);
     }
+
+    [Fact]
+    public async Task Kubectl_explains_the_values_of_an_enum() =>
+        Assert.Matches(@"ENUM:\s+Always\s+Never\s+OnFailure", await KubectlAsync("explain job.spec.template.spec.restartPolicy"));
 
     [Fact]
     public async Task A_volume_records_when_its_phase_changed()

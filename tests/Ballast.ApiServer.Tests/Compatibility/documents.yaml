@@ -468,3 +468,12 @@ spec:
         x-kubernetes-validations:
         - rule: self.host.split('/', 2).all(part, part.matches('^[a-z]+$'))
         - rule: self.hosts.filter(h, h != '').all(h, isCIDR(h))
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: repeated-owner
+  ownerReferences:
+  - {apiVersion: v1, kind: Pod, name: a, uid: one}
+  - {apiVersion: v1, kind: Pod, name: b, uid: two}
+  - {apiVersion: v1, kind: Pod, name: a, uid: one}

@@ -162,8 +162,13 @@ public sealed class CustomResourceServerTests(TwoServers servers) : IClassFixtur
     public async Task Every_server_serves_it_within_a_second_and_drops_it_within_a_second()
     {
         var ns = await _server.NamespaceAsync();
-        // A busy machine delays some rounds. A server that is slow by design delays them all.
-        await Eventually.TrueAsync(() => IsServedAndDroppedInTimeAsync(ns), "both within a second", TimeSpan.FromMinutes(1));
+        // A busy machine delays some rounds. A server that is slow by design can be lucky, but hardly three times in a row.
+        var inARow = 0;
+        await Eventually.TrueAsync(
+            async () => (inARow = await IsServedAndDroppedInTimeAsync(ns) ? inARow + 1 : 0) == 3,
+            "both within a second",
+            TimeSpan.FromMinutes(2)
+        );
 
         // The instances are gone too: the same CRD, made anew, has none.
         await _widgets.EstablishAsync(_server);

@@ -35,6 +35,12 @@ public sealed class PolicyTests(ExtensionFixture fixture) : ExtensionTest(fixtur
             Expand("deployments.apps \"web\" is forbidden: ValidatingAdmissionPolicy '$NS' with binding '$NS' denied request: $NS needs 2")
         );
         await CreateAsync(DryRun, Merged(Deployment, "spec: {replicas: 2}").ToJsonString());
+        Assert.Contains(
+            Expand(
+                """validating_admission_policy_check_duration_seconds_count{policy="$NS",policy_binding="$NS",error_type="no_error",enforcement_action="deny"} 1"""
+            ),
+            await ExportedMetrics.ReadAsync()
+        );
     }
 
     [Theory]

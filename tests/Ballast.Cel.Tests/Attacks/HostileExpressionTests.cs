@@ -60,6 +60,11 @@ public sealed class HostileExpressionTests
     public void Results_do_not_fill_the_memory(string expression) =>
         Assert.Equal("the result is longer than 16777216 characters", Expressions.Evaluate(expression).AsError);
 
+    /// <summary>A parser that tries each way to split the digits has 2^100 of them.</summary>
+    [Fact]
+    public void A_wrong_duration_is_read_once() =>
+        Assert.True(Expressions.Evaluate("duration(lists.range(100).map(i, '11s').join() + '!')").IsError);
+
     [Fact]
     public void Half_a_character_is_an_error()
     {

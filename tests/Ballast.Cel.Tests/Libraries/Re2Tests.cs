@@ -35,10 +35,65 @@ public sealed class Re2Tests
     [InlineData(@"^\x{1F408}\x41\101$", "🐈AA", true)]
     [InlineData("a||b", "zzz", true)]
     [InlineData("^(a|bc)*$", "abcbca", true)]
+    [InlineData(@"a\b", "aä", true)]
+    [InlineData("(?i)[^a]", "A", false)]
+    [InlineData("(?i)^[j-l]σ$", "\u212aς", true)]
+    [InlineData("a^*b", "ab", true)]
+    [InlineData(@"^\Qab\E+$", "abb", true)]
     public void Matches(string pattern, string text, bool isMatch)
     {
         Assert.True(Patterns.TryGet(pattern, out var regex, out var problem), problem);
         Assert.Equal(isMatch, regex.IsMatch(text));
+    }
+
+    [Theory]
+    [InlineData("a*", "baac", ",aa,")]
+    [InlineData("", "🐈", ",")]
+    [InlineData("a|ab", "abab", "a,a")]
+    [InlineData("(?U)a+", "aa", "a,a")]
+    [InlineData("^a", "aa", "a")]
+    public void Finds_all_as_Go_does(string pattern, string text, string expected)
+    {
+        Assert.True(Patterns.TryGet(pattern, out var regex, out _));
+        Assert.Equal(expected, string.Join(',', regex.Matches(text)));
+    }
+
+    /// <summary>Every group here reads a character. The two dialects differ in how they repeat one that does not.</summary>
+    [Fact]
+    public void Random_patterns_find_what_backtracking_finds()
+    {
+        var random = new Random(1);
+        for (var i = 0; i < 2000; i++)
+        {
+            var (pattern, text) = (Sequence(2), random.GetString("ab ", random.Next(12)));
+            Assert.True(Patterns.TryGet(pattern, out var regex, out var problem), problem);
+            var expected = string.Join(',', System.Text.RegularExpressions.Regex.Matches(text, pattern));
+            Assert.Equal((pattern, text, expected), (pattern, text, string.Join(',', regex.Matches(text))));
+            Assert.Equal(expected.Length > 0, regex.IsMatch(text));
+        }
+
+        string Any(params string[] choices) => choices[random.Next(choices.Length)];
+        string Atom(int depth) => random.Next(3) < depth ? $"({Sequence(depth - 1)}|{Sequence(depth - 1)})" : Any("a", "b", ".", "[^a]");
+        string Sequence(int depth) =>
+            Any("", "", "", "^", @"\b") + Atom(depth) + Atom(depth) + Any("$", "*", "+", "?", "*?", "??", "{0}", "{2,}", "{0,2}", "{1,3}?");
+    }
+
+    [Fact]
+    public void Repeated_Unicode_classes_are_cheap()
+    {
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Expressions.AssertTrue(@"lists.range(100).all(i, 'a'.matches(r'|\pL{900}' + string(i)))");
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 30 << 20);
+    }
+
+    /// <summary>By CEL's own count, each of these is well within the limit.</summary>
+    [Theory]
+    [InlineData("lists.range(5000).all(i, 'a'.matches('|(abcdefgh){1000}' + string(i)))")]
+    [InlineData("lists.range(20000).map(i, 'aaaa').join().matches('(a?){1000}b')")]
+    public void A_request_has_one_budget_for_compiling_and_matching(string expression)
+    {
+        using var request = LongWork.EndWith(TestContext.Current.CancellationToken);
+        Assert.Equal(413, Assert.Throws<StatusException>(() => Expressions.Evaluate(expression)).Code);
     }
 
     [Fact]
@@ -49,6 +104,10 @@ public sealed class Re2Tests
         using var ended = LongWork.EndWith(new CancellationToken(canceled: true));
         Assert.Throws<OperationCanceledException>(() => Patterns.TryGet("never compiled before", out _, out _));
     }
+
+    [Fact]
+    public void A_wrong_constant_pattern_does_not_compile() =>
+        Assert.Contains("invalid find argument", Expressions.CompileError("'a'.find('(')"), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("(a", "missing closing ): `(a`")]

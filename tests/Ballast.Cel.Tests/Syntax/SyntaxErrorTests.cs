@@ -37,7 +37,7 @@ public sealed class SyntaxErrorTests
         Assert.Equal("ERROR: <input>:1:1: reserved identifier: while\n | while\n | ^", Expressions.CompileError("while"));
 
     [Theory]
-    [InlineData("has(1)", "1:4", "invalid argument to has() macro")]
+    [InlineData("has(1)", "1:5", "invalid argument to has() macro")]
     [InlineData("[1].all(x + 1, true)", "1:11", "argument must be a simple name")]
     [InlineData("[1].map(2, 3)", "1:8", "argument is not an identifier")]
     [InlineData("[1].all(a.b, c, true)", "1:10", "argument must be a simple name")]

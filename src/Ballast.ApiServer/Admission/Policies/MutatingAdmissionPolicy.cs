@@ -1,18 +1,18 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Admission.Expressions;
 using Ballast.ApiServer.Registry;
-using Prometheus;
 
 namespace Ballast.ApiServer.Admission.Policies;
 
 /// <summary>Applies MutatingAdmissionPolicies (KEP-3962), one mutation after the other.</summary>
 internal sealed class MutatingAdmissionPolicy(BoundPolicies policies, IResourceCatalog catalog) : IMutatingAdmission
 {
-    private static readonly Counter Checks = Metrics.CreateCounter(
-        "apiserver_mutating_admission_policy_check_total",
+    private static readonly PolicyMetrics Checks = new(
+        "mutating",
         "Mutations of mutating admission policies that were applied or failed.",
-        ["policy", "policy_binding", "error_type"]
+        ["error_type"]
     );
 
     public string Name => "MutatingAdmissionPolicy";
@@ -27,6 +27,7 @@ internal sealed class MutatingAdmissionPolicy(BoundPolicies policies, IResourceC
             var id = $"{Name}/{match.Binding.Name}";
             if (!reinvocation.ShouldInvoke(id, attributes.Document))
                 continue;
+            var started = Stopwatch.GetTimestamp();
             try
             {
                 foreach (var parameter in await match.Binding.ParametersAsync(match.Policy, attributes.Request.Namespace, catalog, cancel))
@@ -35,7 +36,7 @@ internal sealed class MutatingAdmissionPolicy(BoundPolicies policies, IResourceC
             }
             catch (EvaluationException failure)
             {
-                Fail(match, failure);
+                Fail(match, started, failure);
             }
             if (match.Policy.WantsReinvocation)
                 reinvocation.InvokeAgainIfChanged(id, attributes.Document);
@@ -48,21 +49,22 @@ internal sealed class MutatingAdmissionPolicy(BoundPolicies policies, IResourceC
         {
             var request = await match.Request.InVersionAsync(match.Version, cancel);
             var evaluation = await match.BeginEvaluationAsync(parameter, cancel);
+            var started = Stopwatch.GetTimestamp();
             try
             {
                 await request.ReplaceAsync(await mutation.ApplyAsync(request.Object!, request.Schema, evaluation), cancel);
-                Checks.WithLabels(match.Policy.Name, match.Binding.Name, "no_error").Inc();
+                Checks.Record(match, started, "no_error");
             }
             catch (Exception failure) when (failure is EvaluationException or StatusException)
             {
-                Fail(match, failure);
+                Fail(match, started, failure);
             }
         }
     }
 
-    private static void Fail(PolicyMatch match, Exception failure)
+    private static void Fail(PolicyMatch match, long started, Exception failure)
     {
-        Checks.WithLabels(match.Policy.Name, match.Binding.Name, "invalid_error").Inc();
+        Checks.Record(match, started, "invalid_error");
         if (!match.Policy.FailsOpen)
             throw match.Deny(failure.Message);
     }

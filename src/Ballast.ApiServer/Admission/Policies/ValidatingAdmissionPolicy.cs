@@ -1,9 +1,9 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Admission.Expressions;
 using Ballast.ApiServer.Registry;
 using Ballast.Cel;
-using Prometheus;
 
 namespace Ballast.ApiServer.Admission.Policies;
 
@@ -14,10 +14,10 @@ internal sealed class ValidatingAdmissionPolicy(BoundPolicies policies, IResourc
 {
     private const int MaxAnnotationLength = 10 * 1024;
 
-    private static readonly Counter Checks = Metrics.CreateCounter(
-        "apiserver_validating_admission_policy_check_total",
+    private static readonly PolicyMetrics Checks = new(
+        "validating",
         "Checks of validating admission policies that did not pass, by the action taken.",
-        ["policy", "policy_binding", "error_type", "enforcement_action"]
+        ["error_type", "enforcement_action"]
     );
 
     public string Name => "ValidatingAdmissionPolicy";
@@ -31,6 +31,7 @@ internal sealed class ValidatingAdmissionPolicy(BoundPolicies policies, IResourc
         var findings = new Findings(attributes.Request);
         foreach (var match in matches)
         {
+            findings.BeginCheck();
             try
             {
                 foreach (var parameter in await match.Binding.ParametersAsync(match.Policy, attributes.Request.Namespace, catalog, cancel))
@@ -69,6 +70,9 @@ internal sealed class ValidatingAdmissionPolicy(BoundPolicies policies, IResourc
         private readonly List<(string Key, string Value)> _annotations = [];
         private readonly JsonArray _audited = [];
         private StatusException? _denial;
+        private long _started;
+
+        public void BeginCheck() => _started = Stopwatch.GetTimestamp();
 
         public void Annotate(string key, string value) => _annotations.Add((key, value));
 
@@ -77,7 +81,7 @@ internal sealed class ValidatingAdmissionPolicy(BoundPolicies policies, IResourc
             var (policy, binding) = (match.Policy.Name, match.Binding.Name);
             foreach (var action in violation.IsError && match.Policy.FailsOpen ? ["Allow"] : actions)
             {
-                Checks.WithLabels(policy, binding, violation.IsError ? "invalid_error" : "no_error", action.ToLowerInvariant()).Inc();
+                Checks.Record(match, _started, violation.IsError ? "invalid_error" : "no_error", action.ToLowerInvariant());
                 if (action == "Deny")
                     _denial ??= match.Deny(violation.Message, violation.Reason);
                 else if (action == "Warn")

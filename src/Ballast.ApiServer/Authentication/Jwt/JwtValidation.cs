@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Configuration;
 using Ballast.ApiServer.Registry.Validation;
 
@@ -43,14 +44,17 @@ internal static partial class JwtValidation
             if (!url.IsEmpty && UrlProblem(url.Text) is { } problem)
                 url.Invalid(problem);
         }
+        if (!issuer["url"].IsEmpty && issuer["discoveryURL"].Text.TrimEnd('/') == issuer["url"].Text.TrimEnd('/'))
+            issuer["discoveryURL"].Invalid("discoveryURL must be different from URL");
         var (audiences, policy, authority) = (issuer["audiences"], issuer["audienceMatchPolicy"], issuer["certificateAuthority"]);
         audiences.Required($"at least one {audiences.Path} is required");
         audiences.UniqueTexts();
         foreach (var audience in audiences.Items)
-            audience.Required("audience can't be empty");
-        policy.UnlessEmpty().OneOf("MatchAny");
-        if (audiences.Items.Count() > 1)
-            policy.Required("audienceMatchPolicy must be MatchAny for multiple audiences");
+            audience.Required();
+        if (audiences.Items.Count() > 1 && policy.Text != "MatchAny")
+            policy.Add(FieldError.Invalid(policy.Path, policy.Text, "audienceMatchPolicy must be MatchAny for multiple audiences"));
+        else if (policy.Text is not ("" or "MatchAny"))
+            policy.Invalid("audienceMatchPolicy must be empty or MatchAny for single audience");
         try
         {
             if (!authority.IsEmpty)
@@ -58,20 +62,22 @@ internal static partial class JwtValidation
         }
         catch (FormatException wrong)
         {
-            authority.InvalidAsAWhole(wrong.Message);
+            authority.Add(FieldError.Invalid(authority.Path, "<omitted>", wrong.Message));
         }
     }
 
     private static void CheckRules(Field jwt)
     {
         jwt["claimValidationRules"].UniqueItems("claim");
+        jwt["claimValidationRules"].UniqueItems("expression");
+        jwt["userValidationRules"].UniqueItems("expression");
         foreach (var rule in jwt["claimValidationRules"].Items)
         {
             CheckClaimOrExpression(rule, isCondition: true);
             if (!rule["claim"].IsEmpty && !rule["message"].IsEmpty)
-                rule["message"].Invalid("message can't be set when claim is set");
+                rule["message"].Invalid("may not be specified when claim is set");
             if (!rule["expression"].IsEmpty && !rule["requiredValue"].IsEmpty)
-                rule["requiredValue"].Invalid("requiredValue can't be set when expression is set");
+                rule["requiredValue"].Invalid("may not be specified when expression is set");
         }
         foreach (var rule in jwt["userValidationRules"].Items)
             IdentityExpressions.User.Check(rule["expression"], isCondition: true);
@@ -87,7 +93,7 @@ internal static partial class JwtValidation
             if (!mapping["claim"].IsEmpty && !mapping["prefix"].IsPresent)
                 mapping["prefix"].Missing("prefix is required when claim is set. It can be set to an empty string to disable prefixing");
             if (!mapping["expression"].IsEmpty && mapping["prefix"].IsPresent)
-                mapping["prefix"].Invalid("prefix can't be set when expression is set");
+                mapping["prefix"].Invalid("may not be specified when expression is set");
         }
         if (uid["prefix"].IsPresent)
             uid["prefix"].Forbidden("a uid has no prefix");
@@ -99,7 +105,7 @@ internal static partial class JwtValidation
             if (key.Required())
                 key.DomainPrefixedPath();
             if (key.Text.Any(char.IsUpper))
-                key.Invalid("key must be lowercase");
+                key.Invalid("must be lowercase");
             if (key.Text.Split('/')[0].Split('.') is [.., "k8s" or "kubernetes", "io"])
                 key.Invalid("k8s.io, kubernetes.io and their subdomains are reserved for Kubernetes use");
             IdentityExpressions.Claims.Check(extra["valueExpression"], isCondition: false);

@@ -83,9 +83,10 @@ internal sealed class ExpressionCompiler
         try
         {
             var program = environment.Compile(text);
+            var wanted = resultTypes is ["string", "null"] ? "one of [string null_type]" : resultTypes.FirstOrDefault();
             return resultTypes.Length == 0 || resultTypes.Contains(program.ResultType.ToString())
                 ? new(text, program, "")
-                : new(text, null, $"must evaluate to {resultTypes[0]} but got {program.ResultType}");
+                : new(text, null, $"must evaluate to {wanted} but got {program.ResultType}");
         }
         catch (CelCompilationException failure)
         {

@@ -29,13 +29,14 @@ internal class PolicyBindingStrategy : ResourceStrategy
         {
             name.PathSegment();
             if (selector.IsPresent)
-                name.Forbidden("name and selector are mutually exclusive");
+                foreach (var field in (Field[])[name, selector])
+                    field.Forbidden("name and selector are mutually exclusive");
         }
         if (selector.IsPresent)
             selector.LabelSelector();
         else if (name.IsEmpty)
             reference.Missing("one of name or selector must be specified");
-        reference["parameterNotFoundAction"].RequiredOneOf("Allow", "Deny");
+        reference["parameterNotFoundAction"].RequiredOneOf("Deny", "Allow");
     }
 }
 

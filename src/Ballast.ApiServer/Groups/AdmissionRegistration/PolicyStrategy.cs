@@ -9,6 +9,11 @@ namespace Ballast.ApiServer.Groups.AdmissionRegistration;
 /// <summary>Shared by validating and mutating admission policies: request matching, parameters and variables.</summary>
 internal abstract class PolicyStrategy : ResourceStrategy
 {
+    private static readonly string[] ReservedWords =
+        "as break const continue else false for function if import in let loop namespace null package return true var void while".Split(
+            ' '
+        );
+
     public override void Default(JsonObject document)
     {
         document.Object("spec")?.SetDefault("failurePolicy", "Fail");
@@ -78,8 +83,8 @@ internal abstract class PolicyStrategy : ResourceStrategy
         var name = variable["name"];
         if (string.IsNullOrWhiteSpace(name.Text))
             name.Missing("name is not specified");
-        else if (NameRules.CIdentifier(name.Text).Any())
-            name.Invalid("name is not a valid CEL identifier");
+        else if (NameRules.CIdentifier(name.Text).Any() || ReservedWords.Contains(name.Text))
+            name.Invalid("must be a valid CEL identifier");
         CheckExpression(variable["expression"], _ => compiled);
     }
 }

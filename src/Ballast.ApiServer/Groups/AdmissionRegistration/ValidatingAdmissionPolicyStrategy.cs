@@ -34,20 +34,17 @@ internal sealed class ValidatingAdmissionPolicyStrategy : PolicyStrategy
             expression.Invalid("must be non-empty if specified");
         AdmissionExpression.Check(expression, compiler.Message);
         if (!message.IsEmpty && string.IsNullOrWhiteSpace(message.Text))
-            message.Invalid("message must be non-empty if specified");
+            message.Invalid("must be non-empty if specified");
         else if (message.Text.Trim().Contains('\n', StringComparison.Ordinal))
-            message.Invalid("message must not contain line breaks");
-        validation["reason"].OneOf("Forbidden", "Invalid", "RequestEntityTooLarge", "Unauthorized");
+            message.Invalid("must not contain line breaks");
+        validation["reason"].OneOf("Forbidden", "Invalid", "RequestEntityTooLarge");
     }
 
     /// <summary>It is written under the policy's name.</summary>
     private static void CheckAnnotation(Field annotation, string policy, ExpressionCompiler compiler)
     {
         var (key, value) = (annotation["key"], annotation["valueExpression"]);
-        if (policy.Length > 0 && !key.IsEmpty)
-            key.Invalid(ApiMachinery.Validation.NameRules.QualifiedName($"{policy}/{key.Text}"));
-        else
-            key.Invalid(ApiMachinery.Validation.NameRules.QualifiedName(key.Text));
+        (key with { Value = policy.Length > 0 ? $"{policy}/{key.Text}" : key.Text }).QualifiedName();
         if (string.IsNullOrWhiteSpace(value.Text))
             value.Missing("valueExpression is not specified");
         else

@@ -88,30 +88,47 @@ internal sealed class WebhookConfigurationStrategy(bool mutating) : ResourceStra
 
     private static void CheckUrl(Field url)
     {
-        if (!Uri.TryCreate(url.Text, UriKind.Absolute, out var parsed))
+        const string Form = "; desired format: https://host[/path]";
+        var parsed = Uri.TryCreate(url.Text, UriKind.Absolute, out var absolute) && !absolute.IsFile ? absolute : null;
+        if (parsed is null && url.Text.Contains("://", StringComparison.Ordinal))
         {
-            url.Invalid("url must be a valid URL: invalid URI for request; desired format: https://host[/path]");
+            url.Missing($"url must be a valid URL: parse \"{url.Text}\": invalid host or port{Form}");
             return;
         }
-        if (parsed.Scheme != Uri.UriSchemeHttps)
-            url.Invalid("'https' is the only allowed URL scheme; desired format: https://host[/path]");
-        if (parsed.Host.Length == 0)
-            url.Invalid("host must be specified; desired format: https://host[/path]");
-        if (parsed.UserInfo.Length > 0)
-            url.Invalid("user information is not permitted in the URL");
-        if (parsed.Fragment.Length > 0)
-            url.Invalid("fragments are not permitted in the URL");
-        if (parsed.Query.Length > 0)
-            url.Invalid("query parameters are not permitted in the URL");
+        if (parsed?.Scheme != Uri.UriSchemeHttps)
+            Refuse(parsed?.Scheme ?? "", $"'https' is the only allowed URL scheme{Form}");
+        if (parsed is not { Host.Length: > 0 })
+            Refuse("", $"host must be specified{Form}");
+        if (parsed is { UserInfo.Length: > 0 })
+            Refuse(parsed.UserInfo, "user information is not permitted in the URL");
+        if (parsed is { Fragment: ['#', .. var fragment] })
+            Refuse(fragment, "fragments are not permitted in the URL");
+        if (parsed is { Query: ['?', .. var query] })
+            Refuse(query, "query parameters are not permitted in the URL");
+
+        void Refuse(string part, string why) => url.Add(FieldError.Invalid(url.Path, part, why));
     }
 
     private static void CheckService(Field service)
     {
-        service["name"].Required("service name is required");
-        service["namespace"].Required("service namespace is required");
+        service["name"].Required();
+        service["namespace"].Required();
         if (service["port"].Number is < 1 or > 65535)
             service["port"].Invalid("port is not valid: must be between 1 and 65535, inclusive");
-        if (service["path"].Text is { Length: > 0 } path && path[0] != '/')
-            service["path"].Invalid("must start with a '/'");
+        if (service["path"].Text is not ("" or "/"))
+            CheckPath(service["path"]);
+    }
+
+    private static void CheckPath(Field path)
+    {
+        if (path.Text[0] != '/')
+            path.Invalid("must start with a '/'");
+        foreach (var (i, segment) in path.Text[1..^(path.Text.EndsWith('/') ? 1 : 0)].Split('/').Index())
+        {
+            if (segment.Length == 0)
+                path.Invalid($"segment[{i}] may not be empty");
+            else
+                path.Invalid(NameRules.DnsSubdomain(segment).Select(problem => $"segment[{i}]: {problem}"));
+        }
     }
 }

@@ -138,25 +138,23 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
             names["listKind"].Invalid("kind and listKind may not be the same");
     }
 
+    /// <summary>Errors name the fields as upstream's do, by their older names.</summary>
     private static void CheckConversion(Field conversion)
     {
         conversion["strategy"].RequiredOneOf("None", "Webhook");
-        if (conversion["strategy"].Text == "Webhook")
-            CheckWebhook(conversion);
-        else if (conversion["webhook"].IsPresent)
-            conversion["webhook"].Forbidden("should not be set when strategy is not set to Webhook");
-    }
-
-    /// <summary>Errors name the fields as upstream's do, by their older names.</summary>
-    private static void CheckWebhook(Field conversion)
-    {
         var config = conversion["webhook"]["clientConfig"].At(conversion.Path.Child("webhookClientConfig"));
+        var versions = conversion["webhook"]["conversionReviewVersions"].At(conversion.Path.Child("conversionReviewVersions"));
+        if (conversion["strategy"].Text != "Webhook")
+        {
+            foreach (var field in new[] { config, versions }.Where(f => f.IsPresent))
+                field.Forbidden("should not be set when strategy is not set to Webhook");
+            return;
+        }
         if (config.IsPresent)
             WebhookConfigurationStrategy.CheckClientConfig(config);
         else
             config.Missing("required when strategy is set to Webhook");
-        WebhookConfigurationStrategy.CheckVersions(
-            conversion["webhook"]["conversionReviewVersions"].At(conversion.Path.Child("conversionReviewVersions"))
-        );
+        if (versions.Required())
+            WebhookConfigurationStrategy.CheckVersions(versions);
     }
 }

@@ -38,7 +38,7 @@ internal static class CustomResourceVersionChecks
     private static void CheckSchemas(IReadOnlyList<Field> schemas)
     {
         foreach (var schema in schemas.Where(s => s.Object is null))
-            schema.Missing("schemas are required");
+            schema.Missing();
         // Upstream uses a different field path for a schema shared by all versions.
         var isShared = schemas.Count > 0 && schemas.All(s => JsonNode.DeepEquals(s.Value, schemas[0].Value));
         foreach (var schema in isShared ? [schemas[0].At(Shared)] : schemas)
@@ -63,6 +63,10 @@ internal static class CustomResourceVersionChecks
             if (required)
                 path.Missing();
         }
+        else if (!path.Text.StartsWith('.'))
+        {
+            path.Invalid("must be a simple json path starting with .");
+        }
         else if (!JsonPath.TryParse(path.Text, out var parsed, out var error))
         {
             path.Invalid(error);
@@ -78,6 +82,8 @@ internal static class CustomResourceVersionChecks
         _ = column["name"].Required();
         if (column["type"].Required() && column["type"].Text is not ("boolean" or "date" or "integer" or "number" or "string"))
             column["type"].Invalid("must be one of boolean,date,integer,number,string");
+        if (column["format"].Text is not ("" or "byte" or "date" or "date-time" or "double" or "float" or "int32" or "int64" or "password"))
+            column["format"].Invalid("must be one of byte,date,date-time,double,float,int32,int64,password");
         if (column["jsonPath"].Required() && !column["jsonPath"].Text.StartsWith('.'))
             column["jsonPath"].Invalid("must be a simple json path starting with .");
     }

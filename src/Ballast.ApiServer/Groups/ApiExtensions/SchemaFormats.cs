@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
 
@@ -7,12 +8,6 @@ namespace Ballast.ApiServer.Groups.ApiExtensions;
 /// <summary>A format that Kubernetes does not know validates nothing. The author of a CRD is warned when they add one.</summary>
 internal static class SchemaFormats
 {
-    // Dashes in the name of a format do not count.
-    private static readonly string[] OfStrings = (
-        "bsonobjectid byte cidr creditcard date datetime duration email hexcolor hostname ipv4 ipv6 isbn isbn10 isbn13 k8slongname "
-        + "k8sshortname mac password rgbcolor ssn uri uuid uuid3 uuid4 uuid5"
-    ).Split(' ');
-
     public static IEnumerable<string> Warnings(JsonObject crd, JsonObject? old) =>
         Unrecognized(crd).Except(old is null ? [] : Unrecognized(old)).Select(format => $"unrecognized format \"{format}\"");
 
@@ -35,7 +30,7 @@ internal static class SchemaFormats
     private static bool IsKnown(string type, string format) =>
         type switch
         {
-            "string" => OfStrings.Contains(format.Replace("-", "", StringComparison.Ordinal)),
+            "string" => StringFormats.Find(format) is not null,
             "integer" => format is "int32" or "int64",
             "number" => format is "float" or "double",
             _ => true,

@@ -58,10 +58,13 @@ internal sealed class EndpointSliceStrategy : ResourceStrategy
             var isIp = FieldFormats.IsIp(address.Text);
             switch (type)
             {
-                case "IPv4" when !isIp || address.Text.Contains(':', StringComparison.Ordinal):
+                case "IPv4" or "IPv6" when !isIp:
+                    address.Invalid("must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)");
+                    break;
+                case "IPv4" when address.Text.Contains(':', StringComparison.Ordinal):
                     address.Add(FieldError.Invalid(address.Path, address.Text, "must be a valid IPv4 address"));
                     break;
-                case "IPv6" when !isIp || !address.Text.Contains(':', StringComparison.Ordinal):
+                case "IPv6" when !address.Text.Contains(':', StringComparison.Ordinal):
                     address.Add(FieldError.Invalid(address.Path, address.Text, "must be a valid IPv6 address"));
                     break;
                 case "FQDN":

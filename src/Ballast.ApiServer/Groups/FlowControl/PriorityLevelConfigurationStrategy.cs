@@ -46,7 +46,7 @@ internal sealed class PriorityLevelConfigurationStrategy : ResourceStrategy
                 break;
             case "Limited":
                 if (exempt.IsPresent)
-                    exempt.Forbidden("must be nil if the type is not Exempt");
+                    exempt.Forbidden("must be nil if the type is Limited");
                 if (limited.IsPresent)
                     CheckLimited(limited);
                 else

@@ -31,7 +31,7 @@ internal sealed class BindingStrategy(bool namespaced) : ResourceStrategy
         var role = document["roleRef"];
         if (role["apiGroup"].Text != ApiGroup)
             role["apiGroup"].Add(FieldError.NotSupported(role["apiGroup"].Path, role["apiGroup"].Text, ApiGroup));
-        string[] kinds = namespaced ? ["ClusterRole", "Role"] : ["ClusterRole"];
+        string[] kinds = namespaced ? ["Role", "ClusterRole"] : ["ClusterRole"];
         if (!kinds.Contains(role["kind"].Text))
             role.Add(FieldError.NotSupported(role["kind"].Path, role["kind"].Text, kinds));
         if (role["name"].Required())

@@ -81,7 +81,7 @@ internal static class DeviceRequests
                 request.Add(
                     FieldError.Invalid(
                         request.Path,
-                        "null",
+                        null,
                         "exactly one of `exactly` or `firstAvailable` is required, but multiple fields are set"
                     )
                 );

@@ -100,7 +100,7 @@ internal static partial class DeviceValidation
                 device.Add(
                     FieldError.Invalid(
                         device.Path,
-                        "null",
+                        null,
                         "`nodeName`, `nodeSelector` and `allNodes` can only be set if `perDeviceNodeSelection` is set to true in the "
                             + "ResourceSlice spec"
                     )

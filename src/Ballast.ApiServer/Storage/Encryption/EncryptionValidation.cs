@@ -33,7 +33,8 @@ internal sealed class EncryptionValidation
             _ when name.Any(char.IsUpper) => "resource name should not contain capital letters",
             _ when name == "*" => "use '*.' to encrypt all the resources from core API group or *.* to encrypt all resources",
             ("*", not "*") => "encrypting the same resource across groups is not supported",
-            ("events.k8s.io", _) => "'*.events.k8s.io' objects are stored using the 'events' API group in etcd. Use 'events' instead",
+            ("events.k8s.io", _) =>
+                "'*.events.k8s.io' objects are stored using the 'events' API group in etcd. Use 'events' instead in the config file",
             ("extensions", _) => "'extensions' group has been removed and cannot be used for encryption",
             _ when _earlier.Contains(new("*", "*")) || _earlier.Contains(resource with { Resource = "*" }) =>
                 "resource is masked by an earlier rule with a wildcard",
@@ -47,8 +48,15 @@ internal sealed class EncryptionValidation
     private void CheckProvider(Rule rule, Provider provider, FieldPath path)
     {
         object?[] choices = [provider.Aesgcm, provider.Aescbc, provider.Secretbox, provider.Kms, provider.Identity];
-        if (choices.Count(choice => choice is not null) != 1)
-            _errors.Add(FieldError.Invalid(path, "must have exactly one of aesgcm, aescbc, secretbox, kms and identity"));
+        if (choices.Count(choice => choice is not null) is not 1 and var count)
+            _errors.Add(
+                FieldError.Invalid(
+                    path,
+                    count == 0
+                        ? "provider does not contain any of the expected providers: KMS, AESGCM, AESCBC, Secretbox, Identity"
+                        : "more than one provider specified in a single element, should split into different list elements"
+                )
+            );
         CheckKeys(rule, "aesgcm", provider.Aesgcm, path, 16, 24, 32);
         CheckKeys(rule, "aescbc", provider.Aescbc, path, 16, 24, 32);
         CheckKeys(rule, "secretbox", provider.Secretbox, path, 32);
@@ -63,7 +71,7 @@ internal sealed class EncryptionValidation
 
         void CheckKey(Key key, FieldPath at)
         {
-            CheckName(key.Name, at.Child("name"));
+            CheckName(key.Name, at.Child("name"), "key");
             // A value names its key, so two keys with one name could not be told apart.
             if (
                 rule
@@ -86,27 +94,29 @@ internal sealed class EncryptionValidation
     {
         if (plugin.ApiVersion != "v2")
             _errors.Add(FieldError.NotSupported(path.Child("apiVersion"), plugin.ApiVersion, "v2"));
-        CheckName(plugin.Name, path.Child("name"));
+        CheckName(plugin.Name, path.Child("name"), "provider");
         if (!_plugins.Add(plugin.Name))
-            _errors.Add(FieldError.Duplicate(path.Child("name"), plugin.Name));
+            _errors.Add(
+                FieldError.Invalid(path.Child("name"), plugin.Name, $"duplicate KMS provider name {plugin.Name}, names must be unique")
+            );
         if (KmsConnection.SocketOf(plugin.Endpoint) is null)
             _errors.Add(FieldError.Invalid(path.Child("endpoint"), plugin.Endpoint, "must be a socket like unix:///run/kms.sock"));
         if (plugin.Timeout <= TimeSpan.Zero)
             _errors.Add(FieldError.Invalid(path.Child("timeout"), "timeout should be a positive value"));
         if (plugin.Cachesize is not null)
-            _errors.Add(FieldError.Forbidden(path.Child("cachesize"), "cachesize is not supported in v2"));
+            _errors.Add(FieldError.Invalid(path.Child("cachesize"), plugin.Cachesize, "cachesize is not supported in v2"));
     }
 
-    private void CheckName(string name, FieldPath path)
+    private void CheckName(string name, FieldPath path, string owner)
     {
         if (name.Length == 0)
-            _errors.Add(FieldError.Required(path, "name is a mandatory field"));
+            _errors.Add(FieldError.Required(path, $"name is a mandatory field for a {owner}"));
     }
 
     private void Each<T>(T[] items, FieldPath path, Action<T, FieldPath> check)
     {
         if (items.Length == 0)
-            _errors.Add(FieldError.Required(path, "at least one is required"));
+            _errors.Add(FieldError.Required(path, $"at least one {path} is required"));
         for (var i = 0; i < items.Length; i++)
             check(items[i], path.Index(i));
     }

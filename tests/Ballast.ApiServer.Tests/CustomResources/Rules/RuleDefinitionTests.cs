@@ -80,11 +80,11 @@ public sealed class RuleDefinitionTests
     )]
     [InlineData(
         "{type: string, x-kubernetes-validations: [{rule: 'true', message: ' '}]}",
-        ".x-kubernetes-validations[0].message: Invalid value: \" \": message must be non-empty if specified"
+        ".x-kubernetes-validations[0].message: Invalid value: \" \": must be non-empty if specified"
     )]
     [InlineData(
         "{type: string, x-kubernetes-validations: [{rule: 'true', message: \"a\\nb\"}]}",
-        ".x-kubernetes-validations[0].message: Invalid value: \"a\\nb\": message must not contain line breaks"
+        ".x-kubernetes-validations[0].message: Invalid value: \"a\\nb\": must not contain line breaks"
     )]
     [InlineData(
         "{type: string, x-kubernetes-validations: [{rule: \"true\\n&& true\"}]}",
@@ -97,7 +97,7 @@ public sealed class RuleDefinitionTests
     )]
     [InlineData(
         "{type: object, properties: {a: {type: string}}, x-kubernetes-validations: [{rule: 'true', fieldPath: .b}]}",
-        ".x-kubernetes-validations[0].fieldPath: Invalid value: \".b\": fieldPath must be a valid path"
+        ".x-kubernetes-validations[0].fieldPath: Invalid value: \".b\": must be a valid path"
     )]
     [InlineData(
         "{type: array, items: {type: object, properties: {a: {type: integer, x-kubernetes-validations: [{rule: self == oldSelf}]}}}}",

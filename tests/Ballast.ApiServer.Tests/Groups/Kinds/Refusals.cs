@@ -92,6 +92,9 @@ internal static class Refusals
         webhooks: [{name: a.b.c, clientConfig: {url: 'https://a'}, sideEffects: None, admissionReviewVersions: [v2]}] => webhooks[0].admissionReviewVersions: Invalid value: ["v2"]: must include at least one of v1, v1beta1
 
         # validatingwebhookconfigurations
+        webhooks: [{clientConfig: {url: 'http://a'}}] => webhooks[0].clientConfig.url: Invalid value: "http": 'https' is the only allowed URL scheme; desired format: https://host[/path]
+        webhooks: [{clientConfig: {url: 'https://a?b=c'}}] => webhooks[0].clientConfig.url: Invalid value: "b=c": query parameters are not permitted in the URL
+        webhooks: [{clientConfig: {service: {path: /a//b}}}] => webhooks[0].clientConfig.service.path: Invalid value: "/a//b": segment[1] may not be empty
         webhooks: [{name: a.b.c, clientConfig: {url: 'https://a'}, sideEffects: None, timeoutSeconds: 31, admissionReviewVersions: [v1]}] => webhooks[0].timeoutSeconds: Invalid value: 31: the timeout value must be between 1 and 30 seconds
         webhooks: [{name: a.b.c, clientConfig: {url: 'https://a'}, sideEffects: None, admissionReviewVersions: [v1], rules: [{operations: ['*', CREATE], apiGroups: [''], apiVersions: [v1], resources: [pods]}]}] => webhooks[0].rules[0].operations: Invalid value: ["*","CREATE"]: if '*' is present, must not specify other operations
         webhooks: [{name: a.b.c, clientConfig: {url: 'https://a'}, sideEffects: None, admissionReviewVersions: [v1], rules: [{operations: [CREATE], apiGroups: [''], apiVersions: [v1], resources: ['pods/*', pods/log]}]}] => webhooks[0].rules[0].resources[1]: Invalid value: "pods/log": if 'pods/*' is present, must not specify pods/log
@@ -103,12 +106,14 @@ internal static class Refusals
         spec: {mutations: [{patchType: XMLPatch}]} => spec.mutations[0].patchType: Unsupported value: "XMLPatch": supported values: "ApplyConfiguration", "JSONPatch"
 
         # validatingadmissionpolicies
+        spec: {variables: [{name: in, expression: 'true'}]} => spec.variables[0].name: Invalid value: "in": must be a valid CEL identifier
+        spec: {auditAnnotations: [{key: a, valueExpression: '1'}]} => spec.auditAnnotations[0].valueExpression: Invalid value: "1": must evaluate to one of [string null_type] but got int
         spec: {validations: [{expression: 'true'}]} => spec.matchConstraints: Required value
         spec: {matchConstraints: {}} => spec.matchConstraints.resourceRules: Required value
         spec: {matchConstraints: {}} => spec.auditAnnotations: Required value: validations or auditAnnotations must contain at least one item
         spec: {validations: [{expression: ' '}]} => spec.validations[0].expression: Required value: expression is not specified
-        spec: {validations: [{expression: 'true', reason: Boredom}]} => spec.validations[0].reason: Unsupported value: "Boredom": supported values: "Forbidden", "Invalid", "RequestEntityTooLarge", "Unauthorized"
-        spec: {variables: [{name: a-b, expression: 'true'}]} => spec.variables[0].name: Invalid value: "a-b": name is not a valid CEL identifier
+        spec: {validations: [{expression: 'true', reason: Boredom}]} => spec.validations[0].reason: Unsupported value: "Boredom": supported values: "Forbidden", "Invalid", "RequestEntityTooLarge"
+        spec: {variables: [{name: a-b, expression: 'true'}]} => spec.variables[0].name: Invalid value: "a-b": must be a valid CEL identifier
         spec: {paramKind: {apiVersion: a/b/c, kind: A}} => spec.paramKind.apiVersion: Invalid value: "a/b/c": unexpected GroupVersion string: a/b/c
 
         # mutatingadmissionpolicybindings

@@ -14,6 +14,9 @@ internal static class RefusedChanges
         # persistentvolumes
         spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /a}} -> spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /b}} => spec.persistentvolumesource: Forbidden: spec.persistentvolumesource is immutable after creation
 
+        # services
+        spec: {type: LoadBalancer, ports: [{port: 80}]} -> spec: {type: LoadBalancer, loadBalancerClass: a, ports: [{port: 80}]} => spec.loadBalancerClass: Invalid value: "a": may not change once set
+
         # resourcequotas
         spec: {scopes: [BestEffort]} -> spec: {scopes: [NotBestEffort]} => spec.scopes: Invalid value: ["NotBestEffort"]: field is immutable
 

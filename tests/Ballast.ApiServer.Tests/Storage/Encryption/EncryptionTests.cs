@@ -6,6 +6,7 @@ using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
 using Ballast.ApiServer.Storage.Encryption;
+using Ballast.ApiServer.Tests.Server;
 using Ballast.Testing;
 using Ballast.Testing.ApiServer;
 using Microsoft.Extensions.Time.Testing;
@@ -141,11 +142,15 @@ public sealed class EncryptionTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
         const string Key = "/rotation/secrets/default/a";
         var file = Path.Combine(_folder, "encryption.yaml");
         await File.WriteAllTextAsync(file, Configuration("secrets", "identity: {}"), Cancel);
+        var flags = await ConfiguredServer.ParseAsync(
+            "--storage-media-type=application/vnd.kubernetes.protobuf "
+                + $"--encryption-provider-config={file} --encryption-provider-config-automatic-reload"
+        );
         await using var server = await TestApiServer.StartAsync(etcd.Cluster, o =>
             o with
             {
                 EtcdPrefix = "/rotation",
-                Storage = new(true, file, true),
+                Storage = flags.Storage,
             }
         );
         await server.SendAsync(HttpMethod.Post, Secrets, """{"metadata":{"name":"a"},"stringData":{"a":"hunter2"}}""");
@@ -178,7 +183,7 @@ public sealed class EncryptionTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
         "keys[0].secret: Invalid value: \"REDACTED\": secret is not of"
     )]
     [InlineData("secrets", "secretbox: {keys: []}", "resources[0].providers[0].secretbox.keys: Required value")]
-    [InlineData("secrets", "identity: null", "must have exactly one of")]
+    [InlineData("secrets", "identity: null", "provider does not contain any of the expected providers")]
     [InlineData("secrets", "aesgmc: {}", "unknown field \"resources[0].providers[0].aesgmc\"")]
     [InlineData("secrets", "kms: {name: a, endpoint: 'unix:///a'}", "kms.apiVersion: Unsupported value: \"v1\"")]
     [InlineData("secrets", "kms: {apiVersion: v2, name: a, endpoint: 'tcp://a'}", "must be a socket like")]

@@ -45,9 +45,9 @@ internal static class RuleChecks
         if (IsBlank(text))
             text.Missing("rule is not specified");
         else if (!message.IsEmpty && IsBlank(message))
-            message.Invalid("message must be non-empty if specified");
+            message.Invalid("must be non-empty if specified");
         else if (HasLineBreak(message.Text.Trim()))
-            message.Invalid("message must not contain line breaks");
+            message.Invalid("must not contain line breaks");
         else if (HasLineBreak(text.Text.Trim()) && message.IsEmpty)
             message.Missing("message must be specified if rule contains line breaks");
     }
@@ -57,11 +57,11 @@ internal static class RuleChecks
         if (path.IsEmpty)
             return;
         if (IsBlank(path))
-            path.Invalid("fieldPath must be non-empty if specified");
+            path.Invalid("must be non-empty if specified");
         if (HasLineBreak(path.Text))
-            path.Invalid("fieldPath must not contain line breaks");
+            path.Invalid("must not contain line breaks");
         if (SchemaPath.Find(schema, path.Text) is null)
-            path.Invalid("fieldPath must be a valid path");
+            path.Invalid("must be a valid path");
     }
 
     private static bool IsBlank(Field text) => string.IsNullOrWhiteSpace(text.Text);

@@ -34,7 +34,7 @@ internal static class SecurityContextValidation
         }
         context["sysctls"].UniqueItems("name");
         Seccomp(context["seccompProfile"]);
-        Profile(context["appArmorProfile"]);
+        Profile(context["appArmorProfile"], "AppArmor");
     }
 
     public static void CheckContainer(Field context, Field spec)
@@ -46,7 +46,7 @@ internal static class SecurityContextValidation
         Id(context["runAsGroup"]);
         context["procMount"].OneOf("Default", "Unmasked");
         Seccomp(context["seccompProfile"]);
-        Profile(context["appArmorProfile"]);
+        Profile(context["appArmorProfile"], "AppArmor");
         var escalation = context["allowPrivilegeEscalation"];
         if (!escalation.IsPresent || escalation.IsTrue)
             return;
@@ -82,19 +82,19 @@ internal static class SecurityContextValidation
 
     private static void Seccomp(Field profile)
     {
-        Profile(profile);
+        Profile(profile, "seccomp");
         ContainerValidation.LocalPath(profile["localhostProfile"]);
     }
 
-    private static void Profile(Field profile)
+    private static void Profile(Field profile, string kind)
     {
         if (!profile.IsPresent)
             return;
         profile["type"].RequiredOneOf("Localhost", "RuntimeDefault", "Unconfined");
         var local = profile["localhostProfile"];
         if (profile["type"].Text == "Localhost")
-            local.Required("must be set when seccomp type is Localhost");
+            local.Required($"must be set when {kind} type is Localhost");
         else if (local.IsPresent)
-            local.Invalid("can only be set when seccomp type is Localhost");
+            local.Invalid($"can only be set when {kind} type is Localhost");
     }
 }

@@ -94,6 +94,8 @@ internal sealed class ServiceStrategy : ResourceStrategy
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         Check(document);
+        if (document.Object!.ServiceType == "LoadBalancer" && old.ServiceType == "LoadBalancer")
+            document["spec"]["loadBalancerClass"].Immutable(old.Node("spec", "loadBalancerClass"), "may not change once set");
         if (!document.Object!.NeedsClusterIp || !old.NeedsClusterIp || old.Text("spec", "clusterIP").Length == 0)
             return;
         var first = document["spec"]["clusterIPs"];

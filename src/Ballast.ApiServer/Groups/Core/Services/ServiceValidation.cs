@@ -134,6 +134,6 @@ internal static class ServiceValidation
         if (!spec["loadBalancerClass"].IsEmpty && document.Object!.ServiceType != "LoadBalancer")
             spec["loadBalancerClass"].Forbidden("may only be used when `type` is 'LoadBalancer'");
         spec["loadBalancerClass"].QualifiedName();
-        spec["trafficDistribution"].OneOf("PreferClose", "PreferSameNode", "PreferSameZone");
+        spec["trafficDistribution"].OneOf("PreferClose", "PreferSameZone", "PreferSameNode");
     }
 }
