@@ -31,6 +31,9 @@ public sealed class CycleState
     /// <summary>The profile's filters but the skipped ones; null before PreFilter has run.</summary>
     internal IFilterPlugin[]? Filters { get; set; }
 
+    /// <summary>Whether all of <see cref="Filters"/> are node-local. False in a clone, because a simulation changes its nodes.</summary>
+    internal bool SharesFilterResults { get; set; }
+
     /// <summary>How often each of <see cref="Filters"/> was called.</summary>
     internal long[] FilterCalls { get; set; } = [];
 

@@ -53,6 +53,12 @@ public interface IFilterPlugin : IPlugin
     Status? Filter(CycleState state, PodInfo pod, NodeInfo node);
 }
 
+/// <summary>
+/// Promises that Filter and Score read only the node and the pod's requests, tolerations and node name. Their results are then reused
+/// within a <see cref="PodBatch"/>.
+/// </summary>
+internal interface INodeLocalPlugin : IPlugin;
+
 /// <summary>Runs when no node fits; may make room.</summary>
 internal interface IPostFilterPlugin : IPlugin
 {

@@ -14,10 +14,12 @@ internal sealed class SchedulingProfile
     private readonly IFilterPlugin[] _filter;
     private readonly IReadOnlyList<IPostFilterPlugin> _postFilter;
     private readonly IReadOnlyList<IPreScorePlugin> _preScore;
-    private readonly IReadOnlyList<(IScorePlugin Plugin, int Weight)> _score;
+    private readonly IReadOnlyList<(IScorePlugin Plugin, int Weight, PodBatch.Results<long>? Known)> _score;
     private readonly IReadOnlyList<IReservePlugin> _reserve;
     private readonly IReadOnlyList<IPreBindPlugin> _preBind;
     private readonly IBindPlugin _bind;
+    private readonly PodBatch _batch = new();
+    private readonly PodBatch.Results<Status?> _filtered;
 
     /// <param name="schedulerName">The <c>schedulerName</c> of the pods it decides for.</param>
     /// <param name="plugins">The enabled ones.</param>
@@ -32,7 +34,13 @@ internal sealed class SchedulingProfile
         (_preFilter, _filter) = (plugins.At<IPreFilterPlugin>(), [.. plugins.At<IFilterPlugin>()]);
         _preFilterExtensions = [.. _preFilter.OfType<IPreFilterExtensions>()];
         (_postFilter, _preScore) = (plugins.At<IPostFilterPlugin>(), plugins.At<IPreScorePlugin>());
-        _score = [.. plugins.At<IScorePlugin>().Select(p => (p, plugins.WeightOf(p)))];
+        _filtered = new(_batch);
+        _score =
+        [
+            .. plugins
+                .At<IScorePlugin>()
+                .Select(p => (p, plugins.WeightOf(p), p is INodeLocalPlugin ? new PodBatch.Results<long>(_batch) : null)),
+        ];
         (_reserve, _preBind) = (plugins.At<IReservePlugin>(), plugins.At<IPreBindPlugin>());
         _bind = plugins.At<IBindPlugin>()[0];
         foreach (var plugin in _postFilter)
@@ -81,6 +89,8 @@ internal sealed class SchedulingProfile
         }
         state.Filters = state.SkipFilter.Count == 0 ? _filter : Array.FindAll(_filter, f => !state.SkipFilter.Contains(f.Name));
         state.FilterCalls = new long[state.Filters.Length];
+        state.SharesFilterResults = Array.TrueForAll(state.Filters, f => f is INodeLocalPlugin);
+        _batch.Next(pod);
         Observe("PreFilter", started, rejection);
         return rejection;
     }
@@ -95,7 +105,9 @@ internal sealed class SchedulingProfile
             && RunFilter(stateWith, pod, nodeWith) is { } refusal
         )
             return refusal;
-        return RunFilter(state, pod, node);
+        if (!state.SharesFilterResults)
+            return RunFilter(state, pod, node);
+        return _filtered.TryGet(node, out var known) ? known : _filtered.Set(node, RunFilter(state, pod, node));
     }
 
     private (CycleState State, NodeInfo Node)? WithNominated(CycleState state, PodInfo pod, NodeInfo node)
@@ -153,7 +165,7 @@ internal sealed class SchedulingProfile
     }
 
     /// <summary>Each node's weighted sum over the plugins that score.</summary>
-    public long[] RunScore(CycleState state, PodInfo pod, Snapshot snapshot, IReadOnlyList<NodeInfo> nodes)
+    public long[] RunScore(CycleState state, PodInfo pod, Snapshot snapshot, List<NodeInfo> nodes)
     {
         var started = Stopwatch.GetTimestamp();
         foreach (var plugin in _preScore)
@@ -167,13 +179,20 @@ internal sealed class SchedulingProfile
         started = Stopwatch.GetTimestamp();
         var total = new long[nodes.Count];
         var scores = new long[nodes.Count];
-        foreach (var (plugin, weight) in _score)
+        foreach (var (plugin, weight, known) in _score)
         {
             if (state.SkipScore.Contains(plugin.Name))
                 continue;
-            SchedulerMetrics.Evaluated(plugin.Name, "Score", SchedulerName, nodes.Count);
+            var calls = 0;
             for (var i = 0; i < scores.Length; i++)
+            {
+                if (known is not null && known.TryGet(nodes[i], out scores[i]))
+                    continue;
                 scores[i] = plugin.Score(state, pod, nodes[i]);
+                known?.Set(nodes[i], scores[i]);
+                calls++;
+            }
+            SchedulerMetrics.Evaluated(plugin.Name, "Score", SchedulerName, calls);
             (plugin as INormalizeScorePlugin)?.NormalizeScore(state, pod, nodes, scores);
             for (var i = 0; i < scores.Length; i++)
                 total[i] += scores[i] * weight;

@@ -4,7 +4,7 @@ using Ballast.Scheduler.Queue;
 namespace Ballast.Scheduler.Plugins.NodeName;
 
 /// <summary>A pod that names its node runs there or nowhere.</summary>
-internal sealed class NodeNamePlugin : IFilterPlugin, IEnqueueExtensions
+internal sealed class NodeNamePlugin : IFilterPlugin, INodeLocalPlugin, IEnqueueExtensions
 {
     private static readonly Status Rejected = Status.Unresolvable("NodeName", "node(s) didn't match the requested node name");
 

@@ -5,7 +5,7 @@ using Ballast.Scheduler.Framework;
 namespace Ballast.Scheduler.Plugins.NodeResources;
 
 /// <summary>Prefers nodes whose resources the pod brings into balance, or at least not out of it.</summary>
-internal sealed class BalancedAllocationPlugin(NodeResourcesBalancedAllocationArgs args) : IPreScorePlugin, IScorePlugin
+internal sealed class BalancedAllocationPlugin(NodeResourcesBalancedAllocationArgs args) : IPreScorePlugin, IScorePlugin, INodeLocalPlugin
 {
     private readonly ResourceSpec[] _resources = [.. args.Resources];
 

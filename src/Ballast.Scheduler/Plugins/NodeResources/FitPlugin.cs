@@ -11,6 +11,7 @@ namespace Ballast.Scheduler.Plugins.NodeResources;
 internal sealed class FitPlugin(NodeResourcesFitArgs args, ExtendedResources? devices = null)
     : IFilterPlugin,
         IScorePlugin,
+        INodeLocalPlugin,
         IEnqueueExtensions
 {
     private static readonly string[] Common =

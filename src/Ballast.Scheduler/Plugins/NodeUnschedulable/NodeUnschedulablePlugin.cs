@@ -6,7 +6,7 @@ using k8s.Models;
 namespace Ballast.Scheduler.Plugins.NodeUnschedulable;
 
 /// <summary>Keeps pods off cordoned nodes, except those that tolerate the taint of a cordon.</summary>
-internal sealed class NodeUnschedulablePlugin : IFilterPlugin, IEnqueueExtensions
+internal sealed class NodeUnschedulablePlugin : IFilterPlugin, INodeLocalPlugin, IEnqueueExtensions
 {
     private static readonly V1Taint Cordoned = new() { Key = "node.kubernetes.io/unschedulable", Effect = "NoSchedule" };
     private static readonly Status Rejected = Status.Unresolvable("NodeUnschedulable", "node(s) were unschedulable");

@@ -6,7 +6,7 @@ using k8s.Models;
 namespace Ballast.Scheduler.Plugins.TaintToleration;
 
 /// <summary>Keeps pods off nodes with taints they do not tolerate, and prefers nodes with fewer PreferNoSchedule taints.</summary>
-internal sealed class TaintTolerationPlugin : IFilterPlugin, IPreScorePlugin, INormalizeScorePlugin, IEnqueueExtensions
+internal sealed class TaintTolerationPlugin : IFilterPlugin, IPreScorePlugin, INormalizeScorePlugin, INodeLocalPlugin, IEnqueueExtensions
 {
     // It names no taint: whoever reads a pod may not be allowed to read nodes.
     private static readonly Status Rejected = Status.Unresolvable("TaintToleration", "node(s) had untolerated taint(s)");
