@@ -27,7 +27,8 @@ public sealed class AdmissionObjects(IResourceCatalog catalog)
     public ResourceDefinition? ResourceOf(GroupKind kind) =>
         catalog.Definitions.FirstOrDefault(d => d.Kind == kind.Kind && d.Group == kind.Group);
 
-    private async ValueTask<StoredObject?> FindStoredAsync(GroupResource resource, string ns, string name, CancellationToken cancel)
+    /// <summary>The object, not parsed yet; null if there is none.</summary>
+    public async ValueTask<StoredObject?> FindStoredAsync(GroupResource resource, string ns, string name, CancellationToken cancel)
     {
         var objects = Store(resource).Objects;
         var key = ns.Length == 0 ? name : $"{ns}/{name}";

@@ -21,11 +21,11 @@ internal sealed class PodTopologyLabels(AdmissionObjects objects) : IMutatingAdm
             attributes.Is("", "pods", "binding") ? (attributes.Document?["target"] as JsonObject)?.StringAt("name")
             : attributes.Is("", "pods") ? (attributes.Document?["spec"] as JsonObject)?.StringAt("nodeName")
             : null;
-        if (target is not { Length: > 0 } || await objects.FindAsync(Nodes, "", target, cancel) is not { } node)
+        if (target is not { Length: > 0 } || await objects.FindStoredAsync(Nodes, "", target, cancel) is not { } node)
             return;
         foreach (var label in Labels)
         {
-            if (node.Labels?.StringAt(label) is { } value)
+            if (node.Attributes.Labels.TryGetValue(label, out var value))
                 attributes.Document!.Metadata.ObjectAt("labels")[label] = value;
         }
     }
