@@ -34,7 +34,7 @@ internal static class BenchRun
         CancellationToken cancel
     )
     {
-        await using var server = await StandaloneServer.StartAsync(program, kubeApiServer, [], cancel);
+        await using var server = await StandaloneServer.StartAsync(program, kubeApiServer, [], etcdTls: true, cancel);
         if (workloads.Any(w => w is DeploymentWorkload))
         {
             server.StartControllerManager();

@@ -5,7 +5,7 @@ using static Ballast.Bench.Load.Scheduling.PerfCluster;
 
 namespace Ballast.Bench.Load.Scheduling;
 
-/// <summary>A case of upstream's <c>scheduler_perf</c>. As there, it gets a fresh etcd, API server and scheduler.</summary>
+/// <summary>A case of upstream's <c>scheduler_perf</c>. As there, it gets a fresh API server, scheduler, and etcd without TLS.</summary>
 internal sealed class SchedulingWorkload(string program, Work work, int nodes, Func<PerfCluster, Task<Figures>> run) : IWorkload
 {
     private const string Churn = "churn";
@@ -27,7 +27,7 @@ internal sealed class SchedulingWorkload(string program, Work work, int nodes, F
     public async Task<Figures> RunAsync(Bench bench, CancellationToken cancel)
     {
         string[] flags = ["--disable-admission-plugins=ServiceAccount,TaintNodesByCondition,Priority"];
-        await using var server = await StandaloneServer.StartAsync(program, null, flags, cancel);
+        await using var server = await StandaloneServer.StartAsync(program, null, flags, etcdTls: false, cancel);
         server.StartScheduler("--leader-elect=false");
         using var cluster = new PerfCluster(server, ApiTarget.FromKubeconfig(server.Kubeconfig, null), bench.Options, cancel);
         foreach (var ns in (string[])[Initial, Measured, Churn])

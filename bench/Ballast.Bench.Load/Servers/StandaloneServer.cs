@@ -75,13 +75,20 @@ internal sealed class StandaloneServer : IAsyncDisposable
     /// <param name="program">The <c>ballast</c> program.</param>
     /// <param name="kubeApiServer">The API server to measure instead of the program's own; null for that.</param>
     /// <param name="flags">More flags for the API server.</param>
+    /// <param name="etcdTls">Whether etcd is reached over TLS, as on a real host.</param>
     /// <param name="cancel">Cancels the wait; what was started is ended too.</param>
-    public static async Task<StandaloneServer> StartAsync(string program, string? kubeApiServer, string[] flags, CancellationToken cancel)
+    public static async Task<StandaloneServer> StartAsync(
+        string program,
+        string? kubeApiServer,
+        string[] flags,
+        bool etcdTls,
+        CancellationToken cancel
+    )
     {
         var server = new StandaloneServer(program);
         try
         {
-            await server.StartServersAsync(kubeApiServer, flags, cancel);
+            await server.StartServersAsync(kubeApiServer, flags, etcdTls, cancel);
             return server;
         }
         catch
@@ -122,11 +129,12 @@ internal sealed class StandaloneServer : IAsyncDisposable
         Directory.Delete(_paths.Root, recursive: true);
     }
 
-    private async Task StartServersAsync(string? kubeApiServer, string[] flags, CancellationToken cancel)
+    private async Task StartServersAsync(string? kubeApiServer, string[] flags, bool etcdTls, CancellationToken cancel)
     {
-        var etcd = _manifests.Etcd([.. _spec.EtcdHosts.Select(h => (h.Name, $"https://{h.Address}:2380"))]).Command;
-        Start("etcd", etcd);
+        var etcd = _manifests.Etcd([.. _spec.EtcdHosts.Select(h => (h.Name, $"https://{h.Address}:2380"))]);
         var address = _spec.ControlPlaneHosts.First().Address;
+        var etcdUrl = $"{(etcdTls ? "https" : "http")}://{address}:2379";
+        Start("etcd", With(etcd, [$"--listen-client-urls={etcdUrl}", $"--advertise-client-urls={etcdUrl}"]));
         using (var plain = new HttpClient())
             await UntilAsync(
                 "etcd",
@@ -135,7 +143,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
             );
 
         var started = Stopwatch.GetTimestamp();
-        Start(kubeApiServer ?? _program, With(_manifests.KubeApiServer(_spec.EtcdUrls, ClusterConfiguration.DefaultServiceSubnet), flags));
+        Start(kubeApiServer ?? _program, With(_manifests.KubeApiServer([etcdUrl], ClusterConfiguration.DefaultServiceSubnet), flags));
         using var api = ApiTarget.FromKubeconfig(Kubeconfig, null).Connect();
         await UntilAsync("kube-apiserver", async () => await api.GetAsync("/readyz", cancel) > 0, cancel);
         StartFigures = new()
