@@ -32,7 +32,7 @@ public sealed class CertificateTests(ClusterFixture fixture) : ClusterTest(fixtu
         Assert.True(load.Failures.Count == 0, string.Join("\n", load.Failures));
         Assert.Equal(processes, await ProcessesAsync());
         Assert.Empty((await Cluster.StatusAsync())["problems"]!.AsArray());
-        await Cluster.KubectlAsync("delete", "configmaps", "--field-selector", "metadata.name!=kube-root-ca.crt", "--wait=false");
+        await Cluster.DeleteConfigMapsAsync();
     }
 
     [Fact]

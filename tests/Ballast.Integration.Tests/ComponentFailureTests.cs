@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using Ballast.Client;
 using Ballast.Integration.Tests.Clusters;
+using k8s.Models;
 
 namespace Ballast.Integration.Tests;
 
@@ -10,12 +12,21 @@ public sealed class ComponentFailureTests(ClusterFixture fixture) : ClusterTest(
     [Fact]
     public async Task A_killed_scheduler_is_replaced_and_the_next_pod_is_bound_within_3_s()
     {
+        // A client that is connected already: on a busy machine, starting kubectl a few times would take most of the 3 s.
+        using var api = ClientFactory.Create(Cluster.Kubeconfig, "test");
+        var (pods, cancel) = (api.Resources<V1Pod>(), TestContext.Current.CancellationToken);
+        await pods.ListAsync(new ListScope("kube-system"), cancel);
+        var pod = new V1Pod
+        {
+            Metadata = new() { Name = "after-kill", NamespaceProperty = "default" },
+            Spec = new() { Containers = [new() { Name = "web", Image = "nginx" }] },
+        };
         var leader = await Cluster.LeaderHostAsync("kube-scheduler");
         (await Cluster.BallastAsync("component", "kill", $"kube-scheduler@{leader}")).MustSucceed();
         var clock = Stopwatch.StartNew();
-        await Cluster.KubectlAsync("run", "after-kill", "--image=nginx");
+        await pods.CreateAsync(pod, cancel);
         await TestCluster.EventuallyAsync(
-            async () => (await Cluster.KubectlAsync("get", "pod", "after-kill", "-o", "jsonpath={.spec.nodeName}")).Length > 0,
+            async () => (await pods.GetAsync("default", "after-kill", cancel)).Spec.NodeName is not null,
             TimeSpan.FromSeconds(30),
             "the pod is bound"
         );

@@ -37,7 +37,10 @@ public sealed class DocsTests
     {
         var commands = ConsoleCommand.All.Where(c => c.Program == "ballast").ToArray();
         Assert.NotEmpty(commands);
-        var wrong = await Task.WhenAll(commands.Select(WrongAsync));
+        // One at a time: dozens of processes at once would stall the cluster of another test.
+        var wrong = new List<string?>();
+        foreach (var command in commands)
+            wrong.Add(await WrongAsync(command));
         Assert.Empty(wrong.OfType<string>());
     }
 

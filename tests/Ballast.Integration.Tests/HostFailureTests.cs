@@ -50,11 +50,7 @@ public sealed class HostFailureTests(ClusterFixture fixture) : ClusterTest(fixtu
         (await Cluster.BallastAsync("node", "start", "control-plane-1")).MustSucceed();
         await WholeAgainAsync();
         Assert.Equal(3, (await Cluster.EtcdctlAsync("member", "list")).MustSucceed().Output.Split("started").Length - 1);
-        await Cluster.KubectlAsync(
-            "delete",
-            "--raw",
-            "/api/v1/namespaces/default/configmaps?fieldSelector=metadata.name!=kube-root-ca.crt"
-        );
+        await Cluster.DeleteConfigMapsAsync();
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class RestoreTests(RestoreTests.Fixture fixture, ITestOutputHelper
         for (var round = 0; round < 8; round++)
         {
             await RestoreUnderClientsAsync(random, kills: random.Next(1, 4));
-            await _cluster.KubectlAsync("delete", "configmaps", "--field-selector", "metadata.name!=kube-root-ca.crt");
+            await _cluster.DeleteConfigMapsAsync();
         }
     }
 

@@ -15,6 +15,9 @@ public sealed class ServiceAccountTokenTests : IAsyncLifetime
 {
     private const string Issuer = "https://kubernetes.default.svc.cluster.local";
     private static readonly DateTimeOffset Now = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
+
+    // Generating one takes half a second.
+    private static readonly RSA Rsa = RSA.Create(2048);
     private readonly FakeTimeProvider _time = new(Now);
     private readonly InMemoryCatalog _catalog = new();
     private readonly string _folder = Directory.CreateTempSubdirectory("auth-tokens-").FullName;
@@ -27,13 +30,12 @@ public sealed class ServiceAccountTokenTests : IAsyncLifetime
                 """{"metadata":{"name":"p","namespace":"web","uid":"pod-1"},"spec":{"serviceAccountName":"robot","nodeName":"n1"}}"""
             );
         _ = await _catalog["nodes"].AddAsync("""{"metadata":{"name":"n1","uid":"node-1"}}""");
-        using var rsa = RSA.Create(2048);
         using var ec = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        await File.WriteAllTextAsync(At("rsa"), rsa.ExportRSAPrivateKeyPem());
+        await File.WriteAllTextAsync(At("rsa"), Rsa.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync(At("ec"), ec.ExportECPrivateKeyPem());
         await File.WriteAllTextAsync(At("other"), other.ExportPkcs8PrivateKeyPem());
-        await File.WriteAllTextAsync(At("pub"), rsa.ExportSubjectPublicKeyInfoPem() + "\n" + ec.ExportSubjectPublicKeyInfoPem());
+        await File.WriteAllTextAsync(At("pub"), Rsa.ExportSubjectPublicKeyInfoPem() + "\n" + ec.ExportSubjectPublicKeyInfoPem());
     }
 
     public ValueTask DisposeAsync()

@@ -80,7 +80,7 @@ public sealed class FollowingLoad : IAsyncDisposable
         {
             await ask();
             Interlocked.Increment(ref _answered);
-            await Task.Delay(50, cancel);
+            await Task.Delay(100, cancel);
         }
         catch (Exception) when (cancel.IsCancellationRequested)
         {

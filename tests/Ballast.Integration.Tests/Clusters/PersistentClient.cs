@@ -15,7 +15,7 @@ internal static class PersistentClient
             try
             {
                 await ask(i);
-                await Task.Delay(20, cancel);
+                await Task.Delay(100, cancel);
             }
             catch (Exception) when (cancel.IsCancellationRequested)
             {
@@ -25,7 +25,7 @@ internal static class PersistentClient
                 when (refused is HttpRequestException or HttpOperationException or IOException or OperationCanceledException)
             {
                 // The API is away, or may have done it: nobody knows. What is away is not asked a thousand times a second.
-                await Task.Delay(50, CancellationToken.None);
+                await Task.Delay(200, CancellationToken.None);
             }
         }
     }

@@ -76,7 +76,7 @@ public sealed class SteadyLoad : IAsyncDisposable
             {
                 // Not acknowledged: it may be there or not. The next one has another name.
             }
-            await PauseAsync(10, cancel);
+            await PauseAsync(50, cancel);
         }
     }
 
@@ -101,7 +101,8 @@ public sealed class SteadyLoad : IAsyncDisposable
             {
                 _unserved.Enqueue((begun, failure.Message));
             }
-            await PauseAsync(20, cancel);
+            // A handshake costs as much as ten requests. More of them would starve the cluster under test.
+            await PauseAsync(100, cancel);
         }
     }
 

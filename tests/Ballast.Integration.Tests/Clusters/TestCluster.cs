@@ -114,6 +114,10 @@ public sealed class TestCluster : IAsyncDisposable
     public async Task<string> KubectlWithAsync(string input, params string[] arguments) =>
         (await KubectlAsync(arguments, input)).MustSucceed().Output;
 
+    /// <summary>Removes what a load wrote, in one request. kubectl would send five a second.</summary>
+    public Task DeleteConfigMapsAsync() =>
+        KubectlAsync("delete", "--raw", "/api/v1/namespaces/default/configmaps?fieldSelector=metadata.name!=kube-root-ca.crt");
+
     public async Task<ShellResult> EtcdctlAsync(params string[] arguments)
     {
         var pki = Path.Combine(HostFolder("control-plane-1"), "etc/kubernetes/pki/etcd");
