@@ -73,8 +73,9 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
         var wanted = IsMirrored(endpoints) ? SlicesOf(endpoints) : [];
         try
         {
+            var updated = 0;
             foreach (var slice in wanted)
-                await WriteAsync(slice, existing[SliceGroup.KeyOf(slice.AddressType, slice.Ports)].FirstOrDefault(), cancel);
+                updated += await WriteAsync(slice, existing[SliceGroup.KeyOf(slice.AddressType, slice.Ports)].FirstOrDefault(), cancel);
             var kept = wanted.Select(s => existing[SliceGroup.KeyOf(s.AddressType, s.Ports)].FirstOrDefault()).ToList();
             foreach (var slice in existing.SelectMany(g => g).Except(kept).OfType<V1EndpointSlice>())
             {
@@ -82,7 +83,7 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
                 _metrics.Wrote("delete");
             }
             _metrics.Synced(existing.SelectMany(g => g), wanted.SelectMany(s => s.Endpoints));
-            _updated.Observe(kept.Zip(wanted, CountChanged).Sum());
+            _updated.Observe(updated);
         }
         catch (HttpOperationException e) when (e.IsNamespaceTerminating)
         {
@@ -90,9 +91,9 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
         }
     }
 
-    private static int CountChanged(V1EndpointSlice? before, V1EndpointSlice after)
+    private static int CountChanged(V1EndpointSlice before, V1EndpointSlice after)
     {
-        var old = (before?.Endpoints ?? []).ToLookup(e => e.Addresses[0]);
+        var old = (before.Endpoints ?? []).ToLookup(e => e.Addresses[0]);
         return after.Endpoints.Count(e => old[e.Addresses[0]].FirstOrDefault() is { } was && !Json.Same(was, e));
     }
 
@@ -102,7 +103,8 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
         && endpoints.Metadata.Annotations?.ContainsKey("control-plane.alpha.kubernetes.io/leader") != true
         && _services.Get(ObjectKey.Of(endpoints)) is { HasSelector: false };
 
-    private async Task WriteAsync(V1EndpointSlice wanted, V1EndpointSlice? existing, CancellationToken cancel)
+    /// <returns>How many of the existing endpoints it changed.</returns>
+    private async Task<int> WriteAsync(V1EndpointSlice wanted, V1EndpointSlice? existing, CancellationToken cancel)
     {
         if (existing is null)
         {
@@ -118,7 +120,9 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
             var metadata = existing.Metadata with { Labels = wanted.Metadata.Labels, Annotations = wanted.Metadata.Annotations };
             _unseen.Wrote(await _sliceClient.UpdateAsync(existing with { Metadata = metadata, Endpoints = wanted.Endpoints }, cancel));
             _metrics.Wrote("update");
+            return CountChanged(existing, wanted);
         }
+        return 0;
     }
 
     /// <summary>One for each set of ports and family of addresses.</summary>
