@@ -49,6 +49,15 @@ internal sealed partial class AtomicFolder(string path, TimeProvider time)
         return true;
     }
 
+    /// <summary>Adds an empty folder that outlasts updates, unless the volume's own content has that name.</summary>
+    /// <param name="relativePath">Normalized, so without <c>..</c> in it.</param>
+    public void AddMountPoint(string relativePath)
+    {
+        var top = relativePath.Split('/')[0];
+        if (!top.StartsWith("..", StringComparison.Ordinal) && new FileInfo(Path.Combine(path, top)).LinkTarget is null)
+            Directory.CreateDirectory(Path.Combine(path, relativePath), FolderMode);
+    }
+
     public static bool IsWritten(string path) => new DirectoryInfo(Path.Combine(path, Data)).Exists;
 
     private static bool IsSame(string folder, IReadOnlyDictionary<string, VolumeFile> files)
@@ -71,12 +80,12 @@ internal sealed partial class AtomicFolder(string path, TimeProvider time)
     private void Show(IEnumerable<string> files)
     {
         var names = files.Select(f => f.Split('/')[0]).ToHashSet();
-        foreach (var name in names.Where(n => new FileInfo(Path.Combine(path, n)).LinkTarget is null))
+        foreach (var name in names.Where(n => !Path.Exists(Path.Combine(path, n))))
             File.CreateSymbolicLink(Path.Combine(path, name), Path.Combine(Data, name));
         foreach (
             var link in new DirectoryInfo(path)
                 .EnumerateFileSystemInfos()
-                .Where(i => !i.Name.StartsWith("..", StringComparison.Ordinal) && !names.Contains(i.Name))
+                .Where(i => i.LinkTarget is not null && !i.Name.StartsWith("..", StringComparison.Ordinal) && !names.Contains(i.Name))
         )
             File.Delete(link.FullName);
     }

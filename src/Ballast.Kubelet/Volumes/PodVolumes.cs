@@ -88,7 +88,9 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
     /// <param name="expand">Replaces <c>$(NAME)</c> by the container's variables.</param>
     public IReadOnlyList<VolumeMount> MountsOf(V1Pod pod, V1Container container, Func<string, string> expand)
     {
-        return [.. (container.VolumeMounts ?? []).Select(Mount), .. (container.VolumeDevices ?? []).Select(Device)];
+        var mounts = (container.VolumeMounts ?? []).Select(Mount).ToList();
+        AddNestedMountPoints(pod, mounts);
+        return [.. mounts, .. (container.VolumeDevices ?? []).Select(Device)];
 
         VolumeMount Mount(V1VolumeMount mount, int index)
         {
@@ -133,6 +135,32 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
                 { IsDevice: true } => throw new RuntimeException($"volume {name} has volumeMode Block, but is specified in volumeMounts"),
                 _ => throw new RuntimeException($"volume {name} has volumeMode Filesystem, but is specified in volumeDevices"),
             };
+    }
+
+    /// <summary>A volume may be mounted inside a ConfigMap or the like. That is read-only, so the runtime cannot make the folder.</summary>
+    private void AddNestedMountPoints(V1Pod pod, List<VolumeMount> mounts)
+    {
+        const int MostLevels = 8;
+        var written = (pod.Spec.Volumes ?? [])
+            .Where(v => v is not { ConfigMap: null, Secret: null, DownwardAPI: null, Projected: null })
+            .Select(v => _mounted.GetValueOrDefault(v.Name)?.Path)
+            .ToHashSet();
+        try
+        {
+            var sources = mounts.ToLookup(m => Path.GetFullPath(m.ContainerPath, "/").TrimEnd('/'), m => m.HostPath);
+            foreach (var inner in sources.Select(mount => mount.Key))
+            {
+                var outer = Path.GetDirectoryName(inner);
+                for (var level = 1; level < MostLevels && outer is not null && !sources.Contains(outer); level++)
+                    outer = Path.GetDirectoryName(outer);
+                if (outer is not null && sources[outer].LastOrDefault() is { } folder && written.Contains(folder))
+                    new AtomicFolder(folder, environment.Time).AddMountPoint(Path.GetRelativePath(outer, inner));
+            }
+        }
+        catch (Exception e) when (e is ArgumentException || IsFailure(e))
+        {
+            throw new RuntimeException($"unable to create nested volume mountpoints: {e.Message}", e);
+        }
     }
 
     /// <summary>As upstream, a change to the pod refreshes its volumes at once.</summary>
