@@ -1,4 +1,3 @@
-using System.Net;
 using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Informers;
@@ -19,22 +18,17 @@ namespace Ballast.Proxy;
 /// Puts the parts of a node's network together. None of them touches the kernel before it has heard from the API, and none cleans up
 /// when it stops: the last rules go on working without this process and without the control plane.
 /// </summary>
-internal sealed class KubeProxy(
-    ProxyOptions options,
-    ApiClient client,
-    NetworkTools tools,
-    Func<IPAddress, CancellationToken, Task<bool>> ping,
-    ComponentContext context
-)
+internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkTools tools, NodeProbes probes, ComponentContext context)
 {
     public async Task RunAsync(CancellationToken cancel)
     {
         var informers = new SharedInformerFactory(client, context.Time, context.Logs);
         var catalog = new ServiceCatalog(informers);
         var nodes = new ClusterNodes(informers.For<V1Node>(), options.NodeName);
-        var prober = new NodeProber(nodes, ping, context);
+        var prober = new NodeProber(options, nodes, catalog.HasEndpointsOn, probes, context);
         var services = new ServiceProxy(options, catalog, nodes, prober, tools, context);
-        var status = new StatusEndpoints(services.Loop, nodes, context.Time);
+        var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, context) : null;
+        var status = new StatusEndpoints(services.Loop, () => policies?.IsReady != false, nodes, context.Time);
         await using var healthz = options.Healthz is null
             ? null
             : await PlainServer.StartAsync(options.Healthz, status.HealthAsync, context.Logs);
@@ -51,14 +45,7 @@ internal sealed class KubeProxy(
         if (options.PodRoutes)
             parts.Add(("Pod routes", new PodRoutes(options, nodes, tools, context).RunAsync));
         // Rules that nobody keeps up to date any more would block the wrong pods.
-        parts.Add(
-            (
-                "Network policies",
-                options.NetworkPolicies
-                    ? new PolicyEnforcer(options, informers, nodes, tools, context).RunAsync
-                    : new NftTable(PolicyRules.Table, tools).DeleteAsync
-            )
-        );
+        parts.Add(("Network policies", policies is null ? new NftTable(PolicyRules.Table, tools).DeleteAsync : policies.RunAsync));
         await Parts.RunAsync([("Informers", WatchAsync), .. parts], context.Logs.CreateLogger<KubeProxy>(), cancel);
 
         Task WatchAsync(CancellationToken stop)

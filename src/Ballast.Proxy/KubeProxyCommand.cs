@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net.Sockets;
 using Ballast.Client;
 using Ballast.ComponentBase.Commands;
 using Ballast.Proxy.Kernel;
@@ -31,7 +32,8 @@ public static class KubeProxyCommand
         using var client = Connect(flags.Kubeconfig.Value);
         await KernelSetup.RunAsync(tools, options.ClusterCidrs.Select(range => IPFamily.Of(range.BaseAddress)), log, cancel);
         KernelSetup.TuneConntrack(options.Conntrack, log);
-        await new KubeProxy(options, client, tools, NodeProber.PingAsync, context).RunAsync(cancel);
+        var probes = NodeProbes.OnNetwork(() => new(SocketType.Stream, ProtocolType.Tcp), context.Time);
+        await new KubeProxy(options, client, tools, probes, context).RunAsync(cancel);
     }
 
     private static ApiClient Connect(string kubeconfig)

@@ -79,8 +79,9 @@ internal sealed class ProxyFlags(FlagSet flags)
     private readonly Flag<bool> _probe = flags.Bool(
         "probe-nodes",
         false,
-        "Ping the other nodes, and avoid the endpoints on a node that stops answering."
+        "Probe the other nodes, and avoid the endpoints on a node that stops answering."
     );
+    private readonly Flag<string> _probeState = flags.String("probe-state-file", "", "Keeps the findings of --probe-nodes for a restart.");
     private readonly Flag<string> _dns = flags.String(
         "cluster-dns",
         "",
@@ -132,6 +133,7 @@ internal sealed class ProxyFlags(FlagSet flags)
             PodRoutes = _routes.Value,
             NetworkPolicies = _policies.Value,
             ProbeNodes = _probe.Value,
+            ProbeStateFile = _probeState.Value.Length > 0 ? Path.GetFullPath(_probeState.Value) : null,
             Dns = _dns.Value.Length == 0 ? null : DnsOptions(),
         };
     }

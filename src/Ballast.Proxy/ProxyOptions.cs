@@ -39,5 +39,7 @@ internal sealed record ProxyOptions(string NodeName)
 
     public bool ProbeNodes { get; init; }
 
+    public string? ProbeStateFile { get; init; }
+
     public DnsOptions? Dns { get; init; }
 }

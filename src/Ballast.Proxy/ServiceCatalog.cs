@@ -10,11 +10,13 @@ namespace Ballast.Proxy;
 internal sealed class ServiceCatalog
 {
     private readonly IIndex<V1EndpointSlice> _byService;
+    private readonly IIndex<V1EndpointSlice> _byNode;
 
     public ServiceCatalog(SharedInformerFactory informers)
     {
         (Services, Slices, Ranges) = (informers.For<V1Service>(), informers.For<V1EndpointSlice>(), informers.For<V1ServiceCIDR>());
         _byService = Slices.Store.AddIndex("service", slice => [ServiceOf(slice).ToString()]);
+        _byNode = Slices.Store.AddIndex("node", slice => (slice.Endpoints ?? []).Select(e => e.NodeName).OfType<string>().Distinct());
     }
 
     public Informer<V1Service> Services { get; }
@@ -29,6 +31,8 @@ internal sealed class ServiceCatalog
     /// <summary>Its slices of IP addresses, in a stable order.</summary>
     public IEnumerable<V1EndpointSlice> SlicesOf(V1Service service) =>
         _byService[ObjectKey.Of(service).ToString()].Where(s => s.AddressType != "FQDN").OrderBy(s => s.Name(), StringComparer.Ordinal);
+
+    public bool HasEndpointsOn(string node) => _byNode.Count(node) > 0;
 
     public static ObjectKey ServiceOf(V1EndpointSlice slice) => new(slice.Namespace(), slice.GetLabel("kubernetes.io/service-name") ?? "");
 

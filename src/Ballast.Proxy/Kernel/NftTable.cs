@@ -22,20 +22,47 @@ internal sealed class NftTable(string name, NetworkTools tools)
     /// <summary>Replaces what this owner wants. Two owners must not want different things under the same name or key.</summary>
     public void Declare(object owner, IEnumerable<NftObject> objects)
     {
+        _owned.Remove(owner, out var before);
         NftObject[] wanted = [.. objects];
         foreach (var item in wanted)
-        {
-            if (++CollectionsMarshal.GetValueRefOrAddDefault(_owners, item, out _) == 1 && !_removed.Remove(item))
-                _added.Add(item);
-        }
-        _owned.Remove(owner, out var before);
+            Hold(item);
         foreach (var item in before ?? [])
-        {
-            if (--_owners[item] == 0 && _owners.Remove(item) && !_added.Remove(item))
-                _removed.Add(item);
-        }
+            Release(item);
         if (wanted.Length > 0)
             _owned[owner] = wanted;
+    }
+
+    /// <summary>
+    /// Like <see cref="Declare"/>, but one object at a time, so that a commit may follow any step. The new objects come in their order, and
+    /// then the old ones go in reverse. So an object must be listed after all that it needs, and a chain must not change under its name.
+    /// </summary>
+    /// <returns>For each step, whether it changes the kernel. Take them all before the owner declares anything else.</returns>
+    public IEnumerable<bool> DeclareInSteps(object owner, IEnumerable<NftObject> objects)
+    {
+        var before = _owned.Remove(owner, out var known) ? known : [];
+        var mapped = before.OfType<NftElement>().Where(e => e.Value is not null).ToDictionary(e => (e.Set, e.Key));
+        var wanted = new List<NftObject>();
+        foreach (var item in objects)
+        {
+            wanted.Add(item);
+            var isNew = Hold(item);
+            // A key has only one value at a time.
+            if (item is NftElement element && mapped.Remove((element.Set, element.Key), out var replaced))
+                Release(replaced);
+            // A set comes with the next object: nft 1.0.6 cannot always use one that an earlier transaction has created.
+            if (item is not NftSet)
+                yield return isNew;
+        }
+        foreach (var item in Enumerable.Reverse(before))
+        {
+            // For the same reason, a set goes together with its chain.
+            if (item is not NftElement element)
+                Release(item);
+            else if (element.Value is null || mapped.ContainsKey((element.Set, element.Key)))
+                yield return Release(item);
+        }
+        if (wanted.Count > 0)
+            _owned[owner] = [.. wanted];
     }
 
     /// <param name="verify">Check that the table is still there even if nothing has changed.</param>
@@ -55,6 +82,11 @@ internal sealed class NftTable(string name, NetworkTools tools)
 
     /// <summary>Removes the table from the kernel, if it is there.</summary>
     public Task DeleteAsync(CancellationToken cancel) => RunAsync(Deletion, cancel);
+
+    private bool Hold(NftObject item) =>
+        ++CollectionsMarshal.GetValueRefOrAddDefault(_owners, item, out _) == 1 && !_removed.Remove(item) && _added.Add(item);
+
+    private bool Release(NftObject item) => --_owners[item] == 0 && _owners.Remove(item) && !_added.Remove(item) && _removed.Add(item);
 
     private IEnumerable<string> Deletion => InBoth(table => $"add table {table}; delete table {table}");
 

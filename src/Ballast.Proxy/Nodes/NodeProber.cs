@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
-using System.Net.NetworkInformation;
+using Ballast.Client.Controllers;
 using Ballast.ComponentBase.Commands;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -8,20 +8,50 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.Proxy.Nodes;
 
 /// <summary>
-/// Notices within seconds that another node is gone. The control plane needs most of a minute for that, and may be gone itself.
-/// A node that has never answered is not judged: a firewall may drop pings.
+/// Notices within seconds that another node is gone or hangs. The control plane needs most of a minute for that, and may be gone itself.
 /// </summary>
-internal sealed class NodeProber(ClusterNodes nodes, Func<IPAddress, CancellationToken, Task<bool>> ping, ComponentContext context)
+internal sealed class NodeProber
 {
+    public const int ProxyPort = 10256;
+    public const int KubeletPort = 10250;
+
     /// <summary>Keeps the cost constant. In a larger cluster nodes take turns, and each has a smaller share of the endpoints.</summary>
     private const int NodesPerRound = 32;
     private const int Attempts = 3;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(400);
 
-    private readonly ILogger _log = context.Logs.CreateLogger<NodeProber>();
-    private readonly HashSet<Peer> _haveAnswered = [];
-    private readonly HashSet<Peer> _lost = [];
+    private readonly ClusterNodes _nodes;
+    private readonly Func<string, bool> _hasEndpoints;
+    private readonly NodeProbes _probes;
+    private readonly StateFile<Finding[]>? _file;
+    private readonly SyncLoop _saving;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly Lock _lock = new(); // Guards writes of _findings and Unreachable.
+    private volatile ImmutableHashSet<Finding> _findings = [];
+
+    public NodeProber(
+        ProxyOptions options,
+        ClusterNodes nodes,
+        Func<string, bool> hasEndpoints,
+        NodeProbes probes,
+        ComponentContext context
+    )
+    {
+        (_nodes, _hasEndpoints, _probes) = (nodes, hasEndpoints, probes);
+        (_time, _log) = (context.Time, context.Logs.CreateLogger<NodeProber>());
+        _file = options is { ProbeNodes: true, ProbeStateFile: { } path } ? new(path, _log) : null;
+        _saving = new("saved probes", TimeSpan.Zero, TimeSpan.FromMinutes(10), context);
+        var saved = _file?.Read() ?? [];
+        Change(none => none.Union(saved.Where(finding => finding?.Peer is not null)));
+    }
+
+    private enum Fact
+    {
+        HasAnswered,
+        IsLost,
+        Hangs,
+    }
 
     /// <summary>The names and the addresses of the nodes that have stopped answering.</summary>
     public ImmutableHashSet<string> Unreachable { get; private set; } = [];
@@ -30,66 +60,94 @@ internal sealed class NodeProber(ClusterNodes nodes, Func<IPAddress, Cancellatio
 
     public async Task RunAsync(CancellationToken cancel)
     {
+        await _nodes.WaitForSyncAsync(cancel);
+        await Parts.RunAsync(
+            [
+                ("Pings", stop => ProbeAllAsync(PingAsync, stop)),
+                ("Knocks", stop => ProbeAllAsync(KnockAsync, stop)),
+                ("Saved probes", stop => _saving.RunAsync((_, _) => SaveAsync(), stop)),
+            ],
+            _log,
+            cancel
+        );
+        await SaveAsync();
+    }
+
+    private Task SaveAsync() => _file?.WriteAsync([.. _findings], CancellationToken.None) ?? Task.CompletedTask;
+
+    private async Task ProbeAllAsync(Func<Peer, CancellationToken, Task> probe, CancellationToken cancel)
+    {
         while (true)
         {
-            List<Peer> peers =
+            HashSet<Peer> peers =
             [
-                .. from node in nodes.Others from address in ClusterNodes.AddressesOf(node).Take(1) select new Peer(node.Name(), address),
+                .. from node in _nodes.Others
+                from address in ClusterNodes.AddressesOf(node).Take(1)
+                select new Peer(node.Name(), $"{address}"),
             ];
-            _haveAnswered.IntersectWith(peers);
-            _lost.IntersectWith(peers);
+            Change(all => all.Except(all.Where(finding => !peers.Contains(finding.Peer))));
             foreach (var round in peers.Chunk(NodesPerRound).DefaultIfEmpty([]))
-            {
-                var pause = Task.Delay(Interval, context.Time, cancel);
-                foreach (var (peer, answers) in round.Zip(await Task.WhenAll(round.Select(peer => AnswersAsync(peer, cancel)))))
-                    Record(peer, answers);
-                Publish();
-                await pause;
-            }
+                await Task.WhenAll([Task.Delay(Interval, _time, cancel), .. round.Select(peer => probe(peer, cancel))]);
         }
     }
 
-    public static async Task<bool> PingAsync(IPAddress address, CancellationToken cancel)
-    {
-        using var icmp = new Ping();
-        try
-        {
-            return (await icmp.SendPingAsync(address, Timeout, cancellationToken: cancel)).Status == IPStatus.Success;
-        }
-        catch (Exception noRoute) when (noRoute is PingException or ArgumentException or PlatformNotSupportedException)
-        {
-            return false;
-        }
-    }
-
-    private async Task<bool> AnswersAsync(Peer peer, CancellationToken cancel)
+    /// <summary>A node that has never answered is not judged: a firewall may drop pings.</summary>
+    private async Task PingAsync(Peer peer, CancellationToken cancel)
     {
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
-            if (await ping(peer.Address, cancel))
-                return true;
+            if (!await _probes.Ping(IPAddress.Parse(peer.Address), cancel))
+                continue;
+            Record(peer, Fact.HasAnswered);
+            if (Forget(peer, Fact.IsLost))
+                _log.LogInformation("Node {Node} answers again", peer.Name);
+            return;
         }
-        return false;
-    }
-
-    private void Record(Peer peer, bool answers)
-    {
-        if (answers)
-            _haveAnswered.Add(peer);
-        if (answers && _lost.Remove(peer))
-            _log.LogInformation("Node {Node} answers again", peer.Name);
-        else if (!answers && _haveAnswered.Contains(peer) && _lost.Add(peer))
+        if (_findings.Contains(new(peer, Fact.HasAnswered)) && Record(peer, Fact.IsLost))
             _log.LogWarning("Node {Node} does not answer at {Address}: avoiding its endpoints", peer.Name, peer.Address);
     }
 
-    private void Publish()
+    /// <summary>
+    /// A node hangs if both its kube-proxy and its kubelet are there but do not run. That one of them hangs, or that both are dead, says
+    /// nothing about its pods.
+    /// </summary>
+    private async Task KnockAsync(Peer peer, CancellationToken cancel)
     {
-        var unreachable = _lost.SelectMany(peer => new[] { peer.Name, peer.Address.ToString() }).ToImmutableHashSet();
-        if (unreachable.SetEquals(Unreachable))
+        if (!_hasEndpoints(peer.Name) && !_findings.Contains(new(peer, Fact.Hangs)))
             return;
-        Unreachable = unreachable;
-        Changed?.Invoke();
+        var address = IPAddress.Parse(peer.Address);
+        var proxy = await _probes.Knock(new(address, ProxyPort), cancel);
+        var kubelet = proxy == KnockResult.Answered ? proxy : await _probes.Knock(new(address, KubeletPort), cancel);
+        if (kubelet == KnockResult.Answered && Forget(peer, Fact.Hangs))
+            _log.LogInformation("Node {Node} no longer hangs", peer.Name);
+        else if ((proxy, kubelet) is (KnockResult.Ignored, KnockResult.Ignored) && Record(peer, Fact.Hangs))
+            _log.LogWarning("The kube-proxy and the kubelet of node {Node} hang: avoiding its endpoints", peer.Name);
     }
 
-    private sealed record Peer(string Name, IPAddress Address);
+    private bool Record(Peer peer, Fact fact) => Change(all => all.Add(new(peer, fact)));
+
+    private bool Forget(Peer peer, Fact fact) => Change(all => all.Remove(new(peer, fact)));
+
+    /// <summary>Adds or removes findings. False if that made no difference.</summary>
+    private bool Change(Func<ImmutableHashSet<Finding>, ImmutableHashSet<Finding>> change)
+    {
+        lock (_lock)
+        {
+            var now = change(_findings);
+            if (now.Count == _findings.Count)
+                return false;
+            _findings = now;
+            _saving.Request();
+            var unreachable = now.Where(f => f.Fact != Fact.HasAnswered).SelectMany(f => new[] { f.Peer.Name, f.Peer.Address }).ToList();
+            if (Unreachable.SetEquals(unreachable))
+                return true;
+            Unreachable = [.. unreachable];
+        }
+        Changed?.Invoke();
+        return true;
+    }
+
+    private sealed record Peer(string Name, string Address);
+
+    private sealed record Finding(Peer Peer, Fact Fact);
 }

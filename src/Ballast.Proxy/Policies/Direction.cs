@@ -17,6 +17,12 @@ internal sealed record Direction(string Name, string Subject, string Peer)
 
     public static IReadOnlyList<Direction> Both { get; } = [Ingress, Egress];
 
+    /// <summary>The field with the name of the interface on the subject's side.</summary>
+    public string SubjectInterface => this == Ingress ? "oifname" : "iifname";
+
+    /// <summary>The same on the peer's side.</summary>
+    public string PeerInterface => this == Ingress ? "iifname" : "oifname";
+
     public bool IsRestrictedBy(V1NetworkPolicy policy) =>
         policy.Spec?.PolicyTypes?.Contains(Name, StringComparer.OrdinalIgnoreCase) == true;
 

@@ -3,6 +3,7 @@ using Ballast.Client.Informers;
 using Ballast.ComponentBase.Commands;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
+using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -11,18 +12,24 @@ namespace Ballast.Proxy.Policies;
 /// <summary>Keeps the kernel's policy rules in step with the API. Pods and namespaces are not watched until there is a policy.</summary>
 internal sealed class PolicyEnforcer
 {
+    private static readonly TimeSpan AccessCheckInterval = TimeSpan.FromSeconds(2);
+
     private readonly string _node;
+    private readonly ApiClient _client;
+    private readonly TimeProvider _time;
     private readonly SharedInformerFactory _informers;
     private readonly Informer<V1NetworkPolicy> _policies;
     private readonly ClusterNodes _nodes;
     private readonly NftTable _table;
     private readonly SyncLoop _loop;
     private readonly ILogger _log;
+    private volatile bool _isForbidden;
     private bool _watchesPods;
     private HashSet<ObjectKey> _tooLarge = [];
 
     public PolicyEnforcer(
         ProxyOptions options,
+        ApiClient client,
         SharedInformerFactory informers,
         ClusterNodes nodes,
         NetworkTools tools,
@@ -30,6 +37,7 @@ internal sealed class PolicyEnforcer
     )
     {
         (_node, _informers, _nodes, _log) = (options.NodeName, informers, nodes, context.Logs.CreateLogger<PolicyEnforcer>());
+        (_client, _time) = (client, context.Time);
         _table = new(PolicyRules.Table, tools);
         _loop = new("network policies", TimeSpan.FromMilliseconds(50), options.SyncPeriod, context);
         _policies = informers.For<V1NetworkPolicy>();
@@ -37,10 +45,36 @@ internal sealed class PolicyEnforcer
         nodes.OnChange(_loop.Request);
     }
 
+    /// <summary>Pods may start: the kernel has the policies, or the administrator does not let this node enforce any.</summary>
+    public bool IsReady => _loop.Age is not null || _isForbidden;
+
     public async Task RunAsync(CancellationToken cancel)
     {
-        await Task.WhenAll(_policies.WaitForSyncAsync(cancel), _nodes.WaitForSyncAsync(cancel));
+        await _nodes.WaitForSyncAsync(cancel);
+        var listed = _policies.WaitForSyncAsync(cancel);
+        while (!_isForbidden && await Task.WhenAny(listed, Task.Delay(AccessCheckInterval, _time, cancel)) != listed)
+            _isForbidden = await IsForbiddenAsync(cancel);
+        await listed;
         await _loop.RunAsync(SyncAsync, cancel);
+    }
+
+    private async Task<bool> IsForbiddenAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await _client.Resources<V1NetworkPolicy>().ListCachedAsync(new("kube-system"), cancel);
+            return false;
+        }
+        catch (HttpOperationException refusal) when (refusal.IsForbidden)
+        {
+            _log.LogWarning("Network policies are not enforced: {Message}", refusal.ApiMessage);
+            return true;
+        }
+        catch (Exception failure) when (!cancel.IsCancellationRequested)
+        {
+            _log.LogInformation("Still waiting for the network policies: {Message}", failure.ApiMessage);
+            return false;
+        }
     }
 
     private async Task SyncAsync(bool verify, CancellationToken cancel)

@@ -24,6 +24,9 @@ internal sealed class PolicyRules(Direction direction, IPFamily ip, PolicyPods p
 
     private static readonly IPNetwork LinkLocal = IPNetwork.Parse("fe80::/10");
 
+    /// <summary>The interfaces of Calico's and Cilium's pods. Both enforce policies, including their own kinds that allow more.</summary>
+    private static readonly string[] EnforcedByOthers = ["cali*", "lxc*", "cilium_host"];
+
     private readonly List<NftObject> _objects = [];
     private readonly Dictionary<string, int> _sizes = []; // Of the sets, by name.
     private readonly Dictionary<string, int> _members = []; // Of all sets, by namespace.
@@ -67,7 +70,7 @@ internal sealed class PolicyRules(Direction direction, IPFamily ip, PolicyPods p
 
     private void AddBase()
     {
-        List<string> rules = ["ct state established,related accept"];
+        List<string> rules = ["ct state established,related accept", .. LeaveToOthers(direction.SubjectInterface)];
         // Pods on one bridge must find each other, but their link-local addresses must not be a way around the policies.
         if (ip == IPFamily.V6)
             rules.AddRange("icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept", $"ip6 {direction.Subject} {LinkLocal} drop");
@@ -78,11 +81,15 @@ internal sealed class PolicyRules(Direction direction, IPFamily ip, PolicyPods p
                 select $"{ip} saddr {range.InRule} meta pkttype {{ broadcast, multicast }} drop"
             );
         rules.Add($"{ip} {direction.Subject} vmap @{_map}");
-        // The kubelet starts pods without waiting for this process. Any address here that is still unknown may be an isolated pod's.
+        // They ignore the nodes' ranges, so an address in ours may be that of another node's tunnel.
+        rules.AddRange(LeaveToOthers(direction.PeerInterface));
+        // A pod starts before its address is in the API. Any address here that is still unknown may be an isolated pod's.
         rules.AddRange(localRanges.Where(ip.Has).Select(range => $"{ip} {direction.Subject} {range.InRule} drop"));
         _objects.Add(new NftSet(ip, _map, $"type {ip.AddressType} : verdict"));
         _objects.Add(new NftChain(ip, direction.Name, rules) { Hook = "filter hook forward priority -5" });
     }
+
+    private static IEnumerable<string> LeaveToOthers(string field) => EnforcedByOthers.Select(name => $"{field} \"{name}\" accept");
 
     private void AddPod(V1Pod pod, List<string>? policies)
     {

@@ -11,7 +11,7 @@ internal sealed class ServiceFrontends(V1Service service, IReadOnlyList<V1Endpoi
     // Addresses, ports and endpoints multiply, and the API limits none of them.
     private const int MostFrontends = 20_000;
     private const int MostTargets = 200_000;
-    private const int MostTargetsWithAffinity = 5_000;
+    private const int MostSourceRanges = 1_000;
     private const int DefaultAffinitySeconds = 10_800;
 
     private readonly V1ServiceSpec _spec = service.Spec;
@@ -39,20 +39,19 @@ internal sealed class ServiceFrontends(V1Service service, IReadOnlyList<V1Endpoi
 
     public IReadOnlyList<Frontend> List()
     {
-        var budget = AffinitySeconds is null ? MostTargets : MostTargetsWithAffinity;
-        var entrances = AtMost(Math.Min(MostFrontends, budget), Entrances(), "addresses and ports");
+        var entrances = AtMost(MostFrontends, Entrances(), "addresses and ports");
         var targets = (from slice in slices from port in slice.Ports ?? [] select (slice, port)).ToLookup(t =>
             (t.port.Name ?? "", Parsed.Protocol(t.port.Protocol))
         );
         var sources = _spec.LoadBalancerSourceRanges is { Count: > 0 } given
-            ? AtMost(MostFrontends / Math.Max(entrances.Count, 1), Parsed.Networks(given), "source ranges")
+            ? AtMost(Math.Min(MostSourceRanges, MostFrontends / Math.Max(entrances.Count, 1)), Parsed.Networks(given), "source ranges")
             : null;
         return
         [
             .. from entrance in entrances
             group entrance by (entrance.PortName, entrance.Destination.Protocol, entrance.Destination.Family) into port
             let candidates = targets[(port.Key.PortName, port.Key.Protocol)].SelectMany(t => Candidates(t.slice, t.port, port.Key.Family))
-            let endpoints = new PortEndpoints(AtMost(budget / entrances.Count, candidates, "endpoints of a port"), node)
+            let endpoints = new PortEndpoints(AtMost(MostTargets / entrances.Count, candidates, "endpoints of a port"), node)
             from entrance in port
             select Frontend(entrance, endpoints, sources),
         ];

@@ -28,6 +28,7 @@ internal sealed class ServiceProxy
     private readonly NodeProber _prober;
     private readonly ServiceRules _rules;
     private readonly NftTable _table;
+    private readonly RuleBacklog _backlog;
     private readonly StaleFlows _flows;
     private readonly HealthCheckPorts _healthChecks;
     private readonly TimeProvider _time;
@@ -50,6 +51,7 @@ internal sealed class ServiceProxy
         Loop = new("Service rules", options.MinSyncPeriod, options.SyncPeriod, context);
         _rules = new(options);
         _table = new(ServiceRules.Table, tools);
+        _backlog = new(_table, destination => _claims.Winner(destination) is { } winner ? _rules.Of(winner) : [], Declared);
         _flows = new(options, tools, context);
         _healthChecks = new(() => !Loop.IsStuck, context.Logs);
         _externalIPs = new(CollectAddresses, LazyThreadSafetyMode.PublicationOnly);
@@ -108,6 +110,10 @@ internal sealed class ServiceProxy
                 causes.Add(cause.Value);
             Update(key);
         }
+        // A table that is replaced must be whole, and a pause between syncs would make short transactions crawl.
+        _backlog.Fill(all: full || _options.MinSyncPeriod > TimeSpan.Zero);
+        if (!_backlog.IsEmpty)
+            Loop.Request();
         _table.Declare(this, IPFamily.Both.SelectMany(family => _rules.Base(family, ServiceRanges, ClusterNodes.PodRangesOf(_nodes.Own))));
 
         await ProxyMetrics.CountFailureAsync(_table.CommitAsync(verify, cancel));
@@ -142,13 +148,14 @@ internal sealed class ServiceProxy
     private void Claim(ObjectKey service, IReadOnlyList<Frontend> frontends)
     {
         ProxyMetrics.Replaced(_claims.Of(service), frontends);
-        foreach (var destination in _claims.Replace(service, frontends).Distinct())
-        {
-            _table.Declare(destination, _claims.Winner(destination) is { } winner ? _rules.Of(winner) : []);
-            // A node that is up refuses a SYN for a pod that is gone. Only a lost node leaves TCP clients waiting.
-            if (destination.Protocol == "udp" || (destination.Protocol == "tcp" && _view.Unreachable.Count > 0))
-                _mayHaveStaleFlows.Add(destination);
-        }
+        _backlog.Add(service.Namespace, _claims.Replace(service, frontends).Distinct());
+    }
+
+    private void Declared(Destination destination)
+    {
+        // A node that is up refuses a SYN for a pod that is gone. Only a lost node leaves TCP clients waiting.
+        if (destination.Protocol == "udp" || (destination.Protocol == "tcp" && _view.Unreachable.Count > 0))
+            _mayHaveStaleFlows.Add(destination);
     }
 
     /// <summary>Marks the Services that look different from this node now.</summary>

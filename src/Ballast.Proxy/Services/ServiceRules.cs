@@ -23,6 +23,11 @@ internal sealed class ServiceRules(ProxyOptions options)
     /// <summary>Looked at first for clients outside the cluster. They keep their source address.</summary>
     private const string LocalServices = "local-services";
 
+    private const string HasPorts = "meta l4proto { tcp, udp, sctp }";
+
+    /// <summary>Pairs of client and destination that session affinity remembers for a namespace.</summary>
+    private const int MostClients = 262_144;
+
     private readonly string _mark = $"0x{1u << options.MasqueradeBit:x}";
 
     private string Masquerade => $"meta mark set meta mark | {_mark}";
@@ -46,29 +51,30 @@ internal sealed class ServiceRules(ProxyOptions options)
         ];
     }
 
+    /// <summary>Each object comes after those that it needs. The element that lets traffic in comes last.</summary>
     public IEnumerable<NftObject> Of(Frontend frontend)
     {
         var (ip, key) = (frontend.Destination.Family, frontend.Destination.ToString());
-        List<NftObject> objects =
-        [
-            .. frontend.Hairpins.Select(address => new NftElement(ip, "hairpins", $"{address.InRule} . {address.InRule}")),
-        ];
-        if (!frontend.IsExternal)
-            objects.Add(new NftElement(ip, "cluster-ips", frontend.Destination.Address.InRule));
+        foreach (var address in frontend.Hairpins)
+            yield return new NftElement(ip, "hairpins", $"{address.InRule} . {address.InRule}");
         if (frontend.SourceRanges is { } ranges)
         {
-            var chain = NftObject.NameFor("sources", frontend.Service.ToString());
-            objects.Add(new NftChain(ip, chain, [.. ranges.Where(ip.Has).Select(range => $"{ip} saddr {range.InRule} return"), "drop"]));
-            objects.Add(new NftElement(ip, "source-ranges", key, $"jump {chain}"));
+            var name = NftObject.NameFor("sources", $"{frontend.Service}/{string.Join(',', ranges)}");
+            yield return new NftChain(ip, name, [.. ranges.Where(ip.Has).Select(range => $"{ip} saddr {range.InRule} return"), "drop"]);
+            yield return new NftElement(ip, "source-ranges", key, $"jump {name}");
         }
+        if (!frontend.IsExternal)
+            yield return new NftElement(ip, "cluster-ips", frontend.Destination.Address.InRule);
         if (frontend.Serving.Count == 0)
-            return [.. objects, new NftElement(ip, "no-endpoints", key)];
-
-        if (frontend.ExternalEndpoints is { } local)
-            objects.AddRange(Dispatch(LocalServices, frontend, local));
-        else if (frontend.IsExternal || options.MasqueradeAll)
-            objects.Add(new NftElement(ip, "masqueraded", key));
-        return objects.Concat(Dispatch(Services, frontend, frontend.Endpoints));
+        {
+            yield return new NftElement(ip, "no-endpoints", key);
+            yield break;
+        }
+        if (frontend.ExternalEndpoints is null && (frontend.IsExternal || options.MasqueradeAll))
+            yield return new NftElement(ip, "masqueraded", key);
+        var external = frontend.ExternalEndpoints is { } local ? Dispatch(LocalServices, frontend, local) : [];
+        foreach (var item in external.Concat(Dispatch(Services, frontend, frontend.Endpoints)))
+            yield return item;
     }
 
     private static string Key(IPFamily ip) => $"{ip} daddr . meta l4proto . th dport";
@@ -136,48 +142,96 @@ internal sealed class ServiceRules(ProxyOptions options)
 
         // The answer must come back through this node to be translated. Only answers to its pods do so anyway.
         var masquerade = map == Services && NotFromPods(ip) is { } outsider ? $"{outsider} {Masquerade}" : "";
+        return frontend.AffinitySeconds is null
+            ? Random(map, frontend, endpoints, masquerade)
+            : Sticky(map, frontend, endpoints, masquerade);
+    }
+
+    private static IEnumerable<NftObject> Random(string map, Frontend frontend, IReadOnlyList<IPEndPoint> endpoints, string masquerade)
+    {
+        var (ip, key) = (frontend.Destination.Family, frontend.Destination.ToString());
         var (pick, targets) = ($"{map}-pick-{endpoints.Count}", $"{map}-endpoints-{endpoints.Count}");
         var choice = $"{Key(ip)} . numgen random mod {endpoints.Count}";
-        var first = frontend.AffinitySeconds is null ? pick : NftObject.NameFor($"{map}-affinity", $"{frontend.Service}/{key}");
-        return
-        [
-            // A map for each chain, because nft 1.0.6 can only use such a map in the transaction that creates it.
-            new NftSet(ip, targets, $"typeof {choice} : {ip} daddr . th dport"),
-            // A packet can miss the map at the instant of a commit. Dropped, it is sent again; let through, it would be refused.
-            new NftChain(ip, pick, [masquerade, $"meta l4proto {{ tcp, udp, sctp }} dnat to {choice} map @{targets}", "drop"]),
-            .. endpoints.Select(
-                (endpoint, i) => new NftElement(ip, targets, $"{key} . {i}", $"{endpoint.Address.InRule} . {endpoint.Port}")
-            ),
-            .. first == pick ? [] : Affinity(first, frontend, endpoints, masquerade, pick),
-            new NftElement(ip, map, key, $"goto {first}"),
-        ];
+        // A map for each chain, because nft 1.0.6 can only use such a map in the transaction that creates it.
+        yield return new NftSet(ip, targets, $"typeof {choice} : {ip} daddr . th dport");
+        // A packet can miss the map at the instant of a commit. Dropped, it is sent again; let through, it would be refused.
+        yield return new NftChain(ip, pick, [masquerade, $"{HasPorts} dnat to {choice} map @{targets}", "drop"]);
+        foreach (var (i, endpoint) in endpoints.Index())
+            yield return new NftElement(ip, targets, $"{key} . {i}", Target(endpoint));
+        yield return new NftElement(ip, map, key, $"goto {pick}");
     }
 
-    /// <summary>Each endpoint remembers its clients in a set. If the sets are full, a client is served without affinity.</summary>
-    private static IEnumerable<NftObject> Affinity(
-        string chain,
-        Frontend frontend,
-        IReadOnlyList<IPEndPoint> endpoints,
-        string masquerade,
-        string fallback
-    )
+    /// <summary>
+    /// Session affinity. Each endpoint has a tag, and the kernel remembers the tag of each client. A client whose tag leads nowhere draws a
+    /// new one. Each namespace has its own memory; when that is full, further clients are served without affinity.
+    /// </summary>
+    /// <remarks>
+    /// nftables has no variables, so the tag is kept in the packet's priority. Unlike the mark, no network plugin depends on that, and only
+    /// the first packet of a connection comes here.
+    /// </remarks>
+    private static IEnumerable<NftObject> Sticky(string map, Frontend frontend, IReadOnlyList<IPEndPoint> endpoints, string masquerade)
     {
-        var (ip, protocol) = (frontend.Destination.Family, frontend.Destination.Protocol);
-        var sets = endpoints.Select(endpoint => NftObject.NameFor("clients", $"{frontend.Service}/{protocol}/{endpoint}")).ToList();
-        string[] rules =
-        [
-            masquerade,
-            .. sets.Select((set, i) => $"{ip} saddr @{set} {SendTo(i)}"),
-            .. sets.Select((_, i) => $"numgen random mod {sets.Count - i} 0 {SendTo(i)}"),
-            $"goto {fallback}",
-        ];
-        return
-        [
-            new NftChain(ip, chain, rules),
-            .. sets.Select(set => new NftSet(ip, set, $"type {ip.AddressType}; flags dynamic, timeout")),
-        ];
+        var (ip, key, count) = (frontend.Destination.Family, frontend.Destination.ToString(), endpoints.Count);
+        var (send, targets, draw, tags) = ($"{map}-send", $"{map}-tagged", $"{map}-draw-{count}", $"{map}-tags-{count}");
+        var choice = $"{Key(ip)} . numgen random mod {count}";
+        yield return new NftSet(
+            ip,
+            targets,
+            $"type {ip.AddressType} . inet_proto . inet_service . classid : {ip.AddressType} . inet_service"
+        );
+        yield return new NftChain(ip, send, $"{HasPorts} dnat {ip} to {Key(ip)} . meta priority map @{targets}");
+        yield return new NftSet(ip, tags, $"typeof {choice} : meta priority");
+        yield return new NftChain(ip, draw, $"meta priority set {choice} map @{tags}");
 
-        string SendTo(int i) =>
-            $"update @{sets[i]} {{ {ip} saddr timeout {frontend.AffinitySeconds}s }} meta l4proto {protocol} dnat to {endpoints[i].InRule}";
+        var clients = NftObject.NameFor("clients", frontend.Service.Namespace);
+        var (client, definition) = ClientKey(ip);
+        var remember = $"update @{clients} {{ {client} timeout {frontend.AffinitySeconds}s : meta priority }}";
+        var chain = NftObject.NameFor($"{map}-affinity-{count}", $"{frontend.Service.Namespace}/{frontend.AffinitySeconds}s");
+        yield return new NftSet(ip, clients, $"{definition}; flags dynamic, timeout; size {MostClients}");
+        yield return new NftChain(
+            ip,
+            chain,
+            [
+                masquerade,
+                $"meta priority set {client} map @{clients} {remember} jump {send}",
+                $"delete @{clients} {{ {client} : meta priority }}",
+                $"jump {draw}",
+                remember,
+                $"jump {send}",
+                "drop",
+            ]
+        );
+
+        var taken = new HashSet<uint>();
+        foreach (var (i, endpoint) in endpoints.Index())
+        {
+            var tag = Tag(endpoint, taken);
+            yield return new NftElement(ip, targets, $"{key} . {tag}", Target(endpoint));
+            yield return new NftElement(ip, tags, $"{key} . {i}", tag);
+        }
+        yield return new NftElement(ip, map, key, $"goto {chain}");
     }
+
+    /// <summary>
+    /// nft 1.0.6 cannot update a map whose key is over 16 bytes, so IPv6 addresses are hashed. Two clients with the same hash merely share
+    /// an endpoint. It also crashes when it lists a type with a hash in it, so numgen stands for a 32-bit number.
+    /// </summary>
+    private static (string Key, string MapType) ClientKey(IPFamily ip) =>
+        ip == IPFamily.V4
+            ? ($"ip saddr . {Key(ip)}", "type ipv4_addr . ipv4_addr . inet_proto . inet_service : classid")
+            : (
+                $"jhash ip6 saddr mod {uint.MaxValue} seed 1 . jhash ip6 daddr mod {uint.MaxValue} seed 1 . meta l4proto . th dport",
+                "typeof numgen inc mod 1 . numgen inc mod 1 . meta l4proto . th dport : meta priority"
+            );
+
+    /// <summary>A hash, so that it stays the same while other endpoints come and go.</summary>
+    private static string Tag(IPEndPoint endpoint, HashSet<uint> taken)
+    {
+        var tag = (uint)endpoint.ToString().GetHashCode(StringComparison.Ordinal);
+        while (!taken.Add(tag))
+            tag++;
+        return $"\"{tag >> 16:x}:{tag & 0xffff:x}\"";
+    }
+
+    private static string Target(IPEndPoint endpoint) => $"{endpoint.Address.InRule} . {endpoint.Port}";
 }

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Ballast.Proxy.Serving;
 
 /// <summary>Health and metrics, at upstream's paths.</summary>
-internal sealed class StatusEndpoints(SyncLoop rules, ClusterNodes nodes, TimeProvider time)
+internal sealed class StatusEndpoints(SyncLoop rules, Func<bool> policiesAreReady, ClusterNodes nodes, TimeProvider time)
 {
     /// <summary>Load balancers ask /healthz, and should drain a node that is about to be deleted (KEP-3836).</summary>
     private bool IsEligible =>
@@ -26,7 +26,7 @@ internal sealed class StatusEndpoints(SyncLoop rules, ClusterNodes nodes, TimePr
             case "/livez":
                 return AnswerAsync(!rules.IsStuck, ProxyMetrics.Livez);
             case "/readyz":
-                return AnswerAsync(!rules.IsStuck && rules.Age is not null, null);
+                return AnswerAsync(!rules.IsStuck && rules.Age is not null && policiesAreReady(), null);
             default:
                 return NotFoundAsync(http);
         }

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Net;
+using System.Net.Sockets;
 using Ballast.Proxy.Kernel;
+using Ballast.Proxy.Nodes;
 using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -15,6 +17,7 @@ namespace Ballast.Proxy.Tests.Fixtures;
 public sealed class Lab : IAsyncLifetime, ILoggerProvider, ILogger
 {
     private readonly Dictionary<string, NetworkNamespace> _namespaces = [];
+    private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("ballast-lab-");
     private CancellationTokenSource _stop = new();
     private Task _proxies = Task.CompletedTask;
 
@@ -30,6 +33,11 @@ public sealed class Lab : IAsyncLifetime, ILoggerProvider, ILogger
     internal IReadOnlyList<string> Silent { get; set; } = [];
 
     internal ConcurrentDictionary<string, bool> Pinged { get; } = [];
+
+    /// <summary>Changes the options of the proxies that start from now on.</summary>
+    internal Func<ProxyOptions, ProxyOptions> Configure { get; set; } = options => options;
+
+    internal string StateFileOf(string node) => Path.Combine(_state.FullName, node);
 
     internal NetworkNamespace this[string name] => _namespaces[name];
 
@@ -77,6 +85,7 @@ public sealed class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         await StopAsync();
         _stop.Dispose();
         Api.Dispose();
+        _state.Delete(recursive: true);
         foreach (var space in _namespaces.Values)
             space.Dispose();
     }
@@ -90,9 +99,11 @@ public sealed class Lab : IAsyncLifetime, ILoggerProvider, ILogger
             PodRoutes = true,
             NetworkPolicies = true,
             ProbeNodes = true,
+            ProbeStateFile = StateFileOf(node),
         };
         using var logs = new LoggerFactory([this]);
-        await new KubeProxy(options, Api.Client, this[node].Tools, PingAsync, new(logs, TimeProvider.System)).RunAsync(_stop.Token);
+        var probes = NodeProbes.OnNetwork(() => this[node].Socket(SocketType.Stream), TimeProvider.System) with { Ping = PingAsync };
+        await new KubeProxy(Configure(options), Api.Client, this[node].Tools, probes, new(logs, TimeProvider.System)).RunAsync(_stop.Token);
     }
 
     private Task<bool> PingAsync(IPAddress address, CancellationToken cancel) =>

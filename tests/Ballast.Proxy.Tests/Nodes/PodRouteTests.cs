@@ -38,6 +38,18 @@ public sealed class PodRouteTests(Lab lab) : LabTest(lab)
         Assert.StartsWith("Syncing Service rules failed", error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("10.244.2.0/24", "192.168.0.100")]
+    [InlineData("fd01:2::/64", "fd00::100")]
+    public async Task The_route_of_another_plugin_wins_and_is_left_alone(string range, string via)
+    {
+        await Lab["node-1"].IpAsync($"route add {range} via {via}", $"route delete {range} proto 178");
+        await Eventually.TrueAsync(async () => (await RoutesAsync()).Contains(range, StringComparison.Ordinal));
+        var chosen = await Lab["node-1"].RunAsync("ip", "route", "get", range.Split('/')[0]);
+        await Lab["node-1"].IpAsync($"route delete {range} via {via}");
+        Assert.Contains($"via {via} ", chosen, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Cleanup_leaves_nothing()
     {

@@ -75,6 +75,31 @@ public sealed class NetworkPolicyTests(Lab lab) : LabTest(lab)
         await Api.DeleteAsync<V1Pod>("b");
     }
 
+    [Theory]
+    [InlineData("cali0123456789a", "10.244.1.20")]
+    [InlineData("lxc0123456789ab", "10.244.1.21")]
+    public async Task The_pods_of_Calico_and_Cilium_are_left_to_them(string link, string address)
+    {
+        using var theirs = new NetworkNamespace("theirs");
+        theirs.Serve(8080);
+        await Lab["node-1"].IpAsync($"link add {link} up type veth peer name eth0 netns {theirs.Path}", $"route add {address} dev {link}");
+        await theirs.IpAsync(
+            "link set lo up",
+            "link set eth0 up",
+            $"address add {address} dev eth0",
+            "route add default via 10.244.1.1 dev eth0 onlink"
+        );
+        await Api.PutAsync<V1Pod>(link, $"spec: {{nodeName: node-1}}, status: {{podIPs: [{{ip: {address}}}]}}", labels: "app: b");
+        await PolicyAsync("policyTypes: [Ingress, Egress]");
+        await AllowsAsync("", "");
+
+        await theirs.GetsAsync("10.244.2.2:8080", "c");
+        await Lab["c"].GetsAsync($"{address}:8080", "theirs");
+        // A pod from before the plugin was installed is still protected.
+        await Lab["b"].IpAsync($"route add {address} via 10.244.1.1");
+        Assert.Equal(Silence, await theirs.AskAsync("10.244.1.3:8080", 0.3));
+    }
+
     [Fact]
     public async Task A_policy_that_is_too_large_allows_nothing()
     {

@@ -1,5 +1,7 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Tests.Fixtures;
 using Ballast.Testing;
 using k8s.Models;
@@ -70,10 +72,11 @@ public sealed class ServiceTrafficTests(Lab lab) : LabTest(lab)
             4,
             B,
             "loadBalancerSourceRanges: [' 192.168.0.101/30', 'fd00::/8']",
-            "loadBalancer: {ingress: [{ip: 203.0.113.4}]}"
+            "loadBalancer: {ingress: [{ip: 203.0.113.4}, {ip: 203.0.113.44, ipMode: Proxy}]}"
         );
         await Lab["outside"].GetsAsync("203.0.113.4:80", "b");
         Assert.Equal(Silence, await Lab["a"].AskAsync("203.0.113.4:80", 0.3));
+        Assert.DoesNotContain("203.0.113.44", await RulesAsync(), StringComparison.Ordinal);
         await Api.DeleteAsync<V1Service>("balanced");
         await GoneAsync("balanced");
     }
@@ -97,12 +100,65 @@ public sealed class ServiceTrafficTests(Lab lab) : LabTest(lab)
         await ServiceAsync("sticky", 7, C, "sessionAffinity: ClientIP");
         await Lab["a"].GetsAsync(sticky, "c");
         await Api.EndpointsAsync("sticky", $"{A}, {B}, {C}");
-        await Eventually.TrueAsync(async () => (await RulesAsync()).Contains("sticky/tcp/10.244.1.3", StringComparison.Ordinal));
+        await Eventually.TrueAsync(async () => (await RulesAsync()).Contains("10.96.0.7 . tcp . 80 . 2 ", StringComparison.Ordinal));
         Assert.Equal("c", await Lab["a"].ServersAsync(sticky));
         await Api.EndpointsAsync("sticky", B);
         await Lab["a"].GetsAsync(sticky, "b");
+        await Api.EndpointsAsync("sticky", $"{C}, {A}, {B}");
+        await Eventually.TrueAsync(async () => (await RulesAsync()).Contains("10.96.0.7 . tcp . 80 . 2 ", StringComparison.Ordinal));
+        Assert.Equal("b", await Lab["a"].ServersAsync(sticky));
+        Assert.Matches("^[abc]$", await Lab["node-1"].ServersAsync(sticky));
+        Assert.Matches("^[abc]$", await Lab["outside"].ServersAsync("192.168.0.1:30007"));
         await Api.DeleteAsync<V1Service>("sticky");
-        await GoneAsync("sticky");
+        await GoneAsync("10.96.0.7 ");
+    }
+
+    [Fact]
+    public async Task Affinity_works_over_IPv6_with_a_local_policy_and_has_its_timeout()
+    {
+        const string affinity = "sessionAffinity: ClientIP, sessionAffinityConfig: {clientIP: {timeoutSeconds: 420}}";
+        await Api.EndpointsAsync(
+            "six",
+            "{addresses: ['fd01:1::2'], nodeName: node-1}, {addresses: ['fd01:1::3'], nodeName: node-1}",
+            version: 6
+        );
+        await ServiceAsync("six", 11, "", $"clusterIPs: ['fd02::11'], externalTrafficPolicy: Local, {affinity}");
+        await Eventually.TrueAsync(async () =>
+            await Lab["outside"].AskAsync("[fd00::1]:30011", 0.3) is "a sees fd00::100" or "b sees fd00::100"
+        );
+        Assert.Matches("^[ab]$", await Lab["outside"].ServersAsync("[fd00::1]:30011"));
+        Assert.Contains("tcp . 30011 timeout 7m expires", await RulesAsync(), StringComparison.Ordinal);
+        await Api.EndpointsAsync("six", "{addresses: ['fd01:2::2']}", version: 6);
+        await Lab["a"].GetsAsync("[fd02::11]:80", "c");
+    }
+
+    [Fact]
+    public async Task A_node_that_hangs_is_avoided_even_after_a_restart()
+    {
+        const string web = "10.96.0.12:80";
+        await ServiceAsync("hanging", 12, $"{B}, {C}");
+        await Lab["a"].GetsAsync(web, "c");
+        using (NeverAccept(NodeProber.ProxyPort))
+        using (NeverAccept(NodeProber.KubeletPort))
+        {
+            await Eventually.TrueAsync(() => File.ReadAllText(Lab.StateFileOf("node-1")).Contains("Hangs", StringComparison.Ordinal));
+            await Eventually.TrueAsync(async () => await Lab["a"].ServersAsync(web) == "b");
+            await Lab.StopAsync();
+            await Api.EndpointsAsync("hanging", $"{A}, {C}");
+            Lab.Start();
+            await Lab["b"].GetsAsync(web, "a");
+            Assert.Equal("a", await Lab["b"].ServersAsync(web));
+        }
+        // Now both are dead, which does no harm to pods.
+        await Lab["a"].GetsAsync(web, "c");
+
+        Socket NeverAccept(int port)
+        {
+            var socket = Lab["node-2"].Socket(SocketType.Stream);
+            socket.Bind(new IPEndPoint(IPAddress.IPv6Any, port));
+            socket.Listen();
+            return socket;
+        }
     }
 
     [Theory]

@@ -1,0 +1,74 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+
+namespace Ballast.Proxy.Nodes;
+
+/// <summary>What became of a TCP connection that was opened and ended at once.</summary>
+internal enum KnockResult
+{
+    /// <summary>A process closed it, or the kernel refused it because none listens.</summary>
+    Answered,
+
+    /// <summary>The kernel accepted it, but no process took it.</summary>
+    Ignored,
+
+    /// <summary>It did not get through. That may be a firewall, or a full backlog.</summary>
+    Dropped,
+}
+
+/// <summary>The ways to ask another node whether it is alive. Each gives up by itself.</summary>
+internal sealed record NodeProbes(
+    Func<IPAddress, CancellationToken, Task<bool>> Ping,
+    Func<IPEndPoint, CancellationToken, Task<KnockResult>> Knock
+)
+{
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan KnockTimeout = TimeSpan.FromSeconds(2);
+
+    public static NodeProbes OnNetwork(Func<Socket> newSocket, TimeProvider time) =>
+        new(PingAsync, (target, cancel) => KnockAsync(newSocket, target, time, cancel));
+
+    private static async Task<bool> PingAsync(IPAddress address, CancellationToken cancel)
+    {
+        using var icmp = new Ping();
+        try
+        {
+            return (await icmp.SendPingAsync(address, PingTimeout, cancellationToken: cancel)).Status == IPStatus.Success;
+        }
+        catch (Exception noRoute) when (noRoute is PingException or ArgumentException or PlatformNotSupportedException)
+        {
+            return false;
+        }
+    }
+
+    private static async Task<KnockResult> KnockAsync(
+        Func<Socket> newSocket,
+        IPEndPoint target,
+        TimeProvider time,
+        CancellationToken cancel
+    )
+    {
+        using var deadline = new CancellationTokenSource(KnockTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
+        var isAccepted = false;
+        try
+        {
+            using var socket = newSocket();
+            await socket.ConnectAsync(target, either.Token);
+            isAccepted = true;
+            socket.Shutdown(SocketShutdown.Send);
+            await socket.ReceiveAsync(new byte[1], either.Token);
+            return KnockResult.Answered;
+        }
+        catch (SocketException failure) when (isAccepted || failure.SocketErrorCode == SocketError.ConnectionRefused)
+        {
+            return KnockResult.Answered;
+        }
+        catch (Exception failure) when (failure is SocketException or NotSupportedException or OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return isAccepted ? KnockResult.Ignored : KnockResult.Dropped;
+        }
+    }
+}
