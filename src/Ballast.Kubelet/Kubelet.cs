@@ -50,6 +50,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         {
             Objects = objects ?? (IClusterObjects)new NoClusterObjects(),
             Folders = new PodFolders(options.RootFolder),
+            Network = options.ManifestPath is null ? null : new(statuses),
             ClusterDomain = options.ClusterDomain,
             Admission = runtimes.Ordinary.Isolates
                 ? new(new NodeResources(options).Allocatable, options.Resources.AllowedUnsafeSysctls, _node)
@@ -73,6 +74,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
                 _time,
                 _logs.CreateLogger<ManifestFolder>()
             );
+            manifests.WasRead += environment.Network!.Follow;
             parts.Add(FollowManifestsAsync(manifests, workers, stop.Token));
         }
         if (runtimes.All.OfType<ProcessRuntime>().FirstOrDefault() is { } processes)

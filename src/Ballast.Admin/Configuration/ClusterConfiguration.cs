@@ -30,6 +30,9 @@ public sealed record ClusterConfiguration
 
     public string PodSubnet { get; init; } = DefaultPodSubnet;
 
+    /// <summary>Nodes have no pod network, and are not Ready, until a CNI plugin is installed. kubeadm has no such field.</summary>
+    public bool PodNetworkDisabled { get; init; }
+
     /// <summary>No host gets a kube-proxy.</summary>
     public bool ProxyDisabled { get; init; }
 
@@ -142,6 +145,8 @@ public sealed record ClusterConfiguration
         text.AppendLine($"  dnsDomain: {Quote(DnsDomain)}");
         text.AppendLine($"  podSubnet: {PodSubnet}");
         text.AppendLine($"  serviceSubnet: {ServiceSubnet}");
+        if (PodNetworkDisabled)
+            text.AppendLine("podNetwork:\n  disabled: true");
         if (ProxyDisabled)
             text.AppendLine("proxy:\n  disabled: true");
         Component("scheduler", SchedulerArguments, []);
@@ -232,6 +237,7 @@ public sealed record ClusterConfiguration
             ServiceSubnet = networking.Text("serviceSubnet", defaults.ServiceSubnet),
             PodSubnet = networking.Text("podSubnet", defaults.PodSubnet),
             DnsDisabled = dns.Flag("disabled"),
+            PodNetworkDisabled = node.Child("podNetwork").Flag("disabled"),
             ProxyDisabled = node.Child("proxy").Flag("disabled"),
             CertSans = apiServer.Texts("certSANs"),
             ApiServerArguments = apiServer.Arguments("extraArgs"),

@@ -49,6 +49,9 @@ public sealed record HostPaths(string Root)
     /// <summary>The names that kube-proxy remembers.</summary>
     public string ProxyState => Path.Combine(Root, "var/lib/ballast/kube-proxy.json");
 
+    /// <summary>What kube-proxy has found out about the other nodes.</summary>
+    public string ProbeState => Path.Combine(Root, "var/lib/ballast/kube-proxy-nodes.json");
+
     /// <summary>What the load balancer remembers.</summary>
     public string LoadBalancerState => Path.Combine(Root, "var/lib/ballast/load-balancer.json");
 

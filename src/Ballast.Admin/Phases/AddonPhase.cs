@@ -8,12 +8,13 @@ public sealed class AddonPhase : IPhase
 {
     private static readonly Proxy KubeProxy = new();
     private static readonly PhasePart Dns = new("coredns", "Leave DNS to each node's kube-proxy", _ => [], _ => { });
+    private static readonly PhasePart PodNetwork = new("pod-network", "Use the CNI reference plugins on each node", _ => [], _ => { });
 
     public string Name => "addon";
 
     public string Title => KubeProxy.Title;
 
-    public IReadOnlyList<IPhase> Parts { get; } = [Dns, KubeProxy, .. BuiltInAddons.All];
+    public IReadOnlyList<IPhase> Parts { get; } = [Dns, KubeProxy, PodNetwork, .. BuiltInAddons.All];
 
     public IEnumerable<string> Writes(PhaseContext context) => Parts.SelectMany(p => p.Writes(context));
 
@@ -31,6 +32,7 @@ public sealed class AddonPhase : IPhase
         return cluster with
         {
             DnsDisabled = cluster.DnsDisabled || phases.Contains(Dns),
+            PodNetworkDisabled = cluster.PodNetworkDisabled || phases.Contains(PodNetwork),
             ProxyDisabled = cluster.ProxyDisabled || phases.Contains(KubeProxy),
         };
     }

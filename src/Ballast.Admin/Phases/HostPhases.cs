@@ -37,11 +37,11 @@ public static class HostPhases
         new KubeconfigPhase(),
         new LoadBalancerPhase(),
         new KubeletStartPhase(),
+        new KubeProxyPhase(), // Before the node can get pods: only its manifest makes them wait for their network policies.
         new EtcdJoinPhase(),
         new ControlPlanePhase(),
         new WaitControlPlanePhase(),
         new MarkControlPlanePhase(),
-        new KubeProxyPhase(),
         new BackupControllerPhase(),
     ];
 

@@ -70,6 +70,8 @@ public sealed class KubeletStartPhase : IPhase
             context.IsControlPlane,
             context.IsNode,
             context.Settings.RunsContainers,
-            context.Settings.KubeletArguments
+            context.Cluster.PodNetworkDisabled
+                ? [new("default-pod-network", "false"), .. context.Settings.KubeletArguments]
+                : context.Settings.KubeletArguments
         );
 }

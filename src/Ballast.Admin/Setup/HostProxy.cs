@@ -30,8 +30,9 @@ public static class HostProxy
             $"--kubeconfig={kubeconfig}",
             $"--metrics-bind-address={new IPEndPoint(host.Loopback, MetricsPort)}",
             "--network-policies=true",
-            "--pod-routes=true",
+            $"--pod-routes={(cluster.PodNetworkDisabled ? "false" : "true")}",
             "--probe-nodes=true",
+            $"--probe-state-file={host.Paths.ProbeState}",
         ];
         if (!cluster.DnsDisabled)
             command.AddRange(
@@ -49,6 +50,8 @@ public static class HostProxy
         return new(Component, $"ballast/{Component}:{BallastVersion.Text}", command, "10m")
         {
             Tier = "node",
+            // The kubelet starts no pod before the network policies are in the kernel.
+            Annotations = new Dictionary<string, string> { ["ballast.dev/provides-network"] = "true" },
             Liveness = StaticPod.HttpProbe("HTTP", address, HealthPort, "/livez", 10, 8),
             Readiness = StaticPod.HttpProbe("HTTP", address, HealthPort, "/readyz", 1, 3),
             Startup = StaticPod.HttpProbe("HTTP", address, HealthPort, "/livez", 1, 240),

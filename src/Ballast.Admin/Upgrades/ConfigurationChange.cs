@@ -34,6 +34,7 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                 ("networking.serviceSubnet", c => c.ServiceSubnet),
                 ("networking.podSubnet", c => c.PodSubnet),
                 ("dns.disabled", c => c.DnsDisabled ? "true" : "false"),
+                ("podNetwork.disabled", c => c.PodNetworkDisabled ? "true" : "false"),
                 ("proxy.disabled", c => c.ProxyDisabled ? "true" : "false"),
                 ("encryptionAlgorithm", c => c.KeyAlgorithm.ToString()),
                 ("etcd.external.endpoints", c => string.Join(", ", c.ExternalEtcd?.Endpoints ?? [])),

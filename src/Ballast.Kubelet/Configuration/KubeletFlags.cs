@@ -33,6 +33,11 @@ internal sealed class KubeletFlags(FlagSet flags)
         TimeSpan.FromSeconds(20),
         "How often to reread the manifests if no change is detected."
     );
+    private readonly Flag<bool> _defaultNetwork = flags.Bool(
+        "default-pod-network",
+        true,
+        "Tell the runtime the node's pod range, from which it makes the default network. If false, the node waits for a CNI plugin."
+    );
     private readonly Flag<bool> _rotate = flags.Bool(
         "rotate-certificates",
         false,
@@ -161,6 +166,7 @@ internal sealed class KubeletFlags(FlagSet flags)
             },
             CgroupRoot = Path.GetFullPath(Choose(_cgroupRoot, file.CgroupRoot), "/"),
             ImagePullNetns = NullIfEmpty(_pullNetns.Value),
+            DefaultPodNetwork = _defaultNetwork.Value,
             RotateCertificates = Choose(_rotate, file.RotateCertificates),
             SecondaryNodeIP = NodeIPs().ElementAtOrDefault(1),
             ClusterDns = _clusterDns.IsSet ? _clusterDns.Value : file.ClusterDns ?? [],

@@ -34,6 +34,9 @@ internal sealed record KubeletOptions(
     /// <summary>The path of the network namespace in which images are pulled; null for the runtime's own.</summary>
     public string? ImagePullNetns { get; init; }
 
+    /// <summary>False if pods must wait for a network plugin that somebody installs.</summary>
+    public bool DefaultPodNetwork { get; init; } = true;
+
     /// <summary>Request a new client certificate before the current one expires.</summary>
     public bool RotateCertificates { get; init; }
 

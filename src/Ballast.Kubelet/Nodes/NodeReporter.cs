@@ -52,7 +52,7 @@ internal sealed class NodeReporter(
                     await RegisterAsync(cancel);
                 else // The controller manager may have marked it Unknown while it was cut off.
                     _node = await _nodes.FindAsync(null, options.NodeName, cancel) ?? _node;
-                if (runtime.Isolates)
+                if (runtime.Isolates && options.DefaultPodNetwork)
                     await TellPodCidrAsync(cancel);
                 await ReportAsync(cancel);
                 if (runtime.Trouble is not null)

@@ -22,6 +22,9 @@ internal sealed class ManifestFolder(
     private readonly Dictionary<string, (string Text, StaticPod? Pod)> _files = [];
     private IReadOnlyCollection<string> _known = [];
 
+    /// <summary>Raised with <see cref="Pods"/> after every reading.</summary>
+    public event Action<IReadOnlyList<StaticPod>>? WasRead;
+
     /// <summary>The pods as last read.</summary>
     public IReadOnlyList<StaticPod> Pods => [.. _files.Values.Select(f => f.Pod).OfType<StaticPod>()];
 
@@ -52,6 +55,7 @@ internal sealed class ManifestFolder(
     public void Read(Action<StaticPod> update, Action<string> remove)
     {
         ReadFiles();
+        WasRead?.Invoke(Pods);
         // Two files may claim one pod; the first by name has it.
         var pods = new Dictionary<string, StaticPod>();
         foreach (var (file, (_, pod)) in _files.OrderBy(f => f.Key, StringComparer.Ordinal))

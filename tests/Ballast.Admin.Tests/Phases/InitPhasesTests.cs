@@ -111,11 +111,20 @@ public sealed class InitPhasesTests : IDisposable
     }
 
     [Fact]
+    public void A_cluster_without_the_default_network_leaves_routes_to_its_plugin()
+    {
+        var stored = ClusterConfiguration.Parse(AddonPhase.Without(["addon/pod-network"], Init.Cluster).Render(), "kubeadm-config");
+        Assert.Contains("--pod-routes=false", HostProxy.Pod(stored, Host).Command);
+    }
+
+    [Fact]
     public void A_cluster_may_have_one_range_of_each_family()
     {
         var dual = Init.Cluster with { PodSubnet = "fd01::/56,10.244.0.0/16", ServiceSubnet = "fd02::/112,10.96.0.0/16" };
         var command = HostProxy.Pod(ClusterConfiguration.Parse(dual.Render(), "kubeadm-config"), Host).Command;
         Assert.Contains("--cluster-cidr=fd01::/56,10.244.0.0/16", command);
+        // Calico takes the rest of this line as it is, so there must be no quotes.
+        Assert.Contains("podSubnet: fd01::/56,10.244.0.0/16\n", dual.Render(), StringComparison.Ordinal);
         Assert.Contains("--cluster-dns=fd02::a", command);
         Assert.Throws<ClusterException>((dual with { PodSubnet = "10.1.0.0/16,10.2.0.0/16" }).Check);
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Applications;
@@ -19,10 +20,10 @@ public sealed class ApplicationFailoverTests(ITestOutputHelper output)
 
         // While worker-2 is paused, the machine has to take worker-1 as its gateway. It then stays with that.
         (await cluster.BallastAsync("node", "pause", "worker-2")).MustSucceed();
-        var paused = web.FromMachineAsync();
-        await Task.WhenAny(paused, Task.Delay(TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken));
+        var watch = Stopwatch.StartNew();
+        await TestCluster.EventuallyAsync(() => AlwaysAnswersAsync(web), TimeSpan.FromSeconds(30), "worker-1 avoids the pods that hang");
+        output.WriteLine($"worker-2 paused: avoided within {watch.Elapsed.TotalSeconds:0} s");
         (await cluster.BallastAsync("node", "resume", "worker-2")).MustSucceed();
-        await paused;
         Assert.Equal("one", await web.FromMachineAsync());
 
         var answers = await LoadDuringAsync(web, LoseWorkerAsync(cluster));
@@ -36,9 +37,15 @@ public sealed class ApplicationFailoverTests(ITestOutputHelper output)
         Assert.Equal(["one"], answers.Distinct());
     }
 
+    private static async Task<bool> AlwaysAnswersAsync(WebApplication web)
+    {
+        var answers = Task.WhenAll(Enumerable.Range(0, 12).Select(_ => web.GetAsync(web.ClusterUrl)));
+        return await Task.WhenAny(answers, Task.Delay(TimeSpan.FromSeconds(2))) == answers && (await answers).All(a => a == "one");
+    }
+
     /// <summary>At the node port and at the cluster IP.</summary>
     private static async Task<string[]> LoadDuringAsync(WebApplication web, Task work) =>
-        [.. (await Task.WhenAll(web.LoadDuringAsync(work), web.LoadDuringAsync(work, $"http://{web.ClusterIP}"))).SelectMany(a => a)];
+        [.. (await Task.WhenAll(web.LoadDuringAsync(work), web.LoadDuringAsync(work, web.ClusterUrl))).SelectMany(a => a)];
 
     private static async Task LoseWorkerAsync(TestCluster cluster)
     {

@@ -115,6 +115,46 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         Assert.Equal([process], Sleeping("4324"));
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task After_a_reboot_no_pod_runs_before_its_network_policy_holds()
+    {
+        var elsewhere = await FieldAsync("node/worker-1", "{.status.addresses[0].address}");
+        await CreatePodAsync("app", Worker, $"nc -w 2 {elsewhere} 10256 -e true && echo open || echo closed; exec sleep 4325");
+        await LogsAsync("open");
+        await ApplyAsync("apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: jail}\nspec: {policyTypes: [Egress]}");
+        var host = new HostPaths(Cluster.HostFolder(Worker));
+        var manifest = host.Manifest("kube-proxy");
+        var original = await File.ReadAllTextAsync(manifest, TestContext.Current.CancellationToken);
+        await NodeAsync("kill");
+        try
+        {
+            await File.WriteAllTextAsync(
+                manifest,
+                original.Replace("--probe-nodes", "--broken", StringComparison.Ordinal),
+                TestContext.Current.CancellationToken
+            );
+            (
+                await Shell.RunAsync("nsenter", [$"--net={host.NetworkNamespace}", "nft", "delete table ip kube-proxy-policies"])
+            ).MustSucceed();
+            await NodeAsync("start");
+            await SeenAsync("events", """{.items[?(@.reason=="NetworkNotReady")].involvedObject.name}""", "app");
+            Assert.Empty(Sleeping("4325"));
+        }
+        finally
+        {
+            await File.WriteAllTextAsync(manifest, original, CancellationToken.None);
+        }
+        await LogsAsync("closed");
+
+        Task LogsAsync(string word) =>
+            TestCluster.EventuallyAsync(
+                async () => (await KubectlAsync("logs", "app")).Contains(word, StringComparison.Ordinal),
+                Patience,
+                word
+            );
+    }
+
     private IEnumerable<int> Sleeping(string seconds) =>
         Containerd.Processes().Where(id => new HostProcess(id, "", 0, false).Command().SequenceEqual(["sleep", seconds]));
 

@@ -14,6 +14,16 @@ internal sealed class WebApplication(TestCluster cluster, string ns) : IDisposab
 
     public string ClusterIP { get; private set; } = "";
 
+    /// <summary>The cluster IP, for requests from the machine. Skips the test if they would leave the machine.</summary>
+    public string ClusterUrl
+    {
+        get
+        {
+            _ = Access;
+            return $"http://{ClusterIP}";
+        }
+    }
+
     /// <summary>The node port at worker-2.</summary>
     public string Url { get; private set; } = "";
 

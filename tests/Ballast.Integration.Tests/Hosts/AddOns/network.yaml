@@ -35,6 +35,10 @@ spec:
         - {name: networks, mountPath: /etc/cni/net.d}
         - {name: run, mountPath: /run/network}
         - {name: netns, mountPath: /run/network/netns, mountPropagation: HostToContainer}
+        - {name: sysctls, mountPath: /host/proc/sys/net}
+        # As in cilium-envoy, a volume inside a ConfigMap.
+        - {name: config, mountPath: /etc/agent/}
+        - {name: run, mountPath: /etc/agent/sockets}
         - {name: lock, mountPath: /run/xtables.lock}
         args:
         - |
@@ -42,6 +46,11 @@ spec:
           cd /var/run/secrets/kubernetes.io/serviceaccount
           api() { to=$1; shift; /usr/bin/curl -fsS --cacert ca.crt --oauth2-bearer `cat token` "$@" https://$KUBERNETES_SERVICE_HOST/api/v1/$to; }
           api namespaces/kube-system/configmaps/kubeadm-config | grep 'podSubnet: 10.244.0.0/16'
+          # Calico's kubeconfig has brackets around any address, and Cilium sets sysctls without being privileged.
+          api nodes/$node --http1.1 -H "Host: [$KUBERNETES_SERVICE_HOST]:443" >/dev/null
+          echo 0 >/host/proc/sys/net/ipv4/conf/all/rp_filter
+          # Flannel does not start without br_netfilter.
+          test -e /proc/sys/net/bridge/bridge-nf-call-iptables
           api nodes/$node | sed -n 's/.*"podCIDR": *"\([^"]*\)".*/\1/p' >/run/network/range
 
           # The plugin runs on the node, reads what the agent has left there, and delegates to a reference plugin.
@@ -56,7 +65,8 @@ spec:
             {"type": "portmap", "capabilities": {"portMappings": true}}]}
           END
           api nodes/$node/status -X PATCH -H Content-Type:application/strategic-merge-patch+json \
-            -d '{"status": {"conditions": [{"type": "NetworkUnavailable", "status": "False", "reason": "NetworkIsUp"}]}}'
+            -d '{"metadata": {"annotations": {"tunnel": "theirs"}},
+              "status": {"conditions": [{"type": "NetworkUnavailable", "status": "False", "reason": "NetworkIsUp"}]}}'
           exec httpd -f -p 127.0.0.1:9879 -h /run/network
       volumes:
       - {name: usr, hostPath: {path: /usr}}
@@ -66,4 +76,6 @@ spec:
       - {name: networks, hostPath: {path: /etc/cni/net.d}}
       - {name: run, hostPath: {path: /run/network}}
       - {name: netns, hostPath: {path: /var/run/netns, type: DirectoryOrCreate}}
+      - {name: sysctls, hostPath: {path: /proc/sys/net, type: Directory}}
+      - {name: config, configMap: {name: kube-root-ca.crt}}
       - {name: lock, hostPath: {path: /run/xtables.lock, type: FileOrCreate}}
