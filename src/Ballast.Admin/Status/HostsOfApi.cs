@@ -113,19 +113,20 @@ public sealed class HostsOfApi : IStatusSource
         };
     }
 
+    /// <summary>A member that answers is running, even while it has no leader.</summary>
     private static HostStatus EtcdHost(EtcdMemberStatus member) =>
         new(
             member.Name,
             "etcd",
             new Uri(member.Endpoint).Host,
             "",
-            member.Healthy ? "running"
+            member.Version.Length > 0 ? "running"
                 : member.Unknown ? "unknown"
                 : "stopped",
             ""
         )
         {
-            Components = member.Healthy ? [new("etcd", 0, "running", 0)] : [],
+            Components = member.Version.Length > 0 ? [new("etcd", 0, "running", 0)] : [],
         };
 
     /// <summary>An external member is named after its host, because the API knows no other name for it.</summary>

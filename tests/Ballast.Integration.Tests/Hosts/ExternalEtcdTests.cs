@@ -75,7 +75,11 @@ public sealed partial class ExternalEtcdTests
         Assert.All(status["budget"]!["losses"]!.AsArray(), loss => Assert.True((bool)loss!["survives"]!, loss.ToJsonString()));
         await QuorumIsLookedAfterAsync(network);
         await network.KillAsync("etcd1");
-        status = await StatusAsync(network, expected: 3);
+        await TestCluster.EventuallyAsync(
+            async () => (status = await StatusAsync(network, expected: 3))["etcd"]!.AsArray().Count(m => (bool)m!["healthy"]!) == 2,
+            TimeSpan.FromSeconds(60),
+            "the other two have a leader"
+        );
         var other = status["budget"]!["losses"]!.AsArray().Single(l => (string)l!["host"]! == network.Address(52));
         Assert.False((bool)other!["survives"]!);
         Assert.Contains("quorum is lost", (string)other["effect"]!, StringComparison.Ordinal);
