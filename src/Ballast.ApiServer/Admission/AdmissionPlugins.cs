@@ -34,6 +34,7 @@ public static class AdmissionPlugins
         new("PodSecurity", true, p => new PodSecurity(
             p.Configuration.Optional("PodSecurity", PodSecurityConfiguration.Parse) ?? PodSecurityConfiguration.Default,
             p.Objects,
+            p.Authorization.Authorizer,
             p.Time
         )),
         new("PodNodeSelector", false, p => new PodNodeSelector(

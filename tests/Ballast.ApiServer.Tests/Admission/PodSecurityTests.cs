@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ApiServer.Admission.Plugins.PodSecurity;
+using Ballast.ApiServer.Authentication;
 using Ballast.ComponentBase.Commands;
 
 namespace Ballast.ApiServer.Tests.Admission;
@@ -125,6 +126,29 @@ public sealed class PodSecurityTests : AdmissionTests
             "defaults.enforce: Invalid value: \"strict\": must be one of privileged, baseline, restricted",
             Assert.Throws<UsageException>(() => Enable(Plugin, "{" + Head + ", defaults: {enforce: strict}}")).Message
         );
+    }
+
+    [Theory]
+    [InlineData("jane", "AlwaysAllow", "warn", "CHOWN", true)]
+    [InlineData("jane", "AlwaysAllow", "warn", "SYS_ADMIN", false)]
+    [InlineData("jane", "AlwaysAllow", "enforce", "CHOWN", false)]
+    [InlineData("jane", "AlwaysDeny", "warn", "CHOWN", false)]
+    [InlineData("system:serviceaccount:ci:deployer", "AlwaysAllow", "warn", "CHOWN", false)]
+    public async Task A_person_who_could_lift_the_default_may_add_SYS_PTRACE(string user, string mode, string label, string also, bool may)
+    {
+        await Catalog["namespaces"].AddAsync(Namespace(label, "baseline"));
+        Enable(Plugin, "{" + Head + ", defaults: {enforce: baseline}}", mode);
+        var pod = $$"""
+            {"metadata": {"name": "p", "namespace": "ns"},
+             "spec": {"containers": [{"name": "a", "securityContext": {"capabilities": {"add": ["SYS_PTRACE", "{{also}}"]} } }]} }
+            """;
+
+        var refusal = await Record.ExceptionAsync(() => CreateAsync(Plugin, "pods", pod, user: UserInfo.Authenticated(user)));
+
+        if (may)
+            Assert.Equal((null, "debugging"), (refusal, Annotations.All["pod-security.kubernetes.io/exempt"]));
+        else
+            Assert.Contains("non-default capabilities", refusal?.Message);
     }
 
     [Fact]

@@ -53,7 +53,9 @@ internal static class BaselineChecks
     public static IEnumerable<Violation?> All(CheckedPod pod) =>
         [
             AppArmor(pod),
-            pod.IsRestrictedSince(22) ? null : Violation.Of("non-default capabilities", "", AddedCapabilities(pod, DefaultCapabilities)),
+            pod.IsRestrictedSince(22)
+                ? null
+                : Violation.Of("non-default capabilities", "", AddedCapabilities(pod, [.. DefaultCapabilities, .. pod.Tolerated])),
             HostNamespaces(pod),
             pod.IsRestrictedSince(0) ? null : HostPathVolumes(pod),
             HostPorts(pod),

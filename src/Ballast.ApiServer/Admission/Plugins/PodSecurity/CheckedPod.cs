@@ -18,6 +18,9 @@ internal sealed class CheckedPod(JsonObject pod, Standard standard)
 {
     public JsonObject Spec { get; } = pod.Object("spec") ?? [];
 
+    /// <summary>Capabilities that pass the baseline besides its own.</summary>
+    public IReadOnlyList<string> Tolerated { get; init; } = [];
+
     public IReadOnlyList<JsonObject> Containers => field ??= [.. PodReferences.Containers(Spec)];
 
     public IEnumerable<(string Key, string Value)> Annotations =>

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Validation;
+using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins.PodSecurity;
@@ -8,10 +9,15 @@ namespace Ballast.ApiServer.Admission.Plugins.PodSecurity;
 /// Holds pods to the Pod Security Standards that their namespace's labels name (KEP-2579). Workloads are never refused, because admission
 /// may still change their pods; they get the warnings.
 /// </summary>
-internal sealed class PodSecurity(PodSecurityConfiguration configuration, AdmissionObjects objects, TimeProvider time)
-    : IValidatingAdmission
+internal sealed class PodSecurity(
+    PodSecurityConfiguration configuration,
+    AdmissionObjects objects,
+    IAuthorizer authorizer,
+    TimeProvider time
+) : IValidatingAdmission
 {
     private readonly NamespaceLabelCheck _namespaces = new(configuration, objects, time);
+    private readonly DebugExemption _debugging = new(objects, authorizer);
 
     public string Name => "PodSecurity";
 
@@ -32,8 +38,7 @@ internal sealed class PodSecurity(PodSecurityConfiguration configuration, Admiss
         var isPod = write.Definition.Resource == "pods";
         if (ExemptionOf(write, pod) is { } exemption)
         {
-            PodSecurityMetrics.Exempted(write);
-            Annotate(write, "exempt", exemption);
+            Exempt(write, exemption);
             return;
         }
         // A pod that is older than the policy must still be able to lose its finalizers.
@@ -43,7 +48,9 @@ internal sealed class PodSecurity(PodSecurityConfiguration configuration, Admiss
         var policy = await PolicyOfAsync(write, cancel);
         if (Evaluate(write, pod, "audit", policy.Audited) is { } noted)
             Annotate(write, "audit-violations", $"would violate {noted}");
-        if (isPod)
+        if (isPod && await _debugging.AppliesAsync(write, pod, policy.Enforced, cancel))
+            Exempt(write, "debugging");
+        else if (isPod)
         {
             Annotate(write, "enforce-policy", policy.Enforced.ToString());
             if (Evaluate(write, pod, "enforce", policy.Enforced) is { } refusal)
@@ -80,6 +87,12 @@ internal sealed class PodSecurity(PodSecurityConfiguration configuration, Admiss
             return null;
         PodSecurityMetrics.Evaluated(write, "deny", mode, standard);
         return $"PodSecurity \"{standard}\": {string.Join(", ", violations)}";
+    }
+
+    private static void Exempt(AdmissionAttributes write, string reason)
+    {
+        PodSecurityMetrics.Exempted(write);
+        Annotate(write, "exempt", reason);
     }
 
     private static void Annotate(AdmissionAttributes write, string key, string value) =>
