@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
+using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Cri;
 using Microsoft.Win32.SafeHandles;
 
@@ -13,10 +14,6 @@ internal static partial class UnreadInput
 {
     private const int PipeSize = 64 * 1024;
     private const string Stdin = "-stdin";
-    private const int O_RDONLY = 0;
-    private const int O_WRONLY = 1;
-    private const int O_NONBLOCK = 0x800;
-    private const int O_CLOEXEC = 0x80000;
     private const int ENXIO = 6;
 
     /// <summary>Does nothing with another runtime.</summary>
@@ -52,22 +49,16 @@ internal static partial class UnreadInput
 
     private static bool HasNoReader(string fifo)
     {
-        using var writer = TryOpen(fifo, O_WRONLY);
+        using var writer = ContainerFile.TryOpenWrite(fifo);
         return writer is null && Marshal.GetLastPInvokeError() == ENXIO;
     }
 
     private static void Drain(string fifo)
     {
-        using var reader = TryOpen(fifo, O_RDONLY);
+        using var reader = ContainerFile.TryOpenRead(fifo);
         if (reader is not null)
             _ = Read(reader, new byte[PipeSize], PipeSize);
     }
-
-    private static SafeFileHandle? TryOpen(string fifo, int access) =>
-        Open(fifo, access | O_NONBLOCK | O_CLOEXEC) is >= 0 and var descriptor ? new(descriptor, ownsHandle: true) : null;
-
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Open(string path, int flags);
 
     [LibraryImport("libc", EntryPoint = "read")]
     private static partial nint Read(SafeFileHandle file, Span<byte> buffer, nuint count);

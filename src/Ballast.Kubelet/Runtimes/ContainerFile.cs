@@ -17,6 +17,9 @@ internal static partial class ContainerFile
     /// <summary>Null if the file cannot be opened at once.</summary>
     public static SafeFileHandle? TryOpenRead(string path) => TryOpen(path, 0);
 
+    /// <summary>Null if the file cannot be opened at once; <see cref="Marshal.GetLastPInvokeError"/> then says why.</summary>
+    public static SafeFileHandle? TryOpenWrite(string path) => TryOpen(path, O_WRONLY);
+
     /// <summary>Creates the file, or replaces its content in place.</summary>
     /// <exception cref="IOException">It cannot be opened at once.</exception>
     public static void Write(string path, ReadOnlySpan<byte> content)
