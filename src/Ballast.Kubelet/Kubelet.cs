@@ -50,6 +50,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         {
             Objects = objects ?? (IClusterObjects)new NoClusterObjects(),
             Folders = new PodFolders(options.RootFolder),
+            HostPaths = new HostPaths(options.HostRoot),
             ClusterDomain = options.ClusterDomain,
             Admission = runtimes.Ordinary.Isolates
                 ? new(new NodeResources(options).Allocatable, options.Resources.AllowedUnsafeSysctls, _node)
@@ -57,7 +58,12 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         };
         environment.Folders.Protect();
         if (objects is not null)
-            environment = environment with { Volumes = new VolumeManager(api!, runtimes, statuses, environment) };
+        {
+            var own = new OwnNode(api!, options.NodeName, _time, _logs.CreateLogger<OwnNode>());
+            own.OnPodCidr(_node.Announce);
+            environment = environment with { Volumes = new VolumeManager(api!, own, runtimes, statuses, environment) };
+        }
+        runtimes.Ordinary.TroubleChanged += _node.Announce;
         var workers = new PodWorkers(runtimes, prober, environment, statuses, stop.Token);
         KubeletMetrics.Expose(options.NodeName, runtimes);
 

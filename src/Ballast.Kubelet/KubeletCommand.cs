@@ -3,6 +3,7 @@ using Ballast.Client;
 using Ballast.ComponentBase.Commands;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Volumes;
 
 namespace Ballast.Kubelet;
 
@@ -19,6 +20,9 @@ public static class KubeletCommand
     private static async Task<int> RunAsync(KubeletOptions options, ComponentContext context, CancellationToken cancel)
     {
         using var alone = RootLock.Take(options.RootFolder);
+        // A machine's own root is shared by systemd. The hosts of `up` often run in a container, which has none.
+        if (options.HostRoot != "/")
+            Mounts.Share(options.RootFolder);
         await using var runtimes = RuntimeEndpoint.Create(options, context.Time, context.Logs);
         using var api = options.KubeconfigPath is { } kubeconfig ? Connect(kubeconfig) : null;
         await new Kubelet(options, runtimes, api, context).RunAsync(cancel);

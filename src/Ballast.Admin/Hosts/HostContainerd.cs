@@ -63,6 +63,9 @@ public sealed partial class HostContainerd(HostPaths paths)
     /// <exception cref="IOException">The kernel has not yet let go of a process that was killed.</exception>
     public void PowerOff()
     {
+        // The kubelet's doing, for CSI drivers. This takes the mounts inside it along.
+        if (paths.Root != "/" && MountTable.IsBoundToItself(paths.KubeletData))
+            MountTable.Unmount(paths.KubeletData);
         if (!WasStarted)
             return;
         foreach (var folder in new[] { State, Data, paths.KubeletData })

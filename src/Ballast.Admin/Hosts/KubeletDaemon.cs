@@ -35,6 +35,8 @@ public static partial class KubeletDaemon
         ];
         if (runsContainers)
             flags.Add($"--cgroup-root={containerd.CgroupRoot}");
+        if (runsContainers && paths.Root != "/")
+            flags.Add($"--host-root={paths.Root}");
         if (withApiServer)
             flags.Add($"--kubeconfig={paths.Kubeconfig("kubelet.conf")}");
         if (isControlPlane)

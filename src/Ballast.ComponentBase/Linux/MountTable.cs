@@ -21,12 +21,21 @@ public static partial class MountTable
     /// <exception cref="IOException">The kernel refuses.</exception>
     public static void UnmountBelow(string folder)
     {
-        // The table has no symbolic links in it.
-        if (RealPath(folder, 0) is not { } real)
-            return;
-        foreach (var mount in All.Reverse().Where(m => m.StartsWith(real + "/", StringComparison.Ordinal)))
+        foreach (var mount in Below(folder).Reverse())
             Unmount(mount);
     }
+
+    /// <summary>The mount points inside a folder, outer ones first. Like all paths in the table, they have no symbolic links.</summary>
+    public static IEnumerable<string> Below(string folder) =>
+        RealPath(folder, 0) is { } real ? All.Where(m => m.StartsWith(real + "/", StringComparison.Ordinal)) : [];
+
+    /// <summary>Whether the mount that has this folder propagates to its peers; see mount_namespaces(7).</summary>
+    public static bool IsShared(string folder) =>
+        MountOf(folder)?[6..^3].Any(tag => tag.StartsWith("shared:", StringComparison.Ordinal)) == true;
+
+    /// <summary>Whether the folder is a bind mount of itself, as opposed to a disk or another folder that is mounted there.</summary>
+    public static bool IsBoundToItself(string folder) =>
+        Contains(folder) && MountOf(folder) is [_, _, _, var source, var target, ..] && target.EndsWith(source, StringComparison.Ordinal);
 
     public static bool Contains(string path) => RealPath(path, 0) is { } real && All.Contains(real);
 
@@ -36,6 +45,15 @@ public static partial class MountTable
     {
         if (Unmount(path, MNT_DETACH) != 0 && Marshal.GetLastPInvokeError() is not (ENOENT or EINVAL))
             throw new IOException($"cannot unmount {path}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    private static string[]? MountOf(string folder)
+    {
+        var real = RealPath(folder, 0) + "/";
+        return Read()
+            .Where(m => real.StartsWith(Unescape(m[4]).TrimEnd('/') + "/", StringComparison.Ordinal))
+            .OrderBy(m => m[4].Length)
+            .LastOrDefault();
     }
 
     /// <summary>Spaces and the like are octal there.</summary>

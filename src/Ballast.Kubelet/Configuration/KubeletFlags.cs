@@ -89,6 +89,11 @@ internal sealed class KubeletFlags(FlagSet flags)
         "/etc/resolv.conf",
         "The file that pods' DNS settings start from."
     );
+    private readonly Flag<string> _hostRoot = flags.String(
+        "host-root",
+        "/",
+        "For nodes that share a machine: volumes and CSI drivers that name /var/lib get var/lib in this folder."
+    );
     private readonly Flag<string> _pullNetns = flags.String(
         "image-pull-netns",
         "",
@@ -160,6 +165,7 @@ internal sealed class KubeletFlags(FlagSet flags)
                 var other => throw new UsageException($"--cgroup-driver: \"{other}\" is neither cgroupfs nor systemd"),
             },
             CgroupRoot = Path.GetFullPath(Choose(_cgroupRoot, file.CgroupRoot), "/"),
+            HostRoot = Path.GetFullPath(_hostRoot.Value, Environment.CurrentDirectory),
             ImagePullNetns = NullIfEmpty(_pullNetns.Value),
             RotateCertificates = Choose(_rotate, file.RotateCertificates),
             SecondaryNodeIP = NodeIPs().ElementAtOrDefault(1),

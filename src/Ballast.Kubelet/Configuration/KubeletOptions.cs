@@ -31,6 +31,9 @@ internal sealed record KubeletOptions(
     /// <summary>The cgroup that <c>kubepods</c> is made in.</summary>
     public string CgroupRoot { get; init; } = "/";
 
+    /// <summary>The folder that has this node's <c>var/lib</c>.</summary>
+    public string HostRoot { get; init; } = "/";
+
     /// <summary>The path of the network namespace in which images are pulled; null for the runtime's own.</summary>
     public string? ImagePullNetns { get; init; }
 

@@ -52,11 +52,9 @@ internal sealed class NodeReporter(
                     await RegisterAsync(cancel);
                 else // The controller manager may have marked it Unknown while it was cut off.
                     _node = await _nodes.FindAsync(null, options.NodeName, cancel) ?? _node;
-                if (runtime.Isolates)
-                    await TellPodCidrAsync(cancel);
+                if (runtime.Isolates && !await TryTellPodCidrAsync(cancel))
+                    wait = RetryInterval;
                 await ReportAsync(cancel);
-                if (runtime.Trouble is not null)
-                    wait = RetryInterval; // Pods wait for the node's readiness.
             }
             catch (HttpOperationException e) when (e.IsNotFound && options.Node.Register)
             {
@@ -101,18 +99,20 @@ internal sealed class NodeReporter(
     }
 
     /// <summary>The range is the flag's or, later, the controller manager's. A network with addresses of its own needs none.</summary>
-    private async Task TellPodCidrAsync(CancellationToken cancel)
+    private async Task<bool> TryTellPodCidrAsync(CancellationToken cancel)
     {
         if (_node!.Spec?.PodCIDR is not { } range || range == _podCidr)
-            return;
+            return true;
         try
         {
             await runtime.UsePodCidrAsync(string.Join(',', _node.Spec.PodCIDRs ?? [range]), cancel);
             _podCidr = range;
+            return true;
         }
         catch (Exception e) when (e is RuntimeException or IOException or JsonException)
         {
             logger.LogInformation("The runtime cannot be told the range of pod addresses, will retry: {Error}", e.Message);
+            return false;
         }
     }
 

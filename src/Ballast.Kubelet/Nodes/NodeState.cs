@@ -31,5 +31,6 @@ internal sealed class NodeState
         Announce();
     }
 
-    private void Announce() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    /// <summary>Has the Node's status computed now, instead of at the next round.</summary>
+    public void Announce() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 }

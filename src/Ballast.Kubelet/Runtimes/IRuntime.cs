@@ -45,6 +45,13 @@ internal interface IRuntime : IAsyncDisposable
     /// <summary>Why the node is not ready for pods: what the Node's Ready condition says. Null if it is.</summary>
     string? Trouble => null;
 
+    /// <summary>Raised after <see cref="Trouble"/> has changed.</summary>
+    event Action? TroubleChanged
+    {
+        add { }
+        remove { }
+    }
+
     /// <summary>The node's range of pod addresses is known now.</summary>
     Task UsePodCidrAsync(string range, CancellationToken cancel) => Task.CompletedTask;
 

@@ -3,27 +3,49 @@ using k8s.Models;
 
 namespace Ballast.Kubelet.Volumes;
 
-/// <summary>Ensures that a <c>hostPath</c> volume's path exists and has the declared type.</summary>
-internal static class HostPaths
+/// <summary>
+/// The paths that volumes and CSI drivers name on their node. Nodes that share a machine each have their own <c>/var/lib</c>, because
+/// drivers expect the kubelet's folder there and keep their state beside it (decision 40).
+/// </summary>
+/// <param name="root">The folder that has this node's <c>var/lib</c>.</param>
+internal sealed class HostPaths(string root)
 {
+    private const string State = "/var/lib";
+
+    private readonly string _ownState = root.TrimEnd('/') + State;
+
+    /// <summary>Every path means what it says.</summary>
+    public static HostPaths OfMachine { get; } = new("/");
+
+    /// <summary>Where a path that a pod or a driver names is on the machine.</summary>
+    public string ToMachine(string path) => Rebase(path, State, _ownState);
+
+    /// <summary>What drivers call a path of the machine.</summary>
+    public string ToNode(string path) => Rebase(path, _ownState, State);
+
+    /// <summary>Ensures that a <c>hostPath</c> volume's path exists and has the declared type.</summary>
     /// <exception cref="RuntimeException">The path is missing or of another type.</exception>
-    public static MountedVolume SetUp(V1HostPathVolumeSource host)
+    public MountedVolume SetUp(V1HostPathVolumeSource host)
     {
+        var path = ToMachine(host.Path);
         switch (host.Type)
         {
             case "DirectoryOrCreate":
-                Directory.CreateDirectory(host.Path);
+                Directory.CreateDirectory(path);
                 break;
-            case "FileOrCreate" when !File.Exists(host.Path):
-                File.Create(host.Path).Dispose();
+            case "FileOrCreate" when !File.Exists(path):
+                File.Create(path).Dispose();
                 break;
-            case "Directory" when !Directory.Exists(host.Path):
-                throw new RuntimeException($"hostPath type check failed: {host.Path} is not a directory");
-            case "File" when !File.Exists(host.Path):
-                throw new RuntimeException($"hostPath type check failed: {host.Path} is not a file");
-            case "Socket" or "CharDevice" or "BlockDevice" when !File.Exists(host.Path):
-                throw new RuntimeException($"hostPath type check failed: {host.Path} is not a {host.Type}");
+            case "Directory" when !Directory.Exists(path):
+                throw new RuntimeException($"hostPath type check failed: {path} is not a directory");
+            case "File" when !File.Exists(path):
+                throw new RuntimeException($"hostPath type check failed: {path} is not a file");
+            case "Socket" or "CharDevice" or "BlockDevice" when !File.Exists(path):
+                throw new RuntimeException($"hostPath type check failed: {path} is not a {host.Type}");
         }
-        return new(host.Path);
+        return new(path);
     }
+
+    private static string Rebase(string path, string from, string to) =>
+        (path + "/").StartsWith(from + "/", StringComparison.Ordinal) ? to + path[from.Length..] : path;
 }

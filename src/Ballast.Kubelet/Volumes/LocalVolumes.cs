@@ -7,14 +7,14 @@ using k8s.Models;
 namespace Ballast.Kubelet.Volumes;
 
 /// <summary><c>local</c> persistent volumes, including the folders of the built-in provisioner.</summary>
-internal sealed class LocalVolumes(string root, OwnNode node, ILogger logger)
+internal sealed class LocalVolumes(string root, HostPaths paths, OwnNode node, ILogger logger)
 {
     private readonly string _provisioned = Path.Combine(root, LocalPath.Folder);
 
     public MountedVolume SetUp(V1Pod pod, V1PersistentVolume volume, bool readOnly, CancellationToken cancel)
     {
         var isLocalPath = volume.GetAnnotation("pv.kubernetes.io/provisioned-by") == LocalPath.Provisioner;
-        var path = isLocalPath ? Create(volume.Name()) : volume.Spec.Local.Path;
+        var path = isLocalPath ? Create(volume.Name()) : paths.ToMachine(volume.Spec.Local.Path);
         if (!Path.Exists(path))
             throw new RuntimeException($"path \"{path}\" does not exist");
         if (volume.Spec.VolumeMode == "Block")

@@ -9,6 +9,18 @@ namespace Ballast.Kubelet.Volumes;
 internal static partial class Mounts
 {
     private const ulong MS_BIND = 4096;
+    private const ulong MS_SHARED = 1 << 20;
+
+    /// <summary>Lets mounts below a folder propagate to and from containers. If need be, the folder is mounted onto itself.</summary>
+    public static void Share(string folder)
+    {
+        // The new mount would hide the volumes of running pods. There are none when the host next starts.
+        if (MountTable.IsShared(folder) || MountTable.Below(folder).Any())
+            return;
+        if (!MountTable.Contains(folder))
+            Check(Mount(folder, folder, null, MS_BIND, null), folder);
+        Check(Mount("none", folder, null, MS_SHARED, null), folder);
+    }
 
     /// <summary>Mounts a tmpfs, whose contents never reach a disk. Does nothing if one is mounted.</summary>
     /// <param name="size">In bytes; null for the kernel's default.</param>

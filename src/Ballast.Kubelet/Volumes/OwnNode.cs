@@ -14,6 +14,17 @@ internal sealed class OwnNode(ApiClient api, string name, TimeProvider time, ILo
     /// <summary>Null while it is not registered.</summary>
     public V1Node? Current => Informer.Store.Get("", name);
 
+    /// <summary>Calls back when the Node is first seen, and when it gets a range for pods. Only before the informer runs.</summary>
+    public void OnPodCidr(Action changed) =>
+        Informer.AddHandler(
+            added: _ => changed(),
+            updated: (before, now) =>
+            {
+                if (before.Spec?.PodCIDR != now.Spec?.PodCIDR)
+                    changed();
+            }
+        );
+
     public Task PatchAsync(object patch, CancellationToken cancel, string? subresource = null) =>
         api.Resources<V1Node>().MergePatchAsync(null, name, patch, cancel, subresource);
 }

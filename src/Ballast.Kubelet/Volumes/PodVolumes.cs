@@ -169,7 +169,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
     {
         return volume switch
         {
-            { HostPath: { } host } => HostPaths.SetUp(host),
+            { HostPath: { } host } => (runtime.Isolates ? environment.HostPaths : HostPaths.OfMachine).SetUp(host),
             { EmptyDir: { } empty } => SetUpEmptyDir(pod, empty, Folder("empty-dir")),
             { ConfigMap: not null } => await WriteAsync(pod, volume, Folder("configmap"), cancel),
             { Secret: not null } => await WriteAsync(pod, volume, Folder("secret"), cancel),

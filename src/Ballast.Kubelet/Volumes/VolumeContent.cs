@@ -14,7 +14,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
     private const int DefaultMode = 0b110_100_100;
     private const int PrivateMode = 0b110_000_000;
 
-    // Tokens are renewed when a fifth of their time is left.
+    // Tokens are renewed when a fifth of their time is left, and at least daily.
     private const double Renewed = 0.8;
 
     // A pod can name one key under any number of paths. The files are in memory, and count against the kubelet, not the pod.
@@ -130,7 +130,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
         var now = time.GetUtcNow();
         var answer = await objects.CreateTokenAsync(pod, projection, cancel);
         var lifetime = (answer.ExpirationTimestamp ?? now.UtcDateTime) - now.UtcDateTime;
-        _tokens[key] = (answer.Token, now + (lifetime * Renewed));
+        _tokens[key] = (answer.Token, now.AddDays(Math.Min(lifetime.TotalDays * Renewed, 1)));
         return answer.Token;
     }
 }

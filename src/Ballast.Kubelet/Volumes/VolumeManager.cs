@@ -18,6 +18,7 @@ internal sealed class VolumeManager
     private readonly RuntimeSet _runtimes;
     private readonly PodStatuses _statuses;
     private readonly PodFolders _folders;
+    private readonly HostPaths _paths;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly OwnNode _node;
@@ -26,13 +27,13 @@ internal sealed class VolumeManager
     private readonly CsiRecords _records;
     private readonly CsiVolumes _csi;
 
-    public VolumeManager(ApiClient api, RuntimeSet runtimes, PodStatuses statuses, PodEnvironment environment)
+    public VolumeManager(ApiClient api, OwnNode node, RuntimeSet runtimes, PodStatuses statuses, PodEnvironment environment)
     {
         (_api, _runtimes, _statuses, _folders, _time) = (api, runtimes, statuses, environment.Folders, environment.Time);
         _logger = environment.Logs.CreateLogger<VolumeManager>();
-        _node = new(api, environment.NodeName, _time, _logger);
-        _local = new(_folders.Root, _node, _logger);
-        _drivers = new(_folders.Root, _time, _logger);
+        (_node, _paths) = (node, environment.HostPaths);
+        _local = new(_folders.Root, _paths, _node, _logger);
+        _drivers = new(_folders.Root, _paths, _time, _logger);
         _records = new(_folders);
         _csi = new(api, _node, _drivers, _records, environment);
     }
@@ -54,8 +55,8 @@ internal sealed class VolumeManager
         var mounted = bound.Spec switch
         {
             { Local: not null } => _local.SetUp(pod, bound, readOnly, cancel),
-            { HostPath: { } host } => HostPaths.SetUp(host) with { ReadOnly = readOnly },
-            { Csi: not null } => await _csi.SetUpAsync(new(pod, volume.Name, bound.Spec, claim, readOnly), cancel),
+            { HostPath: { } host } => _paths.SetUp(host) with { ReadOnly = readOnly },
+            { Csi: not null } => await _csi.SetUpAsync(new(pod, bound.Name(), bound.Spec, claim, readOnly), cancel),
             _ => throw new RuntimeException($"PersistentVolume {bound.Name()} must be of type local, hostPath or csi"),
         };
         var kind =

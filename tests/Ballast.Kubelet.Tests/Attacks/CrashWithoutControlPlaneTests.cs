@@ -40,6 +40,30 @@ public sealed class CrashWithoutControlPlaneTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task A_kubelet_that_starts_during_the_outage_touches_nothing_until_it_knows_its_pods()
+    {
+        await CreateAsync(p => p.Spec.Containers = [Build.App("crashes"), Build.App("lives")]);
+        Run(Runtime);
+        await Until("default", "pod", IsReady, "readiness");
+        await StopAsync();
+        Fake.End(Fake.Containers.Single(c => c.Value.Config.Metadata.Name == "crashes").Key, 1, "Error");
+        var lists = 0;
+        Server.Intercept = (request, _) =>
+        {
+            if (request.RequestUri!.AbsolutePath == "/api/v1/pods")
+                Interlocked.Increment(ref lists);
+            throw new HttpRequestException("connection refused");
+        };
+
+        Run(Runtime);
+        await Eventually.TrueAsync(() => Volatile.Read(ref lists) > 1, "a second try to list the pods");
+        Assert.Equal("lives", Assert.Single(Fake.Containers.Values, c => c.Status.FinishedAt == 0).Config.Metadata.Name);
+
+        Server.Intercept = null;
+        await Until("default", "pod", p => p!.Status.ContainerStatuses is [{ RestartCount: 1 }, { RestartCount: 0 }], "the restart");
+    }
+
+    [Fact]
     public async Task A_pod_cannot_make_the_kubelet_remember_any_amount()
     {
         var live = new ClusterObjects(Client, TimeProvider.System, NullLoggerFactory.Instance);

@@ -68,19 +68,22 @@ public sealed class CriRuntimeTests : KubeletOnFakeCri
     }
 
     [Fact]
-    public async Task The_node_is_ready_when_its_network_is()
+    public async Task The_node_is_ready_as_soon_as_its_network_is()
     {
         Fake.Network.Status = false;
         (Fake.Network.Reason, Fake.Network.Message) = ("NetworkPluginNotReady", "cni plugin not initialized");
-        Run(Runtime);
+        Run(Runtime, o => o with { PodCidr = null, Node = o.Node with { StatusUpdateFrequency = TimeSpan.FromHours(1) } });
         Task<V1NodeCondition> Ready(string status) => ReadyConditionAsync(status);
         Assert.Equal(
             "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady message:cni plugin not initialized",
             (await Ready("False")).Message
         );
+        await Client.Resources<V1Node>().MergePatchAsync(null, "node-1", new { spec = new { podCIDR = "10.244.7.0/24" } }, Cancel);
         await Eventually.TrueAsync(() => Fake.PodCidr == "10.244.7.0/24", "the range of pod addresses");
         Fake.Network.Status = true;
         await Ready("True");
+        Fake.Network.Status = false;
+        await Ready("False");
     }
 
     private async Task<V1NodeCondition> ReadyConditionAsync(string status)
@@ -181,7 +184,11 @@ public sealed class CriRuntimeTests : KubeletOnFakeCri
                 AllowPrivilegeEscalation = false,
                 Capabilities = new() { Drop = ["ALL"] },
             };
-            p.Spec.SecurityContext = new() { FsGroup = 2000 };
+            p.Spec.SecurityContext = new()
+            {
+                FsGroup = 2000,
+                AppArmorProfile = new() { Type = "Localhost", LocalhostProfile = "web" },
+            };
         });
         await Until("default", "pod", IsReady, "readiness");
         var config = Fake.Containers.Values.Single().Config;
@@ -199,6 +206,10 @@ public sealed class CriRuntimeTests : KubeletOnFakeCri
         var security = config.Linux.SecurityContext;
         Assert.Equal((1000, true, false), (security.RunAsUser.Value, security.NoNewPrivs, security.Privileged));
         Assert.Equal(["ALL"], security.Capabilities.DropCapabilities);
+        Assert.Equal(
+            (Wire.SecurityProfile.Types.ProfileType.Localhost, "web"),
+            (security.Apparmor.ProfileType, security.Apparmor.LocalhostRef)
+        );
         Assert.Equal([2000L], security.SupplementalGroups);
         Assert.Equal(
             (Wire.NamespaceMode.Container, Wire.NamespaceMode.Pod),

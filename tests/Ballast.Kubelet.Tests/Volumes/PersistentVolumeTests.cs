@@ -33,6 +33,8 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         var driver = GrpcSocket.Serve(Folder["plugins_registry/disks.sock"], Answer);
         await driver.StartAsync(Cancel);
         _driver = driver;
+        // Too long for a socket address, as on the hosts of `up`.
+        File.Move(Folder["plugins_registry/disks.sock"], Folder[$"plugins_registry/{new string('d', 100)}.sock"]);
         _cri = await FakeCri.StartAsync(Folder["cri.sock"]);
         _cri.Images["image:1"] = new() { Id = "sha256:image" };
         var settings = new CriSettings("127.0.0.1", Folder["logs"], Folder["seccomp"], new PodDns([], ""));
@@ -82,6 +84,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
             ("disk-1", "7", "A", "xfs"),
             (stage.VolumeId, stage.PublishContext["lun"], stage.Secrets["k"], stage.VolumeCapability.Mount.FsType)
         );
+        Assert.EndsWith("/volumes/kubernetes.io~csi/pv/mount", Published.TargetPath, StringComparison.Ordinal);
         Assert.Equal(stage.StagingTargetPath, Published.StagingTargetPath);
         Assert.Contains(_cri.Containers.Values.Single().Config.Mounts, m => m.HostPath == Published.TargetPath && m.ContainerPath == "/v");
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Http.Json;
 using System.Text;
 using Ballast.Kubelet.Api;
 using Ballast.Kubelet.Runtimes;
@@ -10,6 +11,7 @@ using Ballast.Testing.Commands;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.Kubelet.Tests.Volumes;
 
@@ -68,6 +70,45 @@ public sealed class VolumeFileTests : IDisposable
             EphemeralStorage = Used(volume + layer),
         };
         Assert.Equal(message, StorageLimits.Exceeded(pod, stats));
+    }
+
+    [Theory]
+    [InlineData("/", "/var/lib/kubelet", "/var/lib/kubelet")]
+    [InlineData("/host/", "/var/lib", "/host/var/lib")]
+    [InlineData("/var/lib/host", "/var/lib/kubelet/", "/var/lib/host/var/lib/kubelet/")]
+    [InlineData("/host", "/var/library", "/var/library")]
+    [InlineData("/host", "/dev", "/dev")]
+    public void A_node_has_its_own_var_lib(string root, string onNode, string onMachine) =>
+        Assert.Equal((onMachine, onNode), (new HostPaths(root).ToMachine(onNode), new HostPaths(root).ToNode(onMachine)));
+
+    [Theory]
+    [InlineData(60, 48)]
+    [InlineData(100_000, 24 * 60)]
+    public async Task A_token_is_renewed_in_time_and_its_reader_never_sees_half_of_one(int validMinutes, int renewedAfter)
+    {
+        var (time, issued) = (new FakeTimeProvider(), 0);
+        using var server = new InMemoryApiServer();
+        server.Intercept = (_, _) =>
+        {
+            var status = new { token = $"token-{++issued}", expirationTimestamp = time.GetUtcNow().UtcDateTime.AddMinutes(validMinutes) };
+            return Task.FromResult<HttpResponseMessage?>(new() { Content = JsonContent.Create(new { status }) });
+        };
+        using var api = server.CreateClient();
+        var content = new VolumeContent(new ClusterObjects(api, time, NullLoggerFactory.Instance), time);
+        var volume = KubernetesYaml.Deserialize<V1Volume>("{name: v, projected: {sources: [{serviceAccountToken: {path: token}}]}}");
+
+        Assert.Equal("token-1", await AfterAsync(0));
+        using var reader = File.OpenText(_folder["token"]);
+        Assert.Equal("token-1", await AfterAsync(renewedAfter - 1));
+        Assert.Equal("token-2", await AfterAsync(2));
+        Assert.Equal("token-1", await reader.ReadToEndAsync(Cancel));
+
+        async Task<string> AfterAsync(int minutes)
+        {
+            time.Advance(TimeSpan.FromMinutes(minutes));
+            new AtomicFolder(_folder.Path, time).Write(await content.ReadAsync(Build.Pod(), volume, Cancel));
+            return await File.ReadAllTextAsync(_folder["token"], Cancel);
+        }
     }
 
     [Fact]

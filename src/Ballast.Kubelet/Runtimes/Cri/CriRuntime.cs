@@ -16,6 +16,9 @@ internal sealed class CriRuntime : IRuntime
     private static readonly TimeSpan RelistPatience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RelistInterval = TimeSpan.FromSeconds(1);
 
+    // A runtime that is starting, or loading its network, will be ready any moment and cannot announce it.
+    private static readonly TimeSpan EagerInterval = TimeSpan.FromMilliseconds(25);
+
     private readonly ConcurrentDictionary<string, PodSandbox> _sandboxes = new();
     private readonly ConcurrentDictionary<string, Container> _containers = new();
     private readonly TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -28,6 +31,7 @@ internal sealed class CriRuntime : IRuntime
     private readonly Func<CancellationToken, Task> _prepare;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly PeriodicTimer _relists;
     private readonly Task _following;
     private Prometheus.ITimer? _sinceRelist;
 
@@ -45,6 +49,7 @@ internal sealed class CriRuntime : IRuntime
         _describeContainer = new CriContainers(settings);
         _rotation = new CriLogRotation(time, logger);
         Images = new CriImageService(connection, settings.Pull);
+        _relists = new(EagerInterval, time);
         _following = Task.Run(FollowAsync);
     }
 
@@ -65,6 +70,8 @@ internal sealed class CriRuntime : IRuntime
 
     public string? Trouble { get; private set; } = "container runtime is down";
 
+    public event Action? TroubleChanged;
+
     public event Action<string>? PodChanged;
 
     public Task ReadyAsync(CancellationToken cancel) => _listed.Task.WaitAsync(cancel);
@@ -74,6 +81,7 @@ internal sealed class CriRuntime : IRuntime
         var request = new Wire.UpdateRuntimeConfigRequest { RuntimeConfig = new() { NetworkConfig = new() { PodCidr = range } } };
         await _connection.Runtime.UpdateRuntimeConfigAsync(request, cancellationToken: cancel).Answer(cancel);
         await Containerd.DefaultNetwork.UpdateAsync(_connection, range.Split(','), cancel);
+        _relists.Period = EagerInterval;
     }
 
     public async Task<PodSandbox> RunPodSandboxAsync(PodSandboxConfig config, CancellationToken cancel)
@@ -216,6 +224,7 @@ internal sealed class CriRuntime : IRuntime
             return;
         await _stopping.CancelAsync();
         await _following;
+        _relists.Dispose();
         _connection.Dispose();
         _stopping.Dispose();
     }
@@ -234,7 +243,6 @@ internal sealed class CriRuntime : IRuntime
 
     private async Task FollowAsync()
     {
-        using var timer = new PeriodicTimer(RelistInterval, _time);
         var prepared = false;
         try
         {
@@ -253,9 +261,11 @@ internal sealed class CriRuntime : IRuntime
                 }
                 catch (Exception e) when (!_stopping.IsCancellationRequested)
                 {
-                    Complain($"container runtime is down: {(deadline.IsCancellationRequested ? "it does not answer" : e.Message)}");
+                    SetTrouble($"container runtime is down: {(deadline.IsCancellationRequested ? "it does not answer" : e.Message)}");
                 }
-            } while (await timer.WaitForNextTickAsync(_stopping.Token));
+                if (_relists.Period < RelistInterval)
+                    _relists.Period = Trouble is null || _relists.Period * 2 > RelistInterval ? RelistInterval : _relists.Period * 1.5;
+            } while (await _relists.WaitForNextTickAsync(_stopping.Token));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -275,18 +285,21 @@ internal sealed class CriRuntime : IRuntime
         var failed = status.Status.Conditions.FirstOrDefault(c => !c.Status && c.Type is "RuntimeReady" or "NetworkReady");
         if (failed is null)
         {
-            Trouble = null;
+            SetTrouble(null);
             return;
         }
         var what = failed.Type == "NetworkReady" ? "container runtime network" : "container runtime";
-        Complain($"{what} not ready: {failed.Type}=false reason:{failed.Reason} message:{failed.Message}");
+        SetTrouble($"{what} not ready: {failed.Type}=false reason:{failed.Reason} message:{failed.Message}");
     }
 
-    private void Complain(string trouble)
+    private void SetTrouble(string? trouble)
     {
-        if (Trouble != trouble)
+        if (Trouble == trouble)
+            return;
+        if (trouble is not null)
             _logger.LogWarning("The node cannot run pods: {Trouble}", trouble);
         Trouble = trouble;
+        TroubleChanged?.Invoke();
     }
 
     private async Task RelistAsync(CancellationToken cancel)

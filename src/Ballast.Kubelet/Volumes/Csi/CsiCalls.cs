@@ -9,7 +9,7 @@ namespace Ballast.Kubelet.Volumes.Csi;
 /// <summary>The calls that set up one volume, with the secrets and tokens that each needs.</summary>
 /// <param name="staging">Empty if the volume is not staged.</param>
 /// <param name="target">Where the driver mounts the volume for the pod.</param>
-internal sealed class CsiCalls(CsiVolume volume, CsiDriver driver, string staging, string target, IClusterObjects objects)
+internal sealed class CsiCalls(CsiVolume volume, CsiDriver driver, string staging, string target, HostPaths paths, IClusterObjects objects)
 {
     public async Task StageAsync(IDictionary<string, string> attachment, CancellationToken cancel)
     {
@@ -20,7 +20,7 @@ internal sealed class CsiCalls(CsiVolume volume, CsiDriver driver, string stagin
         {
             VolumeId = volume.Source.VolumeHandle,
             PublishContext = { attachment },
-            StagingTargetPath = staging,
+            StagingTargetPath = paths.ToNode(staging),
             VolumeCapability = volume.CapabilityFor(driver),
             Secrets = { await SecretAsync(volume.Source.NodeStageSecretRef, cancel) },
             VolumeContext = { volume.Attributes },
@@ -34,8 +34,8 @@ internal sealed class CsiCalls(CsiVolume volume, CsiDriver driver, string stagin
         {
             VolumeId = volume.Source.VolumeHandle,
             PublishContext = { attachment },
-            StagingTargetPath = staging,
-            TargetPath = target,
+            StagingTargetPath = paths.ToNode(staging),
+            TargetPath = paths.ToNode(target),
             VolumeCapability = volume.CapabilityFor(driver),
             Readonly = volume.ReadOnly,
             Secrets = { await SecretAsync(volume.Source.NodePublishSecretRef, cancel) },
@@ -57,9 +57,9 @@ internal sealed class CsiCalls(CsiVolume volume, CsiDriver driver, string stagin
         var request = new Wire.NodeExpandVolumeRequest
         {
             VolumeId = volume.Source.VolumeHandle,
-            VolumePath = target,
+            VolumePath = paths.ToNode(target),
             CapacityRange = new() { RequiredBytes = bytes },
-            StagingTargetPath = staging,
+            StagingTargetPath = paths.ToNode(staging),
             VolumeCapability = volume.CapabilityFor(driver),
             Secrets = { await SecretAsync(volume.Source.NodeExpandSecretRef, cancel) },
         };

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Ballast.Kubelet.Runtimes;
-using Ballast.Kubelet.Runtimes.Cri;
 using Grpc.Core;
 using Wire = global::Csi.V1;
 
@@ -15,10 +14,10 @@ internal sealed record CsiDriver(string Name, string Socket, Wire.NodeGetInfoRes
     /// <exception cref="RuntimeException">The driver refused, or did not answer within two minutes.</exception>
     public async Task CallAsync(Func<Wire.Node.NodeClient, CallOptions, AsyncUnaryCall<Wire.Nothing>> call, CancellationToken cancel)
     {
-        using var channel = CriConnection.ChannelTo(Socket);
+        using var connection = new PluginConnection(Socket);
         try
         {
-            await call(new(channel), new(deadline: DateTime.UtcNow + Timeout, cancellationToken: cancel));
+            await call(new(connection.Channel), new(deadline: DateTime.UtcNow + Timeout, cancellationToken: cancel));
         }
         catch (RpcException e)
         {
@@ -29,7 +28,7 @@ internal sealed record CsiDriver(string Name, string Socket, Wire.NodeGetInfoRes
 }
 
 /// <summary>The drivers whose node-driver-registrar has a socket in <c>ROOT/plugins_registry</c>.</summary>
-internal sealed class CsiDrivers(string root, TimeProvider time, ILogger logger)
+internal sealed class CsiDrivers(string root, HostPaths paths, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
@@ -82,33 +81,37 @@ internal sealed class CsiDrivers(string root, TimeProvider time, ILogger logger)
     private async Task<CsiDriver?> RegisterAsync(string socket, CancellationToken cancel)
     {
         var options = new CallOptions(deadline: DateTime.UtcNow + RetryInterval, cancellationToken: cancel);
-        using var channel = CriConnection.ChannelTo(socket);
-        var registrar = new Wire.Registration.RegistrationClient(channel);
         try
         {
+            using var connection = new PluginConnection(socket);
+            var registrar = new Wire.Registration.RegistrationClient(connection.Channel);
             var plugin = await registrar.GetInfoAsync(new(), options);
             if (plugin.Type != "CSIPlugin" || !plugin.SupportedVersions.Any(v => v.TrimStart('v').Split('.')[0] == "1"))
             {
                 await registrar.NotifyRegistrationStatusAsync(new() { Error = "this kubelet supports only CSI 1.x plugins" }, options);
                 return null;
             }
-            var driver = await DescribeAsync(plugin.Name, plugin.Endpoint.Length > 0 ? plugin.Endpoint : socket, options);
+            var driver = await DescribeAsync(plugin.Name, plugin.Endpoint.Length > 0 ? paths.ToMachine(plugin.Endpoint) : socket, options);
             await registrar.NotifyRegistrationStatusAsync(new() { PluginRegistered = true }, options);
             logger.LogInformation("Registered CSI driver {Driver} at {Socket}", driver.Name, driver.Socket);
             return driver;
         }
-        catch (RpcException e)
+        catch (Exception e) when (e is RpcException or RuntimeException)
         {
             cancel.ThrowIfCancellationRequested();
-            logger.LogWarning("Cannot register the plugin at {Socket}, will retry: {Error}", socket, e.Status.Detail);
+            logger.LogWarning(
+                "Cannot register the plugin at {Socket}, will retry: {Error}",
+                socket,
+                (e as RpcException)?.Status.Detail ?? e.Message
+            );
             return null;
         }
     }
 
     private static async Task<CsiDriver> DescribeAsync(string name, string socket, CallOptions options)
     {
-        using var channel = CriConnection.ChannelTo(socket);
-        var node = new Wire.Node.NodeClient(channel);
+        using var connection = new PluginConnection(socket);
+        var node = new Wire.Node.NodeClient(connection.Channel);
         var capabilities = (await node.NodeGetCapabilitiesAsync(new(), options)).Capabilities;
         return new(name, socket, await node.NodeGetInfoAsync(new(), options), [.. capabilities.Select(c => c.Rpc?.Type ?? default)]);
     }

@@ -6,7 +6,7 @@ using Wire = global::Csi.V1;
 namespace Ballast.Kubelet.Volumes.Csi;
 
 /// <summary>One pod's use of a CSI volume.</summary>
-/// <param name="Name">The volume's name in the pod.</param>
+/// <param name="Name">Its folder's name. That is the PersistentVolume's if it has one: backup tools look for it there.</param>
 /// <param name="Claim">Null for a volume that is declared inline in the pod.</param>
 internal sealed record CsiVolume(V1Pod Pod, string Name, V1PersistentVolumeSpec Spec, V1PersistentVolumeClaim? Claim, bool ReadOnlyInPod)
 {

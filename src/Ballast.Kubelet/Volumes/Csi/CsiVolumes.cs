@@ -36,7 +36,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             isStaged ? volume.StagingPath(environment.Folders.Root) : "",
             Attachable: !volume.IsInline && settings.AttachRequired != false
         );
-        var calls = new CsiCalls(volume, driver, record.StagingPath, TargetIn(folder), environment.Objects);
+        var calls = new CsiCalls(volume, driver, record.StagingPath, TargetIn(folder), environment.HostPaths, environment.Objects);
         var expands = !volume.IsInline && driver.Capabilities.Contains(Wire.Capability.ExpandVolume);
 
         using var turn = await TurnAsync(record, cancel);
@@ -77,7 +77,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         }
         records.Remove(folder);
 
-        Wire.VolumeAtPath At(string path) => new() { VolumeId = record.VolumeHandle, Path = path };
+        Wire.VolumeAtPath At(string path) => new() { VolumeId = record.VolumeHandle, Path = environment.HostPaths.ToNode(path) };
     }
 
     private static string TargetIn(string folder) => Path.Combine(folder, "mount");
