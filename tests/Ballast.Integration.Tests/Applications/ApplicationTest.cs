@@ -1,4 +1,6 @@
+using Ballast.Client;
 using Ballast.Integration.Tests.Clusters;
+using k8s.Models;
 
 namespace Ballast.Integration.Tests.Applications;
 
@@ -12,13 +14,18 @@ public abstract class ApplicationTest(ContainerCluster fixture) : IAsyncLifetime
 
     protected TestCluster Cluster => fixture.Cluster;
 
+    /// <summary>The administrator's client, for what is asked often: it costs far less than starting kubectl.</summary>
+    protected ApiClient Api => field ??= ClientFactory.Create(Cluster.Kubeconfig, "test");
+
+    protected static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
     protected string Namespace { get; } = $"test-{Guid.NewGuid().ToString()[..8]}";
 
     public async ValueTask InitializeAsync()
     {
-        await Cluster.KubectlAsync("create", "namespace", Namespace);
+        await Api.Resources<V1Namespace>().CreateAsync(new() { Metadata = new() { Name = Namespace } }, Cancel);
         _hasNamespace = true;
-        await SeenAsync("serviceaccount/default", "{.metadata.name}", "default");
+        await UntilAsync<V1ServiceAccount>("default", _ => true, "exists");
     }
 
     public async ValueTask DisposeAsync()
@@ -26,6 +33,7 @@ public abstract class ApplicationTest(ContainerCluster fixture) : IAsyncLifetime
         GC.SuppressFinalize(this);
         if (!_hasNamespace)
             return;
+        Api.Dispose();
         if (TestContext.Current.TestState?.Result == TestResult.Failed)
         {
             TestContext.Current.TestOutputHelper?.WriteLine((await Cluster.TryKubectlAsync("-n", Namespace, "describe", "pods")).Output);
@@ -59,7 +67,8 @@ public abstract class ApplicationTest(ContainerCluster fixture) : IAsyncLifetime
     /// <summary>Lets the namespace's pods use <c>hostPath</c>, host ports and the like.</summary>
     protected Task AllowPrivilegedAsync() => KubectlAsync("label", "namespace", Namespace, "pod-security.kubernetes.io/enforce=privileged");
 
-    protected Task ReadyAsync(string pod) => SeenAsync($"pod/{pod}", """{.status.conditions[?(@.type=="Ready")].status}""", "True");
+    protected Task ReadyAsync(string pod) =>
+        UntilAsync<V1Pod>(pod, p => p.Status.Conditions?.Any(c => c is { Type: "Ready", Status: "True" }) == true, "is ready");
 
     protected Task<string> FieldAsync(string resource, string jsonPath) => KubectlAsync("get", resource, "-o", "jsonpath=" + jsonPath);
 
@@ -69,5 +78,13 @@ public abstract class ApplicationTest(ContainerCluster fixture) : IAsyncLifetime
             async () => await FieldAsync(resource, jsonPath) == value,
             Patience,
             $"{jsonPath} of {resource} is {value}"
+        );
+
+    private Task UntilAsync<T>(string name, Func<T, bool> holds, string what)
+        where T : class, k8s.IKubernetesObject<V1ObjectMeta> =>
+        TestCluster.EventuallyAsync(
+            async () => await Api.Resources<T>().FindAsync(Namespace, name, Cancel) is { } found && holds(found),
+            Patience,
+            $"{typeof(T).Name} {name} {what}"
         );
 }

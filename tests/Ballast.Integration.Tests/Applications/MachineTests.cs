@@ -115,6 +115,52 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         Assert.Equal([process], Sleeping("4324"));
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_container_that_is_not_drained_outlives_the_upgrade_of_its_node()
+    {
+        await ApplyAsync(
+            $$"""
+            apiVersion: apps/v1
+            kind: DaemonSet
+            metadata: {name: agent}
+            spec:
+              selector: {matchLabels: &app {app: agent} }
+              template:
+                metadata: {labels: *app}
+                spec:
+                  terminationGracePeriodSeconds: 1
+                  containers: [{name: app, image: "{{ContainerCluster.Image}}", command: [sleep, "4325"]}]
+            """
+        );
+        await SeenAsync("ds/agent", "{.status.numberReady}", "2");
+        var process = Sleeping("4325").Single();
+
+        const string Upgrade = "cp -a $(dirname $0) $2/next && $2/next/ballast upgrade apply --yes --name $1 --data-dir $2";
+        var done = await Shell.RunAsync(
+            "sh",
+            ["-c", Upgrade, TestCluster.Program, Cluster.Name, Cluster.DataDirectory],
+            limit: 3 * Patience
+        );
+
+        Assert.Contains(Worker, done.MustSucceed().Output, StringComparison.Ordinal);
+        await CreatePodAsync("later", Worker, "exec sleep 1000");
+        await ReadyAsync("later");
+        Assert.Equal([process], Sleeping("4325"));
+    }
+
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData("mount -t tmpfs -o ro none /sys/fs/cgroup", "the kernel has no writable cgroups")]
+    [InlineData("mount --bind /bin/false /usr/sbin/nft", "nftables")]
+    public async Task What_the_kernel_lacks_is_named_before_anything_is_started(string damage, string words)
+    {
+        var script = $"{damage} && $0 up --runtime containerd --name damaged --data-dir $1 && $0 down --name damaged --data-dir $1";
+        var refused = await Shell.RunAsync("unshare", ["--mount", "sh", "-c", script, TestCluster.Program, Cluster.DataDirectory]);
+        Assert.Matches($"(?s)containers cannot run here: .*{words}.*--runtime hollow", refused.Error);
+        Assert.False(Directory.Exists(Path.Combine(Cluster.DataDirectory, "damaged/hosts")));
+    }
+
     private IEnumerable<int> Sleeping(string seconds) =>
         Containerd.Processes().Where(id => new HostProcess(id, "", 0, false).Command().SequenceEqual(["sleep", seconds]));
 

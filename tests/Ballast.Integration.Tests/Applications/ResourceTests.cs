@@ -24,6 +24,8 @@ public sealed class ResourceTests(ContainerCluster fixture) : ApplicationTest(fi
         );
         await SeenAsync("pod/glutton", "{.status.containerStatuses[0].lastState.terminated.reason}", "OOMKilled");
         Assert.Equal("0 true", await FieldAsync("pod/neighbour", Restarts + " {.status.containerStatuses[0].ready}"));
+        var group = await FieldAsync("pod/neighbour", "kubepods/besteffort/pod{.metadata.uid}");
+        Assert.NotEmpty(new Cgroup(new HostContainerd(Host).CgroupRoot).Child(group).Processes());
     }
 
     [Fact]
@@ -113,8 +115,7 @@ public sealed class ResourceTests(ContainerCluster fixture) : ApplicationTest(fi
     /// <summary>Debian's kubectl knows no such subresources.</summary>
     private async Task PatchAsync(string subresource, string spec)
     {
-        using var api = Client.ClientFactory.Create(Cluster.Kubeconfig, "test");
-        await api.Resources<k8s.Models.V1Pod>()
+        await Api.Resources<k8s.Models.V1Pod>()
             .StrategicMergePatchAsync(
                 Namespace,
                 "app",

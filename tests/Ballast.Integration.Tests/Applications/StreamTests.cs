@@ -24,8 +24,6 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
 
     private static readonly string[] Transcript = ["input ends", "exit 7 oops", "31 97", "copied", "forwarded", "heard knock"];
 
-    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task Exec_cp_port_forward_attach_logs_debug_and_top_work()
     {
@@ -60,8 +58,9 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
             )
         );
 
+        // This profile is the default since kubectl 1.36.
         var debug = $"""
-            echo ps | $K debug web -qi -c shell --image={ContainerCluster.Image} --target=web --profile=baseline -- sh -c 'read c; $c'
+            echo ps | $K debug web -qi -c shell --image={ContainerCluster.Image} --target=web --profile=general -- sh -c 'read c; $c'
             $K logs -f web -c shell
             """;
         Assert.Contains(await ShellAsync("kubectl", debug), l => l.Contains("httpd", StringComparison.Ordinal));
@@ -168,6 +167,43 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
         Assert.Equal(["y", "exit 3", "y", "exit 3", "1000000", "1000000"], await ShellAsync("kubectl", Script));
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_copy_of_a_pod_and_a_node_are_debugged()
+    {
+        await RunWebAsync();
+        const string Debug = $"debug --image={ContainerCluster.Image} --profile=general -qi -c shell";
+        const string Script = $"""
+            echo 'until pidof httpd; do sleep 1; done >/dev/null; echo copy' |
+              $K {Debug} web --copy-to=copy -- sh -c 'head -1 | sh'
+            echo ls /host/etc/passwd | kubectl -n kube-system {Debug} node/worker-1 -- sh -c 'head -1 | sh'
+            kubectl -n kube-system delete $(kubectl -n kube-system get pods -o name | grep node-debugger) >&2
+            """;
+        Assert.Equal(["copy", "/host/etc/passwd"], await ShellAsync("kubectl", Script));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_full_log_is_rotated_and_goes_on()
+    {
+        await CreatePodAsync("app", "worker-1", "yes $(seq 250) | head -n 12000; while sleep 1; do echo later; done");
+        var folder = Cluster.HostFolder("worker-1") + await FieldAsync("pod/app", $"/var/log/pods/{Namespace}_app_{{.metadata.uid}}/app");
+        await ReadyAsync("app");
+        await TestCluster.EventuallyAsync(
+            () =>
+                Task.FromResult(
+                    Directory.GetFiles(folder, "0.log.*").Length == 1 && new FileInfo(folder + "/0.log") is { Exists: true, Length: > 0 }
+                ),
+            Patience,
+            "the runtime writes to a second file"
+        );
+        await TestCluster.EventuallyAsync(
+            async () => await KubectlAsync("logs", "app", "--tail=1") == "later\n",
+            Patience,
+            "its last line"
+        );
+    }
+
     private async Task AssertUsageAsync()
     {
         await TestCluster.EventuallyAsync(
@@ -199,12 +235,13 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
         var scrape = """
             node="kubectl --kubeconfig /dev/null --insecure-skip-tls-verify --token $($K create token default)
               --server https://$($K get pod web -o jsonpath={.status.hostIP}):10250 get --raw"
-            $node /metrics/cadvisor; $node /pods 2>&1
+            $node /metrics/cadvisor; $node /logs/ 2>&1; $node /pods 2>&1
             """;
         var lines = await ShellAsync("kubectl", scrape);
         Assert.Contains(lines, l =>
             l.StartsWith($"container_network_receive_bytes_total{{interface=\"eth0\",namespace=\"{Namespace}\"", StringComparison.Ordinal)
         );
+        Assert.Contains("verb=get, resource=nodes, subresource(s)=[log]", lines[^2], StringComparison.Ordinal);
         Assert.Contains("verb=get, resource=nodes, subresource(s)=[pods proxy]", lines[^1], StringComparison.Ordinal);
     }
 

@@ -1,4 +1,5 @@
 using Ballast.Admin.Hosts;
+using Ballast.ComponentBase.Linux;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Applications;
@@ -25,10 +26,23 @@ public sealed class TenantTests(ContainerCluster fixture) : ApplicationTest(fixt
             "cannot patch",
             KubectlAsync("label", "namespace", Namespace, "pod-security.kubernetes.io/enforce=privileged", "--as=tenant")
         );
+        const string Tracer = """
+            {"spec": {"containers": [{"name": "a", "image": "localhost/a", "securityContext": {"capabilities": {"add": ["SYS_PTRACE"]}}}]}}
+            """;
+        await RefusedAsync("SYS_PTRACE", KubectlAsync("run", "tracer", "--image=localhost/a", "--overrides", Tracer, "--as=tenant"));
 
+        // As a CSI driver does.
         await AllowPrivilegedAsync();
-        await CreatePodAsync("allowed", ControlPlane, "exec sleep 1000", spec: "hostNetwork: true");
+        await CreatePodAsync(
+            "allowed",
+            ControlPlane,
+            "mkdir /k/disk; mount -t tmpfs disk /k/disk; exec sleep 1000",
+            "securityContext: {privileged: true}, volumeMounts: [{name: k, mountPath: /k, mountPropagation: Bidirectional}]",
+            "hostNetwork: true, volumes: [{name: k, hostPath: {path: /var/lib/kubelet, type: Directory}}]"
+        );
         await ReadyAsync("allowed");
+        var disk = Path.Combine(Cluster.HostFolder(ControlPlane), "var/lib/kubelet/disk");
+        await TestCluster.EventuallyAsync(() => Task.FromResult(MountTable.Contains(disk)), Patience, "its mount reaches its own node");
     }
 
     [Fact]

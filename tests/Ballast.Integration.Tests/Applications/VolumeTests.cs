@@ -1,4 +1,5 @@
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Hosts.AddOns;
 
 namespace Ballast.Integration.Tests.Applications;
 
@@ -209,6 +210,15 @@ public sealed class VolumeTests(ContainerCluster fixture) : ApplicationTest(fixt
             "{.status.reason}: {.status.message}",
             "Evicted: Usage of EmptyDir volume \"v\" exceeds the limit \"1Mi\". "
         );
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_CSI_driver_with_the_usual_manifest_provisions_attaches_mounts_and_expands()
+    {
+        await AllowPrivilegedAsync();
+        var variables = new Dictionary<string, string> { ["KUBECONFIG"] = Cluster.Kubeconfig, ["HOME"] = Cluster.DataDirectory };
+        (await Shell.RunAsync("bash", [AddOnTests.StorageScript, Namespace, Worker], variables, limit: 3 * Patience)).MustSucceed();
     }
 
     private async Task RunDatabaseAsync()

@@ -193,6 +193,60 @@ A pod chooses its own resolvers:
     spec: {<<: *once, dnsPolicy: None, dnsConfig: {nameservers: [192.0.2.1], searches: [a.test]}, containers: [{<<: *sh, command: [sort, /etc/resolv.conf]}]}
 - until pods/p/log: {message: "nameserver 192.0.2.1\nsearch a.test\n"}
 
+A pod shares the namespaces that it asks for, and its DNS policy follows its network:
+- patch namespaces/$NS: *privileged
+- create services/db: {spec: {ports: [{port: 5432}]}}
+- create pods/host:
+    spec:
+      <<: *once
+      hostPID: true
+      hostIPC: true
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      containers:
+      - <<: *sh
+        securityContext: {privileged: true}
+        args: ["test `readlink /proc/self/ns/ipc` = `readlink /proc/$PPID/ns/ipc`; pidof containerd; grep $NS.svc /etc/resolv.conf"]
+- create pods/network: {spec: {<<: *once, hostNetwork: true, containers: [{<<: *sh, args: ["! grep $NS.svc /etc/resolv.conf"]}]}}
+- create pods/shared:
+    spec:
+      <<: *once
+      shareProcessNamespace: true
+      enableServiceLinks: false
+      dnsPolicy: Default
+      securityContext: {supplementalGroups: [77]}
+      containers:
+      - <<: *sh
+        args:
+        - |
+          grep pause /proc/1/comm
+          id -G | grep -w 77
+          test "${DB_SERVICE_PORT-unset} ${KUBERNETES_SERVICE_PORT}" = "unset 443"
+          ! grep $NS.svc /etc/resolv.conf
+- until pods/host: *passed
+- until pods/network: *passed
+- until pods/shared: *passed
+
+A local volume is a folder that its node already has:
+- patch namespaces/$NS: *privileged
+- create pods/writer:
+    spec:
+      <<: *once
+      nodeName: worker-2
+      volumes: [{name: v, hostPath: {path: /var/lib/disk, type: DirectoryOrCreate}}]
+      containers: [{<<: [*sh, *shared], args: [touch /v/$NS]}]
+- until pods/writer: *passed
+- create persistentvolumes/$NS:
+    spec:
+      <<: &local {storageClassName: $NS, accessModes: [ReadWriteOnce]}
+      capacity: {storage: 1Mi}
+      local: {path: /var/lib/disk}
+      nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [worker-2]}]}]}}
+- create persistentvolumeclaims/c: {spec: {<<: *local, resources: {requests: {storage: 1Mi}}}}
+- create pods/reader: {spec: {<<: *once, volumes: [{name: v, persistentVolumeClaim: {claimName: c}}], containers: [{<<: [*sh, *shared], args: [rm /v/$NS]}]}}
+- until pods/reader: *passed
+- delete persistentvolumes/$NS:
+
 A host port is reached from the host's network:
 - patch namespaces/$NS: *privileged
 - create pods/server: {spec: {<<: *always, nodeName: worker-2, containers: [{<<: *web, ports: [{containerPort: 8080, hostPort: 54323}]}]}}

@@ -29,40 +29,7 @@ public sealed class AddOnTests
         """;
 
     private const string Storage = """
-        k create configmap driver --from-file=driver.mjs
-        k create -f storage.yaml
-        await csinode/machine-1 'jsonpath={.spec.drivers[0].nodeID}=instance-1'
-
-        # What external-provisioner waits for, and does.
-        await pvc/data 'jsonpath={.metadata.annotations.volume\.kubernetes\.io/selected-node}=machine-1'
-        await pvc/data 'jsonpath={.metadata.annotations.volume\.kubernetes\.io/storage-provisioner}=disks.test'
-        k create -f - <<END
-        apiVersion: v1
-        kind: PersistentVolume
-        metadata: {name: disk, annotations: {pv.kubernetes.io/provisioned-by: disks.test}}
-        spec: {storageClassName: disks, capacity: {storage: 1Mi}, accessModes: [ReadWriteOnce], csi: {driver: disks.test, volumeHandle: disk-1},
-          claimRef: {namespace: kube-system, name: data, uid: $(k get pvc data -o 'jsonpath={.metadata.uid}')}}
-        END
-
-        # external-attacher
-        attachment=volumeattachment/csi-$(printf disk-1disks.testmachine-1 | sha256sum | cut -c-64)
-        await $attachment create
-        k patch $attachment --subresource=status -p 'status: {attached: true}'
-        await pod/user condition=Ready
-        k exec user -- grep '^disk-1 /data .*size=1024k' /proc/mounts
-
-        # external-resizer. The label only spares the minute until the kubelet looks again.
-        k patch pvc/data -p 'spec: {resources: {requests: {storage: 2Mi}}}'
-        k patch pv/disk -p 'spec: {capacity: {storage: 2Mi}}'
-        k patch pvc/data --subresource=status -p 'status: {conditions: [{type: FileSystemResizePending, status: "True"}],
-          allocatedResources: {storage: 2Mi}, allocatedResourceStatuses: {storage: NodeResizePending}}'
-        k label pod/user look=now
-        await pvc/data 'jsonpath={.status.capacity.storage}=2Mi'
-        k exec user -- grep '^disk-1 /data .*size=2048k' /proc/mounts
-
-        k delete pod/user
-        await $attachment delete
-        k logs driver | xargs | grep 'NodeStageVolume NodePublishVolume NodeExpandVolume NodeUnpublishVolume NodeUnstageVolume$'
+        bash storage.sh kube-system machine-1
         until [ -z "$(find /var/log/containers -name 'user_*')" ]; do sleep 1; done
         """;
 
@@ -83,6 +50,8 @@ public sealed class AddOnTests
         async Task RunAsync(string script) =>
             (await machine.RunAsync("bash", "-eExc", $"cd \"$1\"\n{Prelude}\n{script}", TestCluster.Program, Folder())).MustSucceed();
     }
+
+    internal static string StorageScript => Path.Combine(Folder(), "storage.sh");
 
     private static string Folder([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
 }

@@ -11,7 +11,7 @@ const capability = type => field(1, field(1, [8, type]));
 const calls = {
   GetInfo: () => ['CSIPlugin', 'disks.test', '/var/lib/kubelet/plugins/disks/csi.sock', '1.0.0'].flatMap((text, i) => field(i + 1, text)),
   NotifyRegistrationStatus: () => [],
-  NodeGetInfo: () => field(1, 'instance-1'),
+  NodeGetInfo: () => [...field(1, 'instance-1'), ...field(3, field(1, [...field(1, 'disks.test/rack'), ...field(2, 'a')]))],
   NodeGetCapabilities: () => [...capability(1), ...capability(3)],
   NodeStageVolume: r => run('mount', '-t', 'tmpfs', '-o', 'size=1m', `${r[1]}`, `${r[3]}`),
   NodePublishVolume: r => run('mkdir', `${r[4]}`) ?? run('mount', '--bind', `${r[3]}`, `${r[4]}`),

@@ -3,6 +3,8 @@ apiVersion: v1
 kind: Pod
 metadata: {name: driver}
 spec:
+  nodeName: NODE
+  terminationGracePeriodSeconds: 1
   tolerations: [{operator: Exists}]
   containers:
   - name: driver
@@ -25,6 +27,21 @@ spec:
   - {name: plugins, hostPath: {path: /var/lib/kubelet/plugins, type: Directory}}
 ---
 apiVersion: storage.k8s.io/v1
+kind: CSIDriver
+metadata: {name: disks.test}
+spec: {podInfoOnMount: true, storageCapacity: true, fsGroupPolicy: File}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: sidecars}
+rules:
+- {apiGroups: [""], resources: [nodes, pods, persistentvolumeclaims], verbs: [get, list]}
+- {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [""], resources: [persistentvolumeclaims/status], verbs: [get, patch]}
+- {apiGroups: [storage.k8s.io], resources: [volumeattachments, volumeattachments/status], verbs: [get, patch]}
+- {apiGroups: [storage.k8s.io], resources: [csistoragecapacities], verbs: [create]}
+---
+apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: disks}
 provisioner: disks.test
@@ -42,5 +59,6 @@ metadata: {name: user}
 spec:
   tolerations: [{operator: Exists}]
   terminationGracePeriodSeconds: 1
+  securityContext: {fsGroup: 2000}
   volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]
   containers: [{name: app, image: "localhost/busybox:1", command: [sleep, "1000"], volumeMounts: [{name: data, mountPath: /data}]}]
