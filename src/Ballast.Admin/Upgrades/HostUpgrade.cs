@@ -1,3 +1,6 @@
+using System.Net;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Rollouts;
 using Ballast.Client;
 using k8s.Autorest;
@@ -117,6 +120,7 @@ internal sealed class HostUpgrade(
             {
                 if (
                     target.Daemon.Runs(target.Host.Paths)
+                    && (target.Daemon.Name != HostBalancer.Component || await IsBalancingAsync(cancel))
                     && await RenewedAsync(api, cancel) is var renewed
                     && (!target.IsNode || (renewed != before && await IsReadyAsync(api, cancel)))
                 )
@@ -137,6 +141,17 @@ internal sealed class HostUpgrade(
             }
             await Task.Delay(PollEvery, time, cancel);
         }
+    }
+
+    /// <summary>Asks this very load balancer. The API may answer through another one, which is the next to be restarted.</summary>
+    private async Task<bool> IsBalancingAsync(CancellationToken cancel)
+    {
+        using var http = Readyz.TrustingClient(scope.CaFile);
+        return await Readyz.AnswersAsync(
+            http,
+            new Uri($"http://{new IPEndPoint(target.Host.Address, HostBalancer.StatusPort)}/readyz"),
+            cancel
+        );
     }
 
     /// <summary>Null if it is not a node.</summary>
