@@ -174,9 +174,9 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
         await RunWebAsync();
         const string Debug = $"debug --image={ContainerCluster.Image} --profile=general -qi -c shell";
         const string Script = $"""
-            echo 'until pidof httpd; do sleep 1; done >/dev/null; echo copy' |
-              $K {Debug} web --copy-to=copy -- sh -c 'head -1 | sh'
-            echo ls /host/etc/passwd | kubectl -n kube-system {Debug} node/worker-1 -- sh -c 'head -1 | sh'
+            mkfifo keyboard; exec <>keyboard
+            echo 'until pidof httpd; do sleep 1; done >/dev/null; echo copy; exit' >keyboard; $K {Debug} web --copy-to=copy -- sh
+            echo 'ls /host/etc/passwd; exit' >keyboard; kubectl -n kube-system {Debug} node/worker-1 -- sh
             kubectl -n kube-system delete $(kubectl -n kube-system get pods -o name | grep node-debugger) >&2
             """;
         Assert.Equal(["copy", "/host/etc/passwd"], await ShellAsync("kubectl", Script));
@@ -192,7 +192,7 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
         await TestCluster.EventuallyAsync(
             () =>
                 Task.FromResult(
-                    Directory.GetFiles(folder, "0.log.*").Length == 1 && new FileInfo(folder + "/0.log") is { Exists: true, Length: > 0 }
+                    Directory.GetFiles(folder, "0.log.2*").Length == 1 && new FileInfo(folder + "/0.log") is { Exists: true, Length: > 0 }
                 ),
             Patience,
             "the runtime writes to a second file"

@@ -206,7 +206,7 @@ A pod shares the namespaces that it asks for, and its DNS policy follows its net
       containers:
       - <<: *sh
         securityContext: {privileged: true}
-        args: ["test `readlink /proc/self/ns/ipc` = `readlink /proc/$PPID/ns/ipc`; pidof containerd; grep $NS.svc /etc/resolv.conf"]
+        args: ["test `readlink /proc/self/ns/ipc` = `readlink /proc/${PPID}/ns/ipc`; pidof containerd; grep $NS.svc /etc/resolv.conf"]
 - create pods/network: {spec: {<<: *once, hostNetwork: true, containers: [{<<: *sh, args: ["! grep $NS.svc /etc/resolv.conf"]}]}}
 - create pods/shared:
     spec:
