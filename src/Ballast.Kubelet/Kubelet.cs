@@ -51,6 +51,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             Objects = objects ?? (IClusterObjects)new NoClusterObjects(),
             Folders = new PodFolders(options.RootFolder),
             HostPaths = new HostPaths(options.HostRoot),
+            Network = options.ManifestPath is null ? null : new(statuses),
             ClusterDomain = options.ClusterDomain,
             Admission = runtimes.Ordinary.Isolates
                 ? new(new NodeResources(options).Allocatable, options.Resources.AllowedUnsafeSysctls, _node)
@@ -79,6 +80,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
                 _time,
                 _logs.CreateLogger<ManifestFolder>()
             );
+            manifests.WasRead += environment.Network!.Follow;
             parts.Add(FollowManifestsAsync(manifests, workers, stop.Token));
         }
         if (runtimes.All.OfType<ProcessRuntime>().FirstOrDefault() is { } processes)

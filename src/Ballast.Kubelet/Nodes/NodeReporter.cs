@@ -52,7 +52,7 @@ internal sealed class NodeReporter(
                     await RegisterAsync(cancel);
                 else // The controller manager may have marked it Unknown while it was cut off.
                     _node = await _nodes.FindAsync(null, options.NodeName, cancel) ?? _node;
-                if (runtime.Isolates && !await TryTellPodCidrAsync(cancel))
+                if (runtime.Isolates && options.DefaultPodNetwork && !await TryTellPodCidrAsync(cancel))
                     wait = RetryInterval;
                 await ReportAsync(cancel);
             }

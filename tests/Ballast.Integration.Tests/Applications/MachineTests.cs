@@ -130,11 +130,11 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
                 metadata: {labels: *app}
                 spec:
                   terminationGracePeriodSeconds: 1
-                  containers: [{name: app, image: "{{ContainerCluster.Image}}", command: [sleep, "4325"]}]
+                  containers: [{name: app, image: "{{ContainerCluster.Image}}", command: [sleep, "4326"]}]
             """
         );
         await SeenAsync("ds/agent", "{.status.numberReady}", "2");
-        var process = Sleeping("4325").Single();
+        var process = Sleeping("4326").Single();
 
         const string Upgrade = "cp -a $(dirname $0) $2/next && $2/next/ballast upgrade apply --yes --name $1 --data-dir $2";
         var done = await Shell.RunAsync(
@@ -146,7 +146,7 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         Assert.Contains(Worker, done.MustSucceed().Output, StringComparison.Ordinal);
         await CreatePodAsync("later", Worker, "exec sleep 1000");
         await ReadyAsync("later");
-        Assert.Equal([process], Sleeping("4325"));
+        Assert.Equal([process], Sleeping("4326"));
     }
 
     [Theory]
@@ -159,6 +159,46 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         var refused = await Shell.RunAsync("unshare", ["--mount", "sh", "-c", script, TestCluster.Program, Cluster.DataDirectory]);
         Assert.Matches($"(?s)containers cannot run here: .*{words}.*--runtime hollow", refused.Error);
         Assert.False(Directory.Exists(Path.Combine(Cluster.DataDirectory, "damaged/hosts")));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task After_a_reboot_no_pod_runs_before_its_network_policy_holds()
+    {
+        var elsewhere = await FieldAsync("node/worker-1", "{.status.addresses[0].address}");
+        await CreatePodAsync("app", Worker, $"nc -w 2 {elsewhere} 10256 -e true && echo open || echo closed; exec sleep 4325");
+        await LogsAsync("open");
+        await ApplyAsync("apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: jail}\nspec: {policyTypes: [Egress]}");
+        var host = new HostPaths(Cluster.HostFolder(Worker));
+        var manifest = host.Manifest("kube-proxy");
+        var original = await File.ReadAllTextAsync(manifest, TestContext.Current.CancellationToken);
+        await NodeAsync("kill");
+        try
+        {
+            await File.WriteAllTextAsync(
+                manifest,
+                original.Replace("--probe-nodes", "--broken", StringComparison.Ordinal),
+                TestContext.Current.CancellationToken
+            );
+            (
+                await Shell.RunAsync("nsenter", [$"--net={host.NetworkNamespace}", "nft", "delete table ip kube-proxy-policies"])
+            ).MustSucceed();
+            await NodeAsync("start");
+            await SeenAsync("events", """{.items[?(@.reason=="NetworkNotReady")].involvedObject.name}""", "app");
+            Assert.Empty(Sleeping("4325"));
+        }
+        finally
+        {
+            await File.WriteAllTextAsync(manifest, original, CancellationToken.None);
+        }
+        await LogsAsync("closed");
+
+        Task LogsAsync(string word) =>
+            TestCluster.EventuallyAsync(
+                async () => (await KubectlAsync("logs", "app")).Contains(word, StringComparison.Ordinal),
+                Patience,
+                word
+            );
     }
 
     private IEnumerable<int> Sleeping(string seconds) =>
