@@ -81,12 +81,9 @@ public sealed record YamlBody(JsonNode? Value, IReadOnlyList<string> Duplicates)
 
         private JsonNode? ReadValue(int depth)
         {
-            if (depth > JsonText.MaxDepth)
-                throw Failed(_parser.Current!.Start.Line, "exceeded max depth");
-            LongWork.Step();
-            Count();
+            Count(depth);
             if (_parser.TryConsume<AnchorAlias>(out var alias))
-                return Followed(alias);
+                return Followed(alias, depth);
             // A %TAG directive is written out for each value that uses it.
             if (_parser.Current is NodeEvent { Tag: { IsEmpty: false, IsNonSpecific: false } tag })
                 Count(tag.Value);
@@ -157,29 +154,29 @@ public sealed record YamlBody(JsonNode? Value, IReadOnlyList<string> Duplicates)
             }
         }
 
-        private JsonNode? Followed(AnchorAlias alias)
+        private JsonNode? Followed(AnchorAlias alias, int depth)
         {
             if (!_anchors.TryGetValue(alias.Value, out var value))
                 throw Failed(alias.Start.Line, $"unknown anchor '{alias.Value}' referenced");
-            CountAll(value);
+            CountAll(value, depth);
             return value?.DeepClone();
         }
 
-        private void CountAll(JsonNode? node)
+        private void CountAll(JsonNode? node, int depth)
         {
-            Count();
+            Count(depth);
             switch (node)
             {
                 case JsonObject map:
                     foreach (var (key, value) in map)
                     {
                         Count(key);
-                        CountAll(value);
+                        CountAll(value, depth + 1);
                     }
                     break;
                 case JsonArray list:
                     foreach (var item in list)
-                        CountAll(item);
+                        CountAll(item, depth + 1);
                     break;
                 case JsonValue value when value.TryGetValue<string>(out var text):
                     Count(text);
@@ -187,8 +184,12 @@ public sealed record YamlBody(JsonNode? Value, IReadOnlyList<string> Duplicates)
             }
         }
 
-        private void Count()
+        // Also for what an alias repeats: aliases inside anchors add up to any depth.
+        private void Count(int depth)
         {
+            LongWork.Step();
+            if (depth > JsonText.MaxDepth)
+                throw Failed(_parser.Current?.Start.Line ?? 0, "exceeded max depth");
             if (++_values > MaxValues)
                 throw Excessive();
         }

@@ -60,6 +60,14 @@ public sealed class YamlBodyTests
     }
 
     [Fact]
+    public void Aliases_count_towards_the_depth()
+    {
+        var (open, close) = (new string('[', 150), new string(']', 150));
+        var error = Assert.Throws<StatusException>(() => YamlBody.Parse($"a: &a {open}{close}\nb: {open}*a{close}"));
+        Assert.Contains("exceeded max depth", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Depth_has_an_end() =>
         Assert.Contains(
             "exceeded max depth",
