@@ -168,6 +168,22 @@ public sealed class PolicyTests(ExtensionFixture fixture) : ExtensionTest(fixtur
         (await PostAsync($"{Admission}{kind}admissionpolicies", Policy("wrong", spec))).Refused(422, message);
 
     [Fact]
+    public async Task Using_up_the_budget_for_patterns_is_no_way_around_a_mutation_that_fails_open()
+    {
+        await PolicyAsync(
+            "mutating",
+            """
+            failurePolicy: Ignore
+            mutations:
+            - patchType: JSONPatch
+              jsonPatch: {expression: "object.metadata.annotations.text.matches('a{900}b') ? [] : [JSONPatch{op: 'remove', path: '/metadata/annotations'}]"}
+            """
+        );
+        var deployment = Merged(Deployment, $"metadata: {{name: long, annotations: {{text: {new string('a', 200_000)}}}}}");
+        (await PostAsync(DryRun, deployment.ToJsonString())).Refused(413, "regular expressions");
+    }
+
+    [Fact]
     public async Task Parameters_are_no_way_to_read_secrets()
     {
         var author = await UserAsync("author", "admissionregistration.k8s.io");

@@ -55,7 +55,8 @@ internal sealed class MutatingAdmissionPolicy(BoundPolicies policies, IResourceC
                 await request.ReplaceAsync(await mutation.ApplyAsync(request.Object!, request.Schema, evaluation), cancel);
                 Checks.Record(match, started, "no_error");
             }
-            catch (Exception failure) when (failure is EvaluationException or StatusException)
+            // A request that is too large is the client's doing, and must not be its way around a policy that fails open.
+            catch (Exception failure) when (failure is EvaluationException or StatusException { Reason: not "RequestEntityTooLarge" })
             {
                 Fail(match, started, failure);
             }
