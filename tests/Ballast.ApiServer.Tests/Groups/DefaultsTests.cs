@@ -228,6 +228,39 @@ public sealed class DefaultsTests
         );
     }
 
+    [Theory]
+    [InlineData(
+        "metrics",
+        """[{"type":"Resource","resource":{"name":"memory","targetAverageUtilization":70}}]""",
+        """[{"type":"Resource","resource":{"name":"memory","target":{"averageUtilization":70,"type":"Utilization"}}}]"""
+    )]
+    [InlineData(
+        "metrics",
+        """[{"type":"External","external":{"metricName":"q","metricSelector":{},"targetValue":"3"}}]""",
+        """[{"type":"External","external":{"metric":{"name":"q","selector":{}},"target":{"value":"3","type":"Value"}}}]"""
+    )]
+    [InlineData(
+        "metrics",
+        """[{"type":"Object","object":{"target":{"kind":"K","name":"n"},"averageValue":"3"}}]""",
+        """[{"type":"Object","object":{"describedObject":{"kind":"K","name":"n"},"target":{"averageValue":"3","type":"AverageValue"}}}]"""
+    )]
+    [InlineData("behavior", """{"ScaleUp":{"Policies":[{"Value":1}]}}""", """{"scaleUp":{"policies":[{"value":1}]}}""")]
+    [InlineData("behavior", """{"ScaleUp":{"Tolerance":[]}}""", null)]
+    [InlineData("behavior", "7", null)]
+    [InlineData("metrics", """[{"type":"Pods","pods":{"metricName":{}}}]""", null)]
+    public void An_annotation_of_version_1_becomes_a_field_only_if_it_fits(string field, string annotation, string? expected)
+    {
+        var key = $"autoscaling.alpha.kubernetes.io/{field}";
+        var version1 = BuiltIns.Find("horizontalpodautoscalers").Versions.Single(v => v.Name == "v1");
+
+        var stored = version1.ToStorage!(
+            BuiltIns.Yaml($"kind: HorizontalPodAutoscaler\nmetadata: {{annotations: {{{key}: '{annotation}'}}}}\nspec: {{}}")
+        );
+
+        Assert.Equal(expected, stored.Node("spec", field)?.ToJsonString());
+        Assert.Equal(expected is null ? "" : annotation, version1.FromStorage!(stored).Text("metadata", "annotations", key));
+    }
+
     [Fact]
     public void A_scale_is_read_from_and_written_into_its_parent()
     {

@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.Json.Nodes;
-using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Groups.Autoscaling;
@@ -11,30 +9,28 @@ namespace Ballast.ApiServer.Groups.Autoscaling;
 /// </summary>
 internal static class HorizontalPodAutoscalerConversion
 {
-    private const string MetricSpecs = "autoscaling.alpha.kubernetes.io/metrics";
-    private const string MetricStatuses = "autoscaling.alpha.kubernetes.io/current-metrics";
-    private const string Conditions = "autoscaling.alpha.kubernetes.io/conditions";
-    private const string Behavior = "autoscaling.alpha.kubernetes.io/behavior";
-
     public static JsonObject ToV1(JsonObject document)
     {
         var copy = document.DeepClone().AsObject();
         copy["apiVersion"] = "autoscaling/v1";
+        RoundTripAnnotation.RemoveAll(copy);
         if (copy["spec"] is JsonObject spec)
         {
-            var others = Split(spec, "metrics", IsCpuUtilization, out var cpu);
+            var cpu = spec.Objects("metrics").FirstOrDefault(IsCpuUtilization);
+            var others = Take(spec, "metrics") as JsonArray;
+            others?.Remove(cpu);
             if (cpu?.Long("resource", "target", "averageUtilization") is { } target)
                 spec["targetCPUUtilizationPercentage"] = target;
-            Keep(copy, MetricSpecs, others);
-            Keep(copy, Behavior, Take(spec, "behavior"));
+            RoundTripAnnotation.Metrics.Write(copy, others);
+            RoundTripAnnotation.Behavior.Write(copy, Take(spec, "behavior"));
         }
         if (copy["status"] is JsonObject status)
         {
-            var others = Split(status, "currentMetrics", IsCpuUtilizationStatus, out var cpu);
+            var cpu = status.Objects("currentMetrics").FirstOrDefault(IsCpuUtilizationStatus);
             if (cpu?.Long("resource", "current", "averageUtilization") is { } current)
                 status["currentCPUUtilizationPercentage"] = current;
-            Keep(copy, MetricStatuses, others);
-            Keep(copy, Conditions, Take(status, "conditions"));
+            RoundTripAnnotation.CurrentMetrics.Write(copy, Take(status, "currentMetrics"));
+            RoundTripAnnotation.Conditions.Write(copy, Take(status, "conditions"));
         }
         return copy;
     }
@@ -45,24 +41,23 @@ internal static class HorizontalPodAutoscalerConversion
         copy["apiVersion"] = "autoscaling/v2";
         if (copy["spec"] is JsonObject spec)
         {
-            var metrics = Restore(copy, MetricSpecs) as JsonArray ?? [];
+            var metrics = RoundTripAnnotation.Metrics.Read(copy) as JsonArray ?? [];
             if (Take(spec, "targetCPUUtilizationPercentage") is { } target)
                 metrics.Add((JsonNode)Cpu("target", new JsonObject { ["type"] = "Utilization", ["averageUtilization"] = target }));
             SetIfAny(spec, "metrics", metrics);
-            if (Restore(copy, Behavior) is { } behavior)
+            if (RoundTripAnnotation.Behavior.Read(copy) is { } behavior)
                 spec["behavior"] = behavior;
         }
         if (copy["status"] is JsonObject status)
         {
-            var metrics = Restore(copy, MetricStatuses) as JsonArray ?? [];
-            if (Take(status, "currentCPUUtilizationPercentage") is { } current)
+            var metrics = RoundTripAnnotation.CurrentMetrics.Read(copy) as JsonArray ?? [];
+            if (Take(status, "currentCPUUtilizationPercentage") is { } current && metrics.Count == 0)
                 metrics.Add((JsonNode)Cpu("current", new JsonObject { ["averageUtilization"] = current }));
             SetIfAny(status, "currentMetrics", metrics);
-            if (Restore(copy, Conditions) is { } conditions)
+            if (RoundTripAnnotation.Conditions.Read(copy) is { } conditions)
                 status["conditions"] = conditions;
         }
-        if (copy.Annotations is { Count: 0 })
-            copy.Metadata.Remove("annotations");
+        RoundTripAnnotation.RemoveAll(copy);
         return copy;
     }
 
@@ -80,20 +75,6 @@ internal static class HorizontalPodAutoscalerConversion
             ["resource"] = new JsonObject { ["name"] = "cpu", [field] = value },
         };
 
-    /// <summary>
-    /// Takes the list <paramref name="field"/> out: the first item that <paramref name="isOwn"/>, which v1 has a field for, and the others.
-    /// </summary>
-    private static JsonArray? Split(JsonObject parent, string field, Func<JsonObject, bool> isOwn, out JsonObject? own)
-    {
-        own = null;
-        if (Take(parent, field) is not JsonArray list)
-            return null;
-        own = list.OfType<JsonObject>().FirstOrDefault(isOwn);
-        if (own is not null)
-            list.Remove(own);
-        return list.Count == 0 ? null : list;
-    }
-
     private static JsonNode? Take(JsonObject parent, string field)
     {
         var value = parent[field];
@@ -105,26 +86,5 @@ internal static class HorizontalPodAutoscalerConversion
     {
         if (list.Count > 0)
             parent[field] = list;
-    }
-
-    private static void Keep(JsonObject document, string annotation, JsonNode? value)
-    {
-        if (value is not null)
-            document.Metadata.ObjectAt("annotations")[annotation] = value.ToJsonString();
-    }
-
-    private static JsonNode? Restore(JsonObject document, string annotation)
-    {
-        if (document.Annotations is not { } annotations || annotations.StringAt(annotation) is not { } text)
-            return null;
-        annotations.Remove(annotation);
-        try
-        {
-            return JsonText.Parse(Encoding.UTF8.GetBytes(text));
-        }
-        catch (FormatException)
-        {
-            return null; // a client wrote something else there; upstream drops it too
-        }
     }
 }
