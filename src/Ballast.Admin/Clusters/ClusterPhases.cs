@@ -87,9 +87,9 @@ public sealed class ClusterPhases : IDisposable
     /// <summary>Waits until every control plane responds.</summary>
     public Task ReadyAsync(CancellationToken cancel) => RunAsync(_hosts, phases => phases.OfType<WaitControlPlanePhase>(), cancel);
 
-    /// <summary>Runs the phases that need the API.</summary>
+    /// <summary>Runs the phases that need the API. Add-ons come first, because every kube-proxy is waiting for its role.</summary>
     public Task FinishAsync(CancellationToken cancel) =>
-        RunAsync(_hosts, phases => phases.SkipWhile(p => p is not WaitControlPlanePhase).Skip(1), cancel);
+        RunAsync(_hosts, phases => phases.SkipWhile(p => p is not WaitControlPlanePhase).Skip(1).OrderBy(p => p is not AddonPhase), cancel);
 
     public void Dispose()
     {
@@ -105,10 +105,13 @@ public sealed class ClusterPhases : IDisposable
                 {
                     HostRole.Etcd => HostPhases.Etcd,
                     HostRole.Worker => HostPhases.JoinWorker,
-                    _ => isFirst ? HostPhases.Init : HostPhases.JoinControlPlane,
+                    _ => isFirst ? HostPhases.Init.SelectMany(WithEarlyProxy) : HostPhases.JoinControlPlane,
                 }
             ).Where(p => p is not PreflightPhase),
         ];
+
+    /// <summary>The first host's kube-proxy starts together with those of the others.</summary>
+    private static IEnumerable<IPhase> WithEarlyProxy(IPhase phase) => phase is KubeletStartPhase ? [phase, new KubeProxyPhase()] : [phase];
 
     /// <summary>The first failure stops all.</summary>
     private static Task RunAsync(

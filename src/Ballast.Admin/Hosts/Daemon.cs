@@ -11,7 +11,8 @@ namespace Ballast.Admin.Hosts;
 /// <param name="Command">The program and its arguments.</param>
 public sealed record Daemon(string Name, IReadOnlyList<string> Command)
 {
-    private const string CaBundle = "/etc/ssl/certs/ca-certificates.crt";
+    private const string CaFolder = "/etc/ssl/certs";
+    private const string CaBundle = $"{CaFolder}/ca-certificates.crt";
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     /// <summary>Another daemon, which is started and restarted with this one.</summary>
@@ -76,8 +77,10 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
         environment.TryAdd("DOTNET_EnableWriteXorExecute", "0");
         environment.TryAdd("DOTNET_TC_CallCountingDelayMs", $"{3000:x}");
         // Debian's bundle holds every CA of the folder, and the runtime would parse both.
-        if (File.Exists(CaBundle) && environment.TryAdd("SSL_CERT_FILE", CaBundle))
-            environment.TryAdd("SSL_CERT_DIR", "/nonexistent");
+        if (File.Exists(CaBundle) && IsDefault("SSL_CERT_FILE", CaBundle) && IsDefault("SSL_CERT_DIR", CaFolder))
+            (environment["SSL_CERT_FILE"], environment["SSL_CERT_DIR"]) = (CaBundle, "/nonexistent");
+
+        bool IsDefault(string name, string value) => !environment.TryGetValue(name, out var set) || set == value;
     }
 
     private bool IsWritten(HostPaths paths) =>
