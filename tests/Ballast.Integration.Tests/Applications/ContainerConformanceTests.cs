@@ -1,5 +1,4 @@
 using System.Net.WebSockets;
-using System.Runtime.InteropServices;
 using Ballast.Client;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Conformance;
@@ -45,11 +44,10 @@ public sealed class ContainerConformanceTests(ContainerCluster fixture) : Applic
             "--clusterrole=system:node-proxier",
             $"--serviceaccount={Namespace}:default"
         );
-        var dotnet = Path.GetFullPath(RuntimeEnvironment.GetRuntimeDirectory() + "../../..");
         await CreatePodAsync(
             "proxy",
             "worker-1",
-            $"ln -s host/usr usr/lib usr/lib64 /; PATH=/usr/sbin:/usr/bin DOTNET_ROOT=/host{dotnet} exec /host{TestCluster.Program} "
+            $"ln -s host/usr usr/lib usr/lib64 /; PATH=/usr/sbin:/usr/bin exec /host{TestCluster.Program} "
                 + "kube-proxy --hostname-override=worker-1 --detect-local-mode=NodeCIDR",
             "securityContext: {capabilities: {add: [NET_ADMIN]}}, volumeMounts: [{name: host, mountPath: /host, readOnly: true}], "
                 + "readinessProbe: {httpGet: {port: 10256, path: /readyz}, periodSeconds: 1}",
