@@ -100,7 +100,10 @@ internal sealed class ClusterEventHandlers(SchedulerCache cache, SchedulingQueue
                 return;
             // Clearing a nomination, here or elsewhere, frees the room.
             if (old.Status?.NominatedNodeName is { Length: > 0 } && string.IsNullOrEmpty(pod.Status?.NominatedNodeName))
+            {
                 nominator.Withdraw(pod.Metadata.Uid);
+                queue.Move(new(ClusterEvents.AssignedPodDeleted, OldPod: new(old)));
+            }
             Waiting(new(pod), queue.Update);
         }
         else if (!IsAssigned(old))
@@ -141,9 +144,12 @@ internal sealed class ClusterEventHandlers(SchedulerCache cache, SchedulingQueue
 
     private void Waiting(PodInfo pod, Func<PodInfo, Status?> enqueue)
     {
+        // An assumed pod counts on its node already. As a nominated one it would count twice.
         if (pod.Pod.Status?.NominatedNodeName is { Length: > 0 } node && !cache.IsAssumed(pod.Uid))
             nominator.Nominate(pod, node);
-        if (!cache.IsAssumed(pod.Uid))
+        if (cache.IsAssumed(pod.Uid))
+            nominator.Withdraw(pod.Uid); // the loop may have assumed it just now
+        else
             _ = enqueue(pod);
     }
 

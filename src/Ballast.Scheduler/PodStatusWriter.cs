@@ -42,6 +42,9 @@ internal sealed class PodStatusWriter(ApiClient client, TimeProvider time, ILogg
         await PatchAsync(pod, status, cancel);
     }
 
+    public Task WriteNominationAsync(PodInfo pod, string node, CancellationToken cancel) =>
+        PatchAsync(pod, new() { ["nominatedNodeName"] = node }, cancel);
+
     public Task ClearNominationAsync(PodInfo pod, CancellationToken cancel) =>
         PatchAsync(pod, new() { ["nominatedNodeName"] = null }, cancel);
 

@@ -157,8 +157,12 @@ internal sealed class SchedulingLoop(
     )
     {
         var pod = queued.Info;
+        // The queue gets no updates of an assumed pod. Without this, a failure would see no nomination to clear.
+        queued.Info = new(pod.Pod with { Status = (pod.Pod.Status ?? new()) with { NominatedNodeName = node } });
         try
         {
+            // This may take minutes. Autoscalers, and a successor of this scheduler, must know that the room is taken.
+            await statuses.WriteNominationAsync(pod, node, cancel);
             if (await profile.RunPreBindAsync(state, pod, node, cancel) is not { } rejection)
             {
                 await background.StartAsync(() => BindAsync(profile, state, queued, node, started, cancel), cancel);
@@ -283,20 +287,24 @@ internal sealed class SchedulingLoop(
     private Task RetryLaterAsync(QueuedPod queued, string message, CancellationToken cancel)
     {
         queued.UnschedulablePlugins.Clear();
-        queue.AddUnschedulable(queued);
-        Tell(queued.Info, message);
-        nominator.Withdraw(queued.Info.Uid);
-        return statuses.WriteNotScheduledAsync(queued.Info, "SchedulerError", message, "", cancel);
+        return RequeueAsync(queued, "SchedulerError", message, cancel);
     }
 
     /// <summary>The chosen node turned out to be unsuitable.</summary>
     private Task TurnAwayAsync(QueuedPod queued, string node, Status rejection, CancellationToken cancel)
     {
         var message = new FitError(1, new Dictionary<string, Status> { [node] = rejection }).Message;
+        return RequeueAsync(queued, "Unschedulable", message, cancel);
+    }
+
+    /// <summary>Ends a failed attempt, and the pod's nomination with it.</summary>
+    private Task RequeueAsync(QueuedPod queued, string reason, string message, CancellationToken cancel)
+    {
+        var pod = queued.Info; // back in the queue, a watch that lags may replace it with an older one
         queue.AddUnschedulable(queued);
-        Tell(queued.Info, message);
-        nominator.Withdraw(queued.Info.Uid);
-        return statuses.WriteNotScheduledAsync(queued.Info, "Unschedulable", message, "", cancel);
+        Tell(pod, message);
+        nominator.Withdraw(pod.Uid);
+        return statuses.WriteNotScheduledAsync(pod, reason, message, "", cancel);
     }
 
     // What it held is free again, which may help others.

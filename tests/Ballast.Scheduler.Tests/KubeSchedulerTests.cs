@@ -216,6 +216,23 @@ public sealed class KubeSchedulerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_nomination_that_is_cleared_lets_others_have_the_room()
+    {
+        await CreateAsync(Make.Node("a", cpu: "1"));
+        var gated = Make.Pod("gated", "800m", with: p => p.Spec.SchedulingGates = [new() { Name = "wait" }]);
+        gated.Status.NominatedNodeName = "a";
+        await CreateAsync(gated);
+        Start();
+        await CreateAsync(Make.Pod("p", "800m"));
+        await Eventually.TrueAsync(async () => (await PodAsync("p"))!.Status.Conditions is [{ Reason: "Unschedulable" }], "the refusal");
+
+        gated = (await PodAsync("gated"))!;
+        gated.Status.NominatedNodeName = null;
+        await _client.Resources<V1Pod>().UpdateStatusAsync(gated, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(async () => (await PodAsync("p"))!.Spec.NodeName == "a", "p is bound");
+    }
+
+    [Fact]
     public async Task Binds_hundreds_of_pods_evenly()
     {
         for (var i = 0; i < 20; i++)

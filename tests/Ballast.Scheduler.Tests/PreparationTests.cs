@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Scheduler.Configuration;
@@ -5,6 +6,7 @@ using Ballast.Scheduler.Tests.Plugins;
 using Ballast.Scheduler.Tests.Plugins.DynamicResources;
 using Ballast.Scheduler.Tests.Plugins.Volumes;
 using Ballast.Testing;
+using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -14,6 +16,8 @@ namespace Ballast.Scheduler.Tests;
 public sealed class PreparationTests : IAsyncDisposable
 {
     private const string SelectedNode = "volume.kubernetes.io/selected-node";
+    private const string ProvisioningFailed =
+        "running PreBind plugin \"VolumeBinding\": binding volumes: provisioning failed for PVC \"c\"";
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Cluster _cluster = new();
@@ -67,8 +71,62 @@ public sealed class PreparationTests : IAsyncDisposable
         await _cluster.CreateAsync(Storage.Pod("p", "c"));
         await SelectedAsync();
         await ChangeClaimAsync(c => c.Metadata.Annotations.Remove(SelectedNode));
-        await ToldAsync("FailedScheduling", "running PreBind plugin \"VolumeBinding\": binding volumes: provisioning failed for PVC \"c\"");
+        await ToldAsync("FailedScheduling", ProvisioningFailed);
         await SelectedAsync();
+    }
+
+    [Fact]
+    public async Task A_pod_that_waits_for_its_volume_is_nominated_and_takes_its_room_once()
+    {
+        await StartAsync();
+        await _cluster.CreateAsync(Storage.Class("local"));
+        await _cluster.CreateAsync(Storage.Volume("v", node: "b"));
+        await _cluster.CreateAsync(Storage.Claim("c"));
+        var waiting = Storage.Pod("p", "c");
+        waiting.Spec.Containers[0].Resources.Requests["cpu"] = new("2");
+        await _cluster.CreateAsync(waiting);
+        await Eventually.TrueAsync(async () => (await GetAsync<V1Pod>("p")).Status.NominatedNodeName == "b", "the pod is nominated");
+
+        var onB = new Dictionary<string, string> { [Storage.Hostname] = "b" };
+        await _cluster.CreateAsync(Make.Pod("q", "2", with: p => p.Spec.NodeSelector = onB));
+        await Eventually.TrueAsync(async () => (await GetAsync<V1Pod>("q")).Spec.NodeName == "b", "the other half of the node is used");
+        Assert.Null((await GetAsync<V1Pod>("p")).Spec.NodeName);
+    }
+
+    [Fact]
+    public async Task A_failure_clears_the_nomination_even_if_it_is_the_same_as_last_time()
+    {
+        var nominations = new ConcurrentQueue<string?>();
+        _cluster.Api.Intercept = async (request, cancel) =>
+        {
+            if (request.RequestUri!.AbsolutePath.EndsWith("/pods/p/status", StringComparison.Ordinal))
+                nominations.Enqueue(
+                    KubernetesJson.Deserialize<V1Pod>(await request.Content!.ReadAsStringAsync(cancel)).Status.NominatedNodeName
+                );
+            return null;
+        };
+        var pod = Storage.Pod("p", "c");
+        pod.Status.Conditions =
+        [
+            new()
+            {
+                Type = "PodScheduled",
+                Status = "False",
+                Reason = "SchedulerError",
+                Message = ProvisioningFailed,
+            },
+        ];
+        await _cluster.CreateAsync(Storage.Class("made", "csi.example.com"));
+        await _cluster.CreateAsync(Storage.Claim("c", storageClass: "made"));
+        await _cluster.CreateAsync(pod);
+        await StartAsync();
+        await SelectedAsync();
+        var node = (await GetAsync<V1PersistentVolumeClaim>("c")).Metadata.Annotations[SelectedNode];
+
+        await ChangeClaimAsync(c => c.Metadata.Annotations.Remove(SelectedNode));
+
+        await Eventually.TrueAsync(() => nominations.Count >= 2, "a second write");
+        Assert.Equal([node, null], nominations.Take(2));
     }
 
     [Fact]
@@ -122,7 +180,7 @@ public sealed class PreparationTests : IAsyncDisposable
     }
 
     private Task<T> GetAsync<T>(string name, string? ns = "default")
-        where T : class, k8s.IKubernetesObject<V1ObjectMeta> =>
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
         _cluster.Client.Resources<T>().GetAsync(ns, name, TestContext.Current.CancellationToken);
 
     private Task ToldAsync(string reason, string message) =>
