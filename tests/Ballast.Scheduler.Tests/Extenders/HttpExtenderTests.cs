@@ -1,11 +1,14 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Ballast.Client.Events;
 using Ballast.ComponentBase.Commands;
 using Ballast.Scheduler.Configuration;
 using Ballast.Scheduler.Extenders;
 using Ballast.Scheduler.Framework;
+using Ballast.Scheduler.Plugins;
 using k8s.Models;
+using NSubstitute;
 
 namespace Ballast.Scheduler.Tests.Extenders;
 
@@ -84,6 +87,31 @@ public sealed class HttpExtenderTests
         Assert.Equal("taken", error.Message);
     }
 
+    [Theory]
+    [InlineData(true, "NodeNameToMetaVictims", "NodeNameToVictims")]
+    [InlineData(false, "NodeNameToVictims", "NodeNameToMetaVictims")]
+    public async Task It_chooses_where_to_preempt_and_may_add_victims(bool nodeCacheCapable, string sent, string notSent)
+    {
+        var (node, evicted) = await PreemptAsync(new() { NodeCacheCapable = nodeCacheCapable }, "on-b", "beside");
+
+        Assert.Equal(("b", "beside on-b"), (node, evicted));
+        var asked = _asked.Single().Body;
+        Assert.Null(asked[notSent]);
+        Assert.Equal(["a", "b"], asked[sent]!.AsObject().Select(n => n.Key).Order());
+        var proposed = Assert.Single(asked[sent]!["b"]!["Pods"]!.AsArray())!;
+        Assert.Equal("uid-on-b", (string?)(nodeCacheCapable ? proposed["UID"] : proposed["metadata"]!["uid"]));
+    }
+
+    [Fact]
+    public async Task A_victim_that_is_not_on_the_node_is_an_error_unless_it_may_be_ignored()
+    {
+        Assert.Equal(
+            "extender: http://extender claims to preempt pod (UID: uid-on-a) on node: b, but the pod is not found on that node",
+            (await Assert.ThrowsAsync<ExtenderException>(() => PreemptAsync(new(), "on-b", "on-a"))).Message
+        );
+        Assert.Equal(("a", "on-a"), await PreemptAsync(new() { Ignorable = true }, "on-b", "on-a"));
+    }
+
     [Fact]
     public void A_certificate_that_is_none_is_named()
     {
@@ -108,6 +136,38 @@ public sealed class HttpExtenderTests
             Make.Snapshot(Nodes),
             TestContext.Current.CancellationToken
         );
+
+    /// <summary>The scheduler would evict <c>on-a</c>, or else <c>on-b</c>. The extender answers with these victims on node b.</summary>
+    private async Task<(string? Node, string Evicted)> PreemptAsync(ExtenderConfiguration configuration, params string[] victims)
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        var uids = string.Join(',', victims.Select(v => $$"""{"UID": "uid-{{v}}"}"""));
+        using var extender = new HttpExtender(
+            configuration with
+            {
+                UrlPrefix = "http://extender",
+                PreemptVerb = "preempt",
+            },
+            new Server(_asked, new() { ["/preempt"] = $$"""{"NodeNameToMetaVictims": {"b": {"Pods": [{{uids}}]} } }""" })
+        );
+        var events = Substitute.For<IEventRecorder>();
+        var context = Make.Context(new()) with { Extenders = [extender], Events = events };
+        var profile = new SchedulingProfile("default-scheduler", PluginRegistry.Create(new(), context), context.Nominator);
+        var snapshot = Make.Snapshot(
+            Nodes[..2],
+            Make.Pod("on-a", "4", priority: 1, node: "a"),
+            Make.Pod("on-b", "4", priority: 2, node: "b"),
+            Make.Pod("beside", node: "b")
+        );
+        var (state, pod) = (new CycleState(), Make.Pod("p", "1", priority: 10).Info());
+        var (_, error) = await new NodeSelection(0, new Random(1)).SelectAsync(profile, state, pod, snapshot, cancel);
+
+        var result = await profile.RunPostFilterAsync(state, pod, snapshot, error!.NodeStatuses, cancel);
+        await context.Background.DrainAsync();
+
+        var preempted = events.ReceivedCalls().Select(c => ((V1ObjectReference)c.GetArguments()[0]!).Name);
+        return (result.NominatedNode, string.Join(' ', preempted.Order()));
+    }
 
     private HttpExtender Extender(ExtenderConfiguration configuration, params (string Verb, string Answer)[] answers) =>
         new(

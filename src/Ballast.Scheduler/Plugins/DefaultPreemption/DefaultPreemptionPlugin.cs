@@ -51,7 +51,7 @@ internal sealed class DefaultPreemptionPlugin(
             return new("", $"preemption: {new FitError(snapshot.Nodes.Count, refusals).Message}");
         }
         foreach (var extender in extenders.Where(e => e.Preempts && e.IsInterested(pod)))
-            candidates = await AskAsync(extender, pod, candidates, cancel);
+            candidates = await AskAsync(extender, pod, snapshot, candidates, cancel);
         if (candidates.Count == 0)
             return new(null, "preemption: no candidate node for preemption");
         var best = Candidate.Best(candidates);
@@ -110,10 +110,11 @@ internal sealed class DefaultPreemptionPlugin(
         return (candidates, refusals);
     }
 
-    /// <summary>The candidates that the extender leaves, with the victims that it leaves.</summary>
+    /// <summary>The candidates that the extender leaves, with the victims that it names: any pods of the node.</summary>
     private static async Task<List<Candidate>> AskAsync(
         HttpExtender extender,
         PodInfo pod,
+        Snapshot snapshot,
         List<Candidate> candidates,
         CancellationToken cancel
     )
@@ -130,8 +131,13 @@ internal sealed class DefaultPreemptionPlugin(
             );
             foreach (var (node, victims) in answer)
             {
-                var known = candidates.FirstOrDefault(c => c.Node == node)?.Victims ?? [];
-                PodInfo[] chosen = [.. known.Where(v => victims.Pods?.Any(p => p.Uid == v.Uid) == true)];
+                PodInfo Find(MetaPod victim) =>
+                    snapshot.Find(node)?.Pods.FirstOrDefault(p => p.Uid == victim.Uid)
+                    ?? throw new ExtenderException(
+                        $"extender: {extender.Name} claims to preempt pod (UID: {victim.Uid}) on node: {node}, "
+                            + "but the pod is not found on that node"
+                    );
+                PodInfo[] chosen = [.. (victims.Pods ?? []).Distinct().Select(Find).OrderByDescending(v => v.Priority)];
                 if (chosen.Length > 0)
                     left.Add(new(node, chosen, (int)victims.PdbViolations));
                 else if (!extender.IsIgnorable)
