@@ -10,6 +10,8 @@ internal static class QuantityLibrary
 {
     private static readonly CelType Q = CelType.Opaque("kubernetes.Quantity");
 
+    public static CelType Type => Q;
+
     public static Library Instance { get; } =
         new()
         {

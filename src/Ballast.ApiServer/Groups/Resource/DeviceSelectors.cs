@@ -1,8 +1,10 @@
+using System.Text;
 using Ballast.ApiServer.Registry.Validation;
+using Ballast.Cel;
 
 namespace Ballast.ApiServer.Groups.Resource;
 
-/// <summary>CEL device selectors. The expressions themselves are not checked.</summary>
+/// <summary>CEL device selectors. They are compiled when they are written, so that a mistake is told to its author.</summary>
 internal static class DeviceSelectors
 {
     private const int MaxSelectors = 32;
@@ -11,13 +13,25 @@ internal static class DeviceSelectors
     public static void Check(Field selectors)
     {
         selectors.MaxItems(MaxSelectors);
-        foreach (var selector in selectors.Items)
+        foreach (var selector in selectors.Items.Take(MaxSelectors))
         {
             var cel = selector["cel"];
             if (cel.IsPresent)
-                cel["expression"].MaxLength(MaxExpressionBytes);
+                CheckExpression(cel["expression"]);
             else
                 cel.Missing();
         }
+    }
+
+    private static void CheckExpression(Field expression)
+    {
+        expression.MaxLength(MaxExpressionBytes);
+        if (Encoding.UTF8.GetByteCount(expression.Text) > MaxExpressionBytes)
+            return;
+        var (program, problem) = CelDevices.Compile(expression.Text);
+        if (program is null)
+            expression.Invalid(problem);
+        else if (program.EstimatedCost.Max > CelDevices.CostLimit)
+            expression.Forbidden("too complex, exceeds cost limit");
     }
 }

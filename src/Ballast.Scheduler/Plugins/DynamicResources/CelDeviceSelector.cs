@@ -8,25 +8,12 @@ namespace Ballast.Scheduler.Plugins.DynamicResources;
 /// <summary>Selectors in the expression language: <c>device.attributes["gpu.example.com"].model == "a100"</c>. Thread-safe.</summary>
 internal sealed class CelDeviceSelector : IDeviceSelector
 {
-    private const ulong CostLimit = 1_000_000;
-
     // Most claims use the selectors of a few classes.
     private const int MaxPrograms = 1000;
 
     // The language makes its own values, and so says their types.
     private static readonly CelProgram ToQuantity = CelEnvironment.Kubernetes.With("text", CelType.String).Compile("quantity(text)");
     private static readonly CelProgram ToVersion = CelEnvironment.Kubernetes.With("text", CelType.String).Compile("semver(text)");
-    private static readonly CelType DeviceType = CelType.Object(
-        "kubernetes.DRADevice",
-        new Dictionary<string, CelType>
-        {
-            ["driver"] = CelType.String,
-            ["allowMultipleAllocations"] = CelType.Bool,
-            ["attributes"] = CelType.Map(CelType.String, CelType.Map(CelType.String, CelType.Dyn)),
-            ["capacity"] = CelType.Map(CelType.String, CelType.Map(CelType.String, ToQuantity.ResultType)),
-        }
-    );
-    private static readonly CelEnvironment Environment = CelEnvironment.Kubernetes.With("device", DeviceType);
 
     private readonly ConcurrentDictionary<string, (CelProgram? Program, string Problem)> _programs = [];
 
@@ -36,39 +23,24 @@ internal sealed class CelDeviceSelector : IDeviceSelector
         {
             if (_programs.Count >= MaxPrograms)
                 _programs.Clear();
-            _programs[expression] = compiled = Compile(expression);
+            _programs[expression] = compiled = CelDevices.Compile(expression);
         }
         if (compiled.Program is not { } program)
             throw new PluginException($"CEL compile error: {compiled.Problem}");
         var variables = new Dictionary<string, CelValue> { ["device"] = CelValue.Of(new DeviceValue(driver, device)) };
-        var answer = program.Evaluate(variables, CostLimit, CancellationToken.None).Value;
+        var answer = program.Evaluate(variables, CelDevices.CostLimit, CancellationToken.None).Value;
         return answer.Kind == CelKind.Bool
             ? answer.AsBool
             : throw new PluginException($"CEL runtime error: {(answer.IsError ? answer.AsError : $"{answer.Type} is not a bool")}");
     }
 
-    private static (CelProgram? Program, string Problem) Compile(string expression)
-    {
-        try
-        {
-            var program = Environment.Compile(expression);
-            return program.ResultType.Kind is CelKind.Bool or CelKind.Dyn
-                ? (program, "")
-                : (null, $"must evaluate to bool or the unknown type, not {program.ResultType}");
-        }
-        catch (CelCompilationException e)
-        {
-            return (null, e.Message);
-        }
-    }
-
     private static CelValue Made(CelProgram by, string text) =>
-        by.Evaluate(new Dictionary<string, CelValue> { ["text"] = CelValue.Of(text) }, CostLimit, CancellationToken.None).Value;
+        by.Evaluate(new Dictionary<string, CelValue> { ["text"] = CelValue.Of(text) }, CelDevices.CostLimit, CancellationToken.None).Value;
 
     /// <summary>A device as expressions see it.</summary>
     private sealed class DeviceValue(string driver, V1Device device) : CelObject
     {
-        public override CelType Type => DeviceType;
+        public override CelType Type => CelDevices.Type;
 
         public override bool TryGet(string field, out CelValue value)
         {

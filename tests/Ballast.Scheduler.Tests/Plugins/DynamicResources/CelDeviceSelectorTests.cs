@@ -29,6 +29,7 @@ public class CelDeviceSelectorTests
     [InlineData("device.attributes['gpu.example.com'].driverVersion.isGreaterThan(semver('1.0.0'))", true)]
     [InlineData("device.attributes['numa.example.com'].node == 1", true)]
     [InlineData("device.capacity['gpu.example.com'].memory.compareTo(quantity('32Gi')) >= 0", true)]
+    [InlineData("cel.bind(gpu, device.attributes['gpu.example.com'], gpu.ecc && gpu.cores == 108)", true)]
     [InlineData("device.allowMultipleAllocations", false)]
     [InlineData("'other.example.com' in device.attributes", false)]
     [InlineData("'numa.example.com' in device.attributes", true)]
