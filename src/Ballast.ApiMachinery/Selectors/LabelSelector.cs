@@ -48,7 +48,7 @@ public sealed class LabelSelector
         if (selector["matchLabels"] is JsonObject labels)
         {
             foreach (var key in labels.Select(l => l.Key))
-                requirements.Add(Make(key, SelectorOperator.In, [labels.StringAt(key) ?? ""]));
+                requirements.Add(Make(key, SelectorOperator.Equals, [labels.StringAt(key) ?? ""]));
         }
         foreach (var expression in (selector["matchExpressions"] as JsonArray ?? []).OfType<JsonObject>())
             requirements.Add(
@@ -64,7 +64,7 @@ public sealed class LabelSelector
             return Nothing;
         List<LabelRequirement> requirements = [];
         foreach (var (key, value) in selector.MatchLabels ?? new Dictionary<string, string>())
-            requirements.Add(Make(key, SelectorOperator.In, [value ?? ""]));
+            requirements.Add(Make(key, SelectorOperator.Equals, [value ?? ""]));
         foreach (var expression in selector.MatchExpressions ?? [])
             requirements.Add(Make(expression.Key, Operator(expression.OperatorProperty), expression.Values ?? []));
         return Of(requirements);

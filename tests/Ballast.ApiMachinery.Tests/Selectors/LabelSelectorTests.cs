@@ -77,7 +77,7 @@ public sealed class LabelSelectorTests
                 )!
                 .AsObject()
         );
-        Assert.Equal("app in (web),tier in (front,mid),!x", selector.ToString());
+        Assert.Equal("app=web,tier in (front,mid),!x", selector.ToString());
         Assert.True(selector.Matches(Web));
         Assert.Equal(
             "\"Has\" is not a valid label selector operator",
