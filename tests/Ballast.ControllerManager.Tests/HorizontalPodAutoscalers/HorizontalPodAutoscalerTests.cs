@@ -8,11 +8,19 @@ namespace Ballast.ControllerManager.Tests.HorizontalPodAutoscalers;
 
 public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
 {
+    private static readonly V2MetricIdentifier Gets = new()
+    {
+        Name = "requests",
+        Selector = new() { MatchLabels = new Dictionary<string, string> { ["verb"] = "GET" } },
+    };
+
     private readonly FakeTimeProvider _time = new(new DateTimeOffset(2030, 1, 1, 12, 0, 0, TimeSpan.Zero));
     private readonly Cluster _cluster;
     private volatile int _replicas = 2;
     private volatile string _cpu = "500m";
     private volatile string? _external = "30";
+    private volatile bool _hasSidecar;
+    private volatile string _customVersion = "v1beta2";
     private volatile Action _meanwhile = () => { };
 
     public HorizontalPodAutoscalerTests()
@@ -126,6 +134,129 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Count(e => e == told) > 1), "another try");
     }
 
+    [Fact]
+    public async Task A_containers_resource_leaves_out_the_other_containers()
+    {
+        _hasSidecar = true;
+        var target = new V2MetricTarget { Type = "Utilization", AverageUtilization = 40 };
+        var source = new V2ContainerResourceMetricSource
+        {
+            Name = "cpu",
+            Container = "app",
+            Target = target,
+        };
+
+        var status = await SyncOnceAsync(By(new() { Type = "ContainerResource", ContainerResource = source }));
+
+        var seen = status.CurrentMetrics[0].ContainerResource;
+        Assert.Equal((3, "app", 50), (_replicas, seen.Container, seen.Current.AverageUtilization));
+    }
+
+    [Theory]
+    [InlineData("v1beta2")]
+    [InlineData("v1beta1")]
+    public async Task A_metric_of_the_pods_is_averaged_in_the_version_that_the_adapter_serves(string version)
+    {
+        _customVersion = version;
+        var target = new V2MetricTarget { Type = "AverageValue", AverageValue = new("10") };
+
+        var status = await SyncOnceAsync(
+            By(
+                new()
+                {
+                    Type = "Pods",
+                    Pods = new() { Metric = Gets, Target = target },
+                }
+            )
+        );
+
+        Assert.Equal((3, "15"), (_replicas, status.CurrentMetrics[0].Pods.Current.AverageValue.ToString()));
+        Assert.Contains("Normal SuccessfulRescale New size: 3; reason: pods metric requests above target", _cluster.Events.All);
+    }
+
+    [Theory]
+    [InlineData("networking.k8s.io/v1", "Ingress", "Value", 4, "30")] // twice the target
+    [InlineData("v1", "Namespace", "AverageValue", 3, "20")] // 40 in all, 15 for each
+    public async Task A_metric_of_an_object_is_compared_whole_or_by_replica(
+        string apiVersion,
+        string kind,
+        string type,
+        int replicas,
+        string seen
+    )
+    {
+        var source = new V2ObjectMetricSource
+        {
+            DescribedObject = new()
+            {
+                ApiVersion = apiVersion,
+                Kind = kind,
+                Name = "main",
+            },
+            Metric = Gets,
+            Target = type == "Value" ? new() { Type = type, Value = new("15") } : new() { Type = type, AverageValue = new("15") },
+        };
+
+        var status = await SyncOnceAsync(By(new() { Type = "Object", ObjectProperty = source }));
+
+        var current = status.CurrentMetrics[0].ObjectProperty.Current;
+        Assert.Equal((replicas, seen), (_replicas, (type == "Value" ? current.Value : current.AverageValue).ToString()));
+    }
+
+    [Theory]
+    [InlineData("530m", null, "0.05", 2)]
+    [InlineData("530m", "0.05", null, 3)]
+    [InlineData("750m", "0.6", null, 2)]
+    [InlineData("250m", "0.6", null, 1)]
+    [InlineData("250m", null, "0.6", 2)]
+    public async Task Each_direction_may_have_a_tolerance_of_its_own(string cpu, string? up, string? down, int replicas)
+    {
+        _cpu = cpu;
+        var scaler = Cpu(target: 50);
+        scaler.Spec.Behavior = new() { ScaleUp = Rules(up), ScaleDown = Rules(down) };
+
+        var status = await SyncOnceAsync(scaler);
+
+        Assert.Equal((replicas, replicas), (status.DesiredReplicas, _replicas));
+
+        static V2HPAScalingRules Rules(string? tolerance) =>
+            new() { StabilizationWindowSeconds = 0, Tolerance = tolerance is null ? null : new ResourceQuantity(tolerance) };
+    }
+
+    [Theory]
+    [InlineData(25, 10, 4, "False DesiredWithinRange")]
+    [InlineData(25, 3, 3, "True TooManyReplicas")]
+    [InlineData(10, 10, 4, "True ScaleUpLimit")]
+    public async Task The_status_says_what_limits_the_replicas(int target, int max, int replicas, string limited)
+    {
+        var scaler = Cpu(target);
+        scaler.Spec.MaxReplicas = max;
+
+        var status = await SyncOnceAsync(scaler);
+
+        Assert.Equal((replicas, limited), (_replicas, Condition(status, "ScalingLimited")));
+    }
+
+    [Fact]
+    public async Task A_second_autoscaler_of_the_same_pods_scales_nothing()
+    {
+        await SyncOnceAsync(Cpu(target: 50));
+        var second = Cpu(target: 25);
+        second.Metadata.Name = "second";
+        await CreateAsync(second);
+
+        await _cluster.UntilAsync(
+            async () => (second = await _cluster.GetAsync<V2HorizontalPodAutoscaler>("second")).Status?.Conditions is not null,
+            "its status"
+        );
+
+        Assert.Equal((2, "False AmbiguousSelector"), (_replicas, Condition(second.Status, "ScalingActive")));
+        Assert.Contains(
+            "Warning AmbiguousSelector pods by selector app=web are controlled by more than one HPA (e.g. default/second and default/web)",
+            _cluster.Events.All
+        );
+    }
+
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     /// <summary>A Deployment's scale, and the adapters of the metrics APIs.</summary>
@@ -167,15 +298,52 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
                             metadata = new { name = p.Metadata.Name },
                             timestamp = _time.GetUtcNow().UtcDateTime,
                             window = "30s",
-                            containers = new[] { new { name = "app", usage = new { cpu = _cpu } } },
+                            containers = p.Spec.Containers.Select(c => new
+                            {
+                                name = c.Name,
+                                usage = new { cpu = c.Name == "app" ? _cpu : "1" },
+                            }),
                         }),
                     }
                 );
             case "/apis/external.metrics.k8s.io/v1beta1/namespaces/default/queue" when _external is { } value:
                 return Json(request, new { items = new[] { new { metricName = "queue", value } } });
+            case "/apis/custom.metrics.k8s.io":
+                return Json(request, new { versions = new[] { new { version = _customVersion } } });
             default:
-                return null;
+                return CustomValues(Uri.UnescapeDataString(request.RequestUri.PathAndQuery)) is { } values
+                    ? Json(request, new { items = values.Select(v => new { describedObject = new { name = v.Name }, value = v.Value }) })
+                    : null;
         }
+    }
+
+    private (string Name, string Value)[]? CustomValues(string url) =>
+        url.Replace($"/apis/custom.metrics.k8s.io/{_customVersion}/namespaces/default/", "", StringComparison.Ordinal) switch
+        {
+            "pods/*/requests?labelSelector=app=web&metricLabelSelector=verb=GET" => [("web-0", "10"), ("web-1", "20")],
+            "ingresses.networking.k8s.io/main/requests?metricLabelSelector=verb=GET" => [("main", "30")],
+            "metrics/requests?metricLabelSelector=verb=GET" => [("default", "40")],
+            _ => null,
+        };
+
+    /// <summary>The status after the first sync, with two pods.</summary>
+    private async Task<V2HorizontalPodAutoscalerStatus> SyncOnceAsync(V2HorizontalPodAutoscaler scaler)
+    {
+        await AddPodsAsync(2);
+        await CreateAsync(scaler);
+        await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
+        await _cluster.UntilAsync(async () => (await StatusAsync())?.Conditions is not null, "the status");
+        return (await StatusAsync())!;
+    }
+
+    private static string Condition(V2HorizontalPodAutoscalerStatus status, string type) =>
+        status.Conditions.Where(c => c.Type == type).Select(c => $"{c.Status} {c.Reason}").Single();
+
+    private static V2HorizontalPodAutoscaler By(V2MetricSpec metric)
+    {
+        var scaler = Cpu(target: 0);
+        scaler.Spec.Metrics = [metric];
+        return scaler;
     }
 
     private static HttpResponseMessage Json(HttpRequestMessage request, object body) =>
@@ -197,6 +365,8 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         {
             var pod = Make.Pod($"web-{i}", "web");
             pod.Spec.Containers[0].Resources = new() { Requests = new Dictionary<string, ResourceQuantity> { ["cpu"] = new("1") } };
+            if (_hasSidecar)
+                pod.Spec.Containers.Add(pod.Spec.Containers[0] with { Name = "sidecar" });
             var ready = new V1PodCondition
             {
                 Type = "Ready",
