@@ -233,6 +233,33 @@ public sealed class KubeSchedulerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Nodes_need_not_have_a_resource_that_an_extender_tells_the_scheduler_to_ignore()
+    {
+        ManagedResource[] managed =
+        [
+            new() { Name = "example.com/ignored", IgnoredByScheduler = true },
+            new() { Name = "example.com/counted" },
+        ];
+        using var scheduler = new KubeScheduler(
+            new() { Extenders = [new() { UrlPrefix = "http://extender", ManagedResources = managed }] },
+            _client,
+            _events,
+            new Random(1),
+            TimeProvider.System,
+            NullLoggerFactory.Instance
+        );
+        await CreateAsync(Make.Node("a"));
+        foreach (var name in (string[])["ignored", "counted"])
+            await CreateAsync(Make.Pod(name, with: p => p.Spec.Containers[0].Resources.Requests[$"example.com/{name}"] = new("1")));
+        _ = scheduler.StartAsync(_stop.Token);
+        _leading = scheduler.LeadAsync(_stop.Token);
+        await Eventually.TrueAsync(async () => (await PodAsync("ignored"))!.Spec.NodeName == "a");
+        await Eventually.TrueAsync(async () => (await PodAsync("counted"))!.Status.Conditions is [{ Reason: "Unschedulable" }]);
+        await _stop.CancelAsync();
+        await _leading;
+    }
+
+    [Fact]
     public async Task Binds_hundreds_of_pods_evenly()
     {
         for (var i = 0; i < 20; i++)

@@ -161,10 +161,10 @@ internal static class Make
         );
     }
 
-    /// <summary>With no Services and no controllers known.</summary>
-    public static PodTopologySpreadPlugin Spread(PodTopologySpreadArgs? args = null)
+    /// <summary>Without informers, no Services and no controllers are known.</summary>
+    public static PodTopologySpreadPlugin Spread(PodTopologySpreadArgs? args = null, SharedInformerFactory? informers = null)
     {
-        var informers = Context(new()).Informers;
+        informers ??= Context(new()).Informers;
         return new(
             new DefaultSpread(
                 args ?? new(),

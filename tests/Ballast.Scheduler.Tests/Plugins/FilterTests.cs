@@ -179,6 +179,22 @@ public class FilterTests
         );
     }
 
+    [Theory]
+    [InlineData("example.com/gpu", "")]
+    [InlineData("example.com/fpga", "Insufficient example.com/fpga !")]
+    [InlineData("example.org/fpga", "")]
+    [InlineData("sub.example.org/fpga", "Insufficient sub.example.org/fpga !")]
+    [InlineData("hugepages-2Mi", "Insufficient hugepages-2Mi !")]
+    public void Extended_resources_can_be_ignored_by_name_or_by_group(string resource, string refusal) =>
+        Assert.Equal(
+            refusal,
+            Make.Filter(
+                new FitPlugin(new() { IgnoredResources = ["example.com/gpu", "hugepages-2Mi"], IgnoredResourceGroups = ["example.org"] }),
+                Make.Pod("p", with: p => p.Spec.Containers[0].Resources.Requests[resource] = new("1")),
+                Make.Snapshot([Make.Node("a")])
+            )
+        );
+
     [Fact]
     public void Init_containers_need_their_peak_and_sidecars_stay()
     {

@@ -1,5 +1,9 @@
+using Ballast.Scheduler.Cache;
 using Ballast.Scheduler.Plugins.InterPodAffinity;
 using Ballast.Scheduler.Plugins.PodTopologySpread;
+using Ballast.Scheduler.Plugins.QueueSort;
+using Ballast.Scheduler.Queue;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.Scheduler.Tests.Plugins;
@@ -128,6 +132,84 @@ public class SpreadAndAffinityTests
         );
         Assert.Equal("skipped", Make.Score(new InterPodAffinityPlugin(new()), Make.Pod("p"), snapshot));
     }
+
+    [Fact]
+    public void Spread_with_label_keys_counts_only_pods_of_the_same_revision()
+    {
+        var pod = Spreading("p", 1);
+        pod.Metadata.Labels["revision"] = "2";
+        var snapshot = Make.Snapshot(Nodes[..3], Revisions());
+        Assert.Equal("abc", Fitting(Make.Filter(Spread, pod, snapshot)));
+        pod.Spec.TopologySpreadConstraints[0].MatchLabelKeys = ["revision", "absent"];
+        Assert.Equal("ab", Fitting(Make.Filter(Spread, pod, snapshot)));
+    }
+
+    [Theory]
+    [InlineData(null, null, "abc")]
+    [InlineData("absent", "absent-too", "abc")]
+    [InlineData("revision", null, "c")]
+    [InlineData(null, "revision", "ab")]
+    public void Label_keys_narrow_a_term_by_the_pods_own_labels(string? match, string? mismatch, string fitting)
+    {
+        var pod = Affine("p", "revision=2");
+        var term = pod.Spec.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0];
+        term.MatchLabelKeys = match is null ? null : [match];
+        term.MismatchLabelKeys = mismatch is null ? null : [mismatch];
+        Assert.Equal(fitting, Fitting(Make.Filter(new InterPodAffinityPlugin(new()), pod, Make.Snapshot(Nodes, Revisions()))));
+    }
+
+    [Fact]
+    public async Task A_term_selects_namespaces_by_the_labels_that_they_have_now()
+    {
+        await using var cluster = new Cluster();
+        var team = new Dictionary<string, string> { ["team"] = "blue" };
+        await cluster.CreateAsync(
+            new V1Namespace
+            {
+                Metadata = new() { Name = "blue", Labels = team },
+            }
+        );
+        var other = await cluster.CreateAsync(new V1Namespace { Metadata = new() { Name = "other" } });
+        foreach (var node in Nodes)
+            await cluster.CreateAsync(node);
+        await cluster.CreateAsync(Make.Pod("x", node: "a", labels: "app=web", with: p => p.Metadata.NamespaceProperty = "blue"));
+        await cluster.CreateAsync(Make.Pod("y", node: "c", labels: "app=web", with: p => p.Metadata.NamespaceProperty = "other"));
+        var (cache, namespaces) = (new SchedulerCache(), cluster.Informers.For<V1Namespace>());
+        var snapshot = new Snapshot { NamespaceLabels = name => namespaces.Store.Get("", name)?.Metadata.Labels };
+        using var queue = new SchedulingQueue(
+            new PrioritySort(),
+            new Dictionary<string, QueueingRules>(),
+            QueueOptions.Default,
+            TimeProvider.System
+        );
+        new ClusterEventHandlers(cache, queue, new(), _ => true).Register(
+            cluster.Informers.For<V1Node>(),
+            cluster.Informers.For<V1Pod>(),
+            namespaces
+        );
+        await cluster.StartAsync();
+        var pod = Affine("p", "");
+        pod.Spec.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].NamespaceSelector = new() { MatchLabels = team };
+        await Eventually.TrueAsync(() => Now() == "ab", "only the pods of the selected namespace count");
+
+        // No node changes, so the counts that the snapshot keeps would stay as they are.
+        other.Metadata.Labels = team;
+        await cluster.Client.Resources<V1Namespace>().UpdateAsync(other, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(() => Now() == "abc", "the pods of the relabelled namespace count");
+
+        string Now()
+        {
+            cache.Update(snapshot);
+            return Fitting(Make.Filter(new InterPodAffinityPlugin(new()), pod, snapshot));
+        }
+    }
+
+    /// <summary>The names of the nodes without a refusal.</summary>
+    private static string Fitting(string refusals) =>
+        string.Concat(refusals.Split(" | ").Select((refusal, i) => refusal.Length == 0 ? Nodes[i].Metadata.Name : ""));
+
+    private static V1Pod[] Revisions() =>
+        [Make.Pod("old", node: "a", labels: "app=web,revision=1"), Make.Pod("new", node: "c", labels: "app=web,revision=2")];
 
     private static V1PodAffinityTerm Term() => new() { TopologyKey = Zone, LabelSelector = Web() };
 
