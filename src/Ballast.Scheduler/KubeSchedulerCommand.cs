@@ -53,10 +53,7 @@ public static class KubeSchedulerCommand
                     FeatureGates.Parse(gates.Value),
                     path,
                     configuration.LeaderElection?.ToConfiguration() ?? election.Configuration,
-                    // No fence stops what an extender does.
-                    configuration.Extenders.Count > 0
-                        ? null
-                        : earlyTakeover.EndpointOf(serving.Address, serving.Port),
+                    EarlyTakeoverAt(configuration, earlyTakeover, serving.Address, serving.Port),
                     serving,
                     access,
                     context,
@@ -64,6 +61,14 @@ public static class KubeSchedulerCommand
                 );
             };
         });
+
+    /// <summary>Null if this scheduler does not agree to an early takeover. No fence stops what an extender does.</summary>
+    internal static IPEndPoint? EarlyTakeoverAt(
+        SchedulerConfiguration configuration,
+        EarlyTakeoverFlag flag,
+        IPAddress address,
+        int port
+    ) => configuration.Extenders.Count > 0 ? null : flag.EndpointOf(address, port);
 
     private static async Task<int> RunAsync(
         SchedulerConfiguration configuration,
