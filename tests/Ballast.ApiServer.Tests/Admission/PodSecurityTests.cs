@@ -104,6 +104,26 @@ public sealed class PodSecurityTests : AdmissionTests
         Assert.Equal($"would violate {Broken}", Assert.Single(Warnings));
     }
 
+    [Theory]
+    [InlineData("v1.31", true)]
+    [InlineData("v1.32", false)] // has allowed this sysctl
+    [InlineData("latest", false)]
+    public async Task The_version_label_pins_the_standard(string version, bool isRefused)
+    {
+        const string Label = "pod-security.kubernetes.io/enforce";
+        var pinned = $$"""{"metadata":{"name":"ns","labels":{"{{Label}}":"baseline","{{Label}}-version":"{{version}}"} } }""";
+        var pod = HostPod.Replace("\"hostPID\":true", """ "securityContext":{"sysctls":[{"name":"net.ipv4.tcp_rmem"}]} """);
+        await CreateAsync(Plugin, "namespaces", pinned);
+        await Catalog["namespaces"].AddAsync(pinned);
+
+        var refusal = await Record.ExceptionAsync(() => CreateAsync(Plugin, "pods", pod));
+
+        Assert.Equal(
+            isRefused ? "pods \"p\" is forbidden: violates PodSecurity \"baseline:v1.31\": forbidden sysctls (net.ipv4.tcp_rmem)" : null,
+            refusal?.Message
+        );
+    }
+
     [Fact]
     public async Task Audit_only_annotates()
     {

@@ -141,6 +141,54 @@ public sealed class PolicyTests(ExtensionFixture fixture) : ExtensionTest(fixtur
     }
 
     [Theory]
+    [InlineData("Never", true, 2)]
+    [InlineData("IfNeeded", true, 3)]
+    [InlineData("IfNeeded", false, 2)]
+    public async Task A_mutation_runs_again_if_it_asks_to_and_the_object_has_changed_since(string policy, bool isChanged, int replicas)
+    {
+        // Webhooks run after policies. The policy counts its runs in the replicas, which start at 1.
+        Serve("later", isChanged ? Patch("[{op: add, path: /spec/minReadySeconds, value: 9}]") : Allowed);
+        await WebhooksAsync("mutating", Hook("later", "deployments"));
+        await PolicyAsync(
+            "mutating",
+            $$"""
+            reinvocationPolicy: {{policy}}
+            mutations:
+            - patchType: JSONPatch
+              jsonPatch:
+                expression: "[JSONPatch{op: 'add', path: '/spec/replicas', value: object.spec.replicas + 1}]"
+            """
+        );
+
+        Assert.Equal(replicas, (await CreateAsync(DryRun, Deployment)).Long("spec", "replicas"));
+    }
+
+    [Fact]
+    public async Task A_mutation_is_applied_once_for_each_parameter_that_its_conditions_accept()
+    {
+        await PolicyAsync(
+            "mutating",
+            """
+            paramKind: {apiVersion: v1, kind: ConfigMap}
+            matchConditions: [{name: wanted, expression: "params.metadata.name != 'unwanted'"}]
+            mutations:
+            - patchType: JSONPatch
+              jsonPatch: {expression: "[JSONPatch{op: 'add', path: '/spec/replicas', value: object.spec.replicas + int(params.data.more)}]"}
+            """,
+            "paramRef: {selector: {matchLabels: {role: scale}}, parameterNotFoundAction: Deny}"
+        );
+        (await PostAsync(DryRun, Deployment)).Refused(422, "no params found");
+
+        await CreateAsync(ConfigMaps, "{metadata: {name: a, labels: {role: scale}}, data: {more: '10'}}");
+        await CreateAsync(ConfigMaps, "{metadata: {name: b, labels: {role: scale}}, data: {more: '100'}}");
+        await CreateAsync(ConfigMaps, "{metadata: {name: unwanted, labels: {role: scale}}, data: {more: '1000'}}");
+        await CreateAsync(ConfigMaps, "{metadata: {name: unselected}, data: {more: '10000'}}");
+        await GetAsync(ConfigMaps);
+
+        Assert.Equal(111, (await CreateAsync(DryRun, Deployment)).Long("spec", "replicas"));
+    }
+
+    [Theory]
     [InlineData("selector: {'matchLabels': {'a': 'b'}}", "may not mutate atomic arrays, maps or structs: .spec.selector")]
     [InlineData("replcas: 1", ".spec.replcas: field not declared in schema")]
     [InlineData("replicas: lists.range(10000).map(i, object)", "the patch is too large")]

@@ -77,6 +77,48 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
     }
 
     [Fact]
+    public async Task A_definition_is_created_from_protobuf()
+    {
+        var size = Message((5, "integer"), (8, Message((1, "3"))), (9, 10.0));
+        var schema = Message((5, "object"), (29, Message((1, "size"), (2, size))));
+        var version = Message((1, "v1"), (2, 1), (3, 1), (4, Message((1, schema))));
+        var spec = Message((1, "proto.example.com"), (3, Message((1, "things"), (4, "Thing"))), (4, "Cluster"), (7, version));
+
+        var created = await DryRunAsync("apiextensions.k8s.io/v1", "CustomResourceDefinition", "things.proto.example.com", spec);
+
+        var expected = BuiltIns.Yaml(
+            """
+            name: v1
+            served: true
+            storage: true
+            schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer, default: 3, maximum: 10}}}}
+            """
+        );
+        Assert.True(JsonNode.DeepEquals(expected, created.Objects("spec", "versions").Single()), created.ToJsonString());
+        Assert.Equal("ThingList", created.Text("spec", "names", "listKind"));
+    }
+
+    [Fact]
+    public async Task An_APIService_is_created_from_protobuf()
+    {
+        var spec = Message((1, Message((1, "ns"), (2, "api"), (3, 8443))), (2, "proto.example.com"), (3, "v1"), (4, 1), (7, 100), (8, 15));
+
+        var created = await DryRunAsync("apiregistration.k8s.io/v1", "APIService", "v1.proto.example.com", spec);
+
+        var expected = BuiltIns.Yaml(
+            """
+            service: {namespace: ns, name: api, port: 8443}
+            group: proto.example.com
+            version: v1
+            insecureSkipTLSVerify: true
+            groupPriorityMinimum: 100
+            versionPriority: 15
+            """
+        );
+        Assert.True(JsonNode.DeepEquals(expected, created["spec"]), created.ToJsonString());
+    }
+
+    [Fact]
     public void Embedded_json_is_escaped_as_go_does()
     {
         var revision = """{"apiVersion":"apps/v1","kind":"ControllerRevision","data":{"a":"b && \u001B \uD83D\uDE00 \\u0041"}}"""u8;
@@ -122,6 +164,44 @@ public sealed class ProtobufTests(ApiServerFixture fixture)
                 Headers = { ContentType = new(Protobuf) },
             };
         return await fixture.Server.Admin.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancel);
+    }
+
+    /// <summary>A dry run, since other tests share the server's discovery.</summary>
+    private async Task<JsonObject> DryRunAsync(string apiVersion, string kind, string name, byte[] spec)
+    {
+        var envelope = Message((1, Message((1, apiVersion), (2, kind))), (2, Message((1, Message((1, name))), (2, spec))));
+        using var body = new ByteArrayContent([.. "k8s\0"u8, .. envelope]) { Headers = { ContentType = new(Protobuf) } };
+        using var answer = await fixture.Server.Admin.PostAsync($"/apis/{apiVersion}/{kind.ToLowerInvariant()}s?dryRun=All", body, Cancel);
+        var text = await answer.Content.ReadAsStringAsync(Cancel);
+        Assert.True(answer.StatusCode == HttpStatusCode.Created, text);
+        return JsonNode.Parse(text)!.AsObject();
+    }
+
+    /// <summary>Written by Google's writer, with the field numbers of upstream's messages.</summary>
+    private static byte[] Message(params (int Number, object Value)[] fields)
+    {
+        using var bytes = new MemoryStream();
+        using var output = new CodedOutputStream(bytes);
+        foreach (var (number, value) in fields)
+        {
+            switch (value)
+            {
+                case int integer:
+                    output.WriteTag(number, WireFormat.WireType.Varint);
+                    output.WriteInt32(integer);
+                    break;
+                case double real:
+                    output.WriteTag(number, WireFormat.WireType.Fixed64);
+                    output.WriteDouble(real);
+                    break;
+                default:
+                    output.WriteTag(number, WireFormat.WireType.LengthDelimited);
+                    output.WriteBytes(ByteString.CopyFrom(value as byte[] ?? Encoding.UTF8.GetBytes((string)value)));
+                    break;
+            }
+        }
+        output.Flush();
+        return bytes.ToArray();
     }
 
     private static IEnumerable<string> Texts(byte[] message, params int[] path) => At(message, path).Select(Encoding.UTF8.GetString);
