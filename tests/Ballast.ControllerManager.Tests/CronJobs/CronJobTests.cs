@@ -114,6 +114,19 @@ public sealed class CronJobTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_active_job_that_is_deleted_is_missed_and_not_made_again()
+    {
+        await _cluster.Client.Resources<V1CronJob>().CreateAsync(Cron("* * * * *"), Cluster.Cancel);
+        _time.Advance(TimeSpan.FromSeconds(31));
+        await _cluster.RunAsync(c => new CronJobController(c));
+        var job = (await StatusAsync(s => s.Active?.Count == 1)).Active[0].Name;
+        await _cluster.Client.Resources<V1Job>().DeleteAsync("default", job, new() { PropagationPolicy = "Background" }, Cluster.Cancel);
+        await EventAsync($"Normal MissingJob Active job went missing: {job}");
+        await StatusAsync(s => s.Active is null);
+        Assert.Empty(await JobsAsync());
+    }
+
+    [Fact]
     public async Task Somebody_elses_job_from_its_template_is_not_one_of_its_times()
     {
         await StartAsync(Cron("0 0 1 1 *"));

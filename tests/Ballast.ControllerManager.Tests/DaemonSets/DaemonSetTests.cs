@@ -118,6 +118,23 @@ public sealed class DaemonSetTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_pod_that_has_succeeded_is_replaced()
+    {
+        await StartAsync("a");
+        await CreateAsync(Make.DaemonSet("agent"));
+        await StatusAsync(s => s.NumberAvailable == 1);
+        var name = Assert.Single(await _cluster.ListAsync<V1Pod>()).Metadata.Name;
+        await _cluster
+            .Client.Resources<V1Pod>()
+            .MergePatchAsync("default", name, new { status = new { phase = "Succeeded" } }, Cluster.Cancel, "status");
+        await UntilAsync(async () => await _cluster.ListAsync<V1Pod>() is [var only] && only.Metadata.Name != name, "another pod");
+        Assert.Contains(
+            $"Normal SucceededDaemonPod Found succeeded daemon pod default/{name} on node a, will try to delete it",
+            _cluster.Events.All
+        );
+    }
+
+    [Fact]
     public async Task Bad_sets_keep_nobody_else_from_running()
     {
         _cluster.Refuse = pod => pod.Metadata.GenerateName == "refused-" ? "exceeded quota" : null;

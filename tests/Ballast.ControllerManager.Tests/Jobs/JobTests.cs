@@ -31,6 +31,21 @@ public sealed class JobTests : IAsyncDisposable
         Assert.Single(_cluster.Events.All, "Normal Completed Job completed");
     }
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public async Task More_successes_than_completions_are_a_warning(int succeeded, bool isWarned)
+    {
+        var job = await _cluster.Client.Resources<V1Job>().CreateAsync(Make.Job("sum", completions: 2), Cluster.Cancel);
+        await _cluster.Client.Resources<V1Job>().UpdateStatusAsync(job with { Status = new() { Succeeded = succeeded } }, Cluster.Cancel);
+        await _cluster.RunAsync(c => new JobController(c));
+        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains("Normal Completed Job completed")), "the end");
+        Assert.Equal(
+            isWarned,
+            _cluster.Events.All.Contains("Warning TooManySucceededPods Too many succeeded pods running after completion count reached")
+        );
+    }
+
     [Fact]
     public async Task Without_a_number_of_completions_the_first_success_is_the_last_pod()
     {

@@ -231,6 +231,33 @@ public sealed class StatefulSetTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_claim_of_another_controller_is_used_and_left_to_it_with_a_warning()
+    {
+        var claim = Make.Claim("data-web-0");
+        claim.Metadata.OwnerReferences =
+        [
+            new()
+            {
+                ApiVersion = "example.com/v1",
+                Kind = "Database",
+                Name = "db",
+                Uid = "db",
+                Controller = true,
+            },
+        ];
+        await _cluster.Client.Resources<V1PersistentVolumeClaim>().CreateAsync(claim, Cluster.Cancel);
+        await StartAsync();
+        var set = Make.StatefulSet("web", 1, "OrderedReady", "data");
+        set.Spec.PersistentVolumeClaimRetentionPolicy = new() { WhenDeleted = "Delete", WhenScaled = "Retain" };
+        await CreateAsync(set);
+        await StatusAsync(s => s.AvailableReplicas == 1);
+        Assert.Contains(_cluster.Events.All, e =>
+            e.StartsWith("Warning ConflictingController PersistentVolumeClaim data-web-0 ", StringComparison.Ordinal)
+        );
+        Assert.Equal(["Database db"], await OwnersAsync("data-web-0"));
+    }
+
+    [Fact]
     public async Task Bad_sets_keep_nobody_else_from_running()
     {
         _cluster.Refuse = pod => pod.Metadata.Name.StartsWith("refused-", StringComparison.Ordinal) ? "exceeded quota" : null;

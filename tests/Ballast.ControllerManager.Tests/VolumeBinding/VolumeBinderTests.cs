@@ -142,9 +142,19 @@ public sealed class VolumeBinderTests : IAsyncDisposable
     [Theory]
     [InlineData("Retain", null, "Released")]
     [InlineData("Delete", "csi.example.com", "Released")]
-    [InlineData("Delete", null, "Failed")]
-    [InlineData("Recycle", null, "Failed")]
-    public async Task A_volume_whose_claim_is_deleted_is_reclaimed_as_it_says(string policy, string? provisioner, string phase)
+    [InlineData(
+        "Delete",
+        null,
+        "Failed",
+        "VolumeFailedDelete error getting deleter volume plugin for volume \"disk\": no deletable volume plugin matched"
+    )]
+    [InlineData("Recycle", null, "Failed", "VolumeFailedRecycle No recycler plugin found for the volume!")]
+    public async Task A_volume_whose_claim_is_deleted_is_reclaimed_as_it_says(
+        string policy,
+        string? provisioner,
+        string phase,
+        string? warning = null
+    )
     {
         var volume = Make.Volume("disk");
         await CreateAsync(
@@ -168,6 +178,8 @@ public sealed class VolumeBinderTests : IAsyncDisposable
 
         await UntilPhasesAsync(phase, "disk");
         Assert.NotNull((await _cluster.GetAsync<V1PersistentVolume>("disk", null)).Spec.ClaimRef); // nobody else gets its data
+        if (warning is not null)
+            await UntilToldAsync($"Warning {warning}");
     }
 
     [Fact]
@@ -182,6 +194,36 @@ public sealed class VolumeBinderTests : IAsyncDisposable
 
         await UntilPhaseAsync("data", "Lost");
         await UntilToldAsync("Warning ClaimLost Bound claim has lost its PersistentVolume. Data on the volume is lost!");
+    }
+
+    [Fact]
+    public async Task A_second_claim_that_was_bound_to_a_volume_is_lost()
+    {
+        await CreateAsync(Make.Volume("disk"));
+        await CreateAsync(Make.Claim("data"));
+        await _cluster.RunAsync(c => new VolumeBinder(c));
+        await UntilPhaseAsync("data", "Bound");
+
+        var copy = Make.Claim("copy");
+        copy.Spec.VolumeName = "disk";
+        copy.Metadata.Annotations = new Dictionary<string, string> { ["pv.kubernetes.io/bind-completed"] = "yes" };
+        await CreateAsync(copy);
+
+        await UntilPhaseAsync("copy", "Lost");
+        await UntilToldAsync("Warning ClaimMisbound Two claims are bound to the same volume, this one is bound incorrectly");
+        Assert.Equal("data", (await _cluster.GetAsync<V1PersistentVolume>("disk", null)).Spec.ClaimRef.Name);
+    }
+
+    [Theory]
+    [InlineData("missing", "storageclass.storage.k8s.io \"missing\" not found")]
+    [InlineData("removed", "no volume plugin matched name: kubernetes.io/glusterfs")]
+    public async Task A_claim_that_nobody_can_provision_is_told_why(string storageClass, string why)
+    {
+        await CreateAsync(Make.Class("removed", "kubernetes.io/glusterfs", "Immediate"));
+        await CreateAsync(Make.Claim("data", storageClass: storageClass));
+        await _cluster.RunAsync(c => new VolumeBinder(c));
+
+        await UntilToldAsync($"Warning ProvisioningFailed {why}");
     }
 
     [Fact]
