@@ -253,10 +253,16 @@ public sealed class KubeSchedulerTests : IAsyncDisposable
             await CreateAsync(Make.Pod(name, with: p => p.Spec.Containers[0].Resources.Requests[$"example.com/{name}"] = new("1")));
         _ = scheduler.StartAsync(_stop.Token);
         _leading = scheduler.LeadAsync(_stop.Token);
-        await Eventually.TrueAsync(async () => (await PodAsync("ignored"))!.Spec.NodeName == "a");
-        await Eventually.TrueAsync(async () => (await PodAsync("counted"))!.Status.Conditions is [{ Reason: "Unschedulable" }]);
-        await _stop.CancelAsync();
-        await _leading;
+        try
+        {
+            await Eventually.TrueAsync(async () => (await PodAsync("ignored"))!.Spec.NodeName == "a");
+            await Eventually.TrueAsync(async () => (await PodAsync("counted"))!.Status.Conditions is [{ Reason: "Unschedulable" }]);
+        }
+        finally
+        {
+            await _stop.CancelAsync();
+            await _leading;
+        }
     }
 
     [Fact]
