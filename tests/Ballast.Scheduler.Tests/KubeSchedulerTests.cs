@@ -216,6 +216,56 @@ public sealed class KubeSchedulerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_nomination_that_is_cleared_lets_others_have_the_room()
+    {
+        await CreateAsync(Make.Node("a", cpu: "1"));
+        var gated = Make.Pod("gated", "800m", with: p => p.Spec.SchedulingGates = [new() { Name = "wait" }]);
+        gated.Status.NominatedNodeName = "a";
+        await CreateAsync(gated);
+        Start();
+        await CreateAsync(Make.Pod("p", "800m"));
+        await Eventually.TrueAsync(async () => (await PodAsync("p"))!.Status.Conditions is [{ Reason: "Unschedulable" }], "the refusal");
+
+        gated = (await PodAsync("gated"))!;
+        gated.Status.NominatedNodeName = null;
+        await _client.Resources<V1Pod>().UpdateStatusAsync(gated, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(async () => (await PodAsync("p"))!.Spec.NodeName == "a", "p is bound");
+    }
+
+    [Fact]
+    public async Task Nodes_need_not_have_a_resource_that_an_extender_tells_the_scheduler_to_ignore()
+    {
+        ManagedResource[] managed =
+        [
+            new() { Name = "example.com/ignored", IgnoredByScheduler = true },
+            new() { Name = "example.com/counted" },
+        ];
+        using var scheduler = new KubeScheduler(
+            new() { Extenders = [new() { UrlPrefix = "http://extender", ManagedResources = managed }] },
+            _client,
+            _events,
+            new Random(1),
+            TimeProvider.System,
+            NullLoggerFactory.Instance
+        );
+        await CreateAsync(Make.Node("a"));
+        foreach (var name in (string[])["ignored", "counted"])
+            await CreateAsync(Make.Pod(name, with: p => p.Spec.Containers[0].Resources.Requests[$"example.com/{name}"] = new("1")));
+        _ = scheduler.StartAsync(_stop.Token);
+        _leading = scheduler.LeadAsync(_stop.Token);
+        try
+        {
+            await Eventually.TrueAsync(async () => (await PodAsync("ignored"))!.Spec.NodeName == "a");
+            await Eventually.TrueAsync(async () => (await PodAsync("counted"))!.Status.Conditions is [{ Reason: "Unschedulable" }]);
+        }
+        finally
+        {
+            await _stop.CancelAsync();
+            await _leading;
+        }
+    }
+
+    [Fact]
     public async Task Binds_hundreds_of_pods_evenly()
     {
         for (var i = 0; i < 20; i++)
