@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ballast.Admin;
 
 namespace Ballast.Commands;
 
@@ -10,12 +11,14 @@ internal static class KubeconfigCommand
         var command = new Command("kubeconfig", "Print the path of the admin kubeconfig.").WithExamples(
             "export KUBECONFIG=$(ballast kubeconfig)"
         );
-        var cluster = new ClusterSelection(command);
+        var site = new SiteSelection(command);
         command.OnRun(
             (result, _) =>
             {
-                var directory = cluster.Directory(result);
-                Console.WriteLine(directory.AdminKubeconfig(directory.Load()));
+                var file = (site.Machine(result) ?? site.Of(result).First).Kubeconfig("admin.conf");
+                if (!File.Exists(file) && site.Machine(result) is not null)
+                    throw new ClusterException($"{file} does not exist: run the command on a control plane");
+                Console.WriteLine(file);
                 return Task.FromResult(0);
             }
         );

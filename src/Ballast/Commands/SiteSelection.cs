@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin;
+using Ballast.Admin.Clusters;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Sites;
 using Ballast.Monitoring.Prometheus;
@@ -49,7 +50,11 @@ internal sealed class SiteSelection
             ? new ClusterPrometheus(_cluster.Directory(result), TimeProvider.System).ApplyAsync(enabled: null, steps, cancel)
             : Task.CompletedTask;
 
-    private HostPaths? Machine(ParseResult result)
+    /// <summary>The cluster of <c>up</c> that is meant if <see cref="Machine"/> is null.</summary>
+    public ClusterDirectory Cluster(ParseResult result) => _cluster.Directory(result);
+
+    /// <summary>The selected host's files, which need not be a node's; null if a cluster of <c>up</c> is meant.</summary>
+    public HostPaths? Machine(ParseResult result)
     {
         if (result.GetValue(_root) is { } root)
             return new(Path.GetFullPath(root));

@@ -10,37 +10,36 @@ namespace Ballast.Commands.Certs;
 /// </summary>
 internal sealed class CertificateHosts
 {
-    private readonly ClusterSelection _cluster;
+    private readonly SiteSelection _site;
 
     private readonly Option<string?> _host = new("--host") { Description = "Only this host of the cluster.", HelpName = "HOST" };
 
-    private readonly Option<string?> _root = new("--root-dir")
-    {
-        Description = "Use the host whose files are below this folder, not a cluster of 'up'; / on a real machine.",
-        HelpName = "DIR",
-    };
-
     public CertificateHosts(Command command)
     {
-        _cluster = new(command);
+        _site = new(command);
         command.Options.Add(_host);
-        command.Options.Add(_root);
     }
 
     public IReadOnlyList<CertificateHost> Of(ParseResult result)
     {
-        if (result.GetValue(_root) is { } root)
-        {
-            var paths = new HostPaths(Path.GetFullPath(root));
-            return Directory.Exists(paths.Kubernetes)
-                ? [new(root == "/" ? Environment.MachineName : root, paths, paths)]
-                : throw new ClusterException($"{paths.Kubernetes} does not exist: {paths.Root} does not hold a host's files");
-        }
-        var hosts = CertificateHost.Of(_cluster.Directory(result));
-        if (result.GetValue(_host) is not { } name)
+        var name = result.GetValue(_host);
+        if (_site.Machine(result) is { } machine)
+            return [OfMachine(machine, name)];
+        var hosts = CertificateHost.Of(_site.Cluster(result));
+        if (name is null)
             return hosts;
         return hosts.FirstOrDefault(h => h.Name == name) is { } found
             ? [found]
             : throw new ClusterException($"the cluster has no host \"{name}\": it has {string.Join(", ", hosts.Select(h => h.Name))}", 2);
+    }
+
+    /// <summary>Not by way of <see cref="ISite"/>: a load balancer in front has certificates too, and is no node.</summary>
+    private static CertificateHost OfMachine(HostPaths paths, string? asked)
+    {
+        if (!Directory.Exists(paths.Kubernetes))
+            throw new ClusterException($"{paths.Kubernetes} does not exist: {paths.Root} does not hold a host's files");
+        if (asked is not null && asked != HostIdentity.NodeName(paths))
+            throw new ClusterException($"{asked} cannot be reached from here: run the command on that host, without --host", 2);
+        return new(paths.Root == "/" ? Environment.MachineName : paths.Root, paths, paths);
     }
 }
