@@ -30,6 +30,13 @@ groups:
       - record: ballast:spare_replicas
         expr: sum by (cluster) (ballast:apiserver_ready) - 1
         labels: {part: kube-apiserver}
+      # A ready API server is no spare unless the balancer in front sends clients to it. Any balancer may hold the endpoint, except
+      # one without a ready backend. One that is down has no such series, and neither has HAProxy.
+      - record: ballast:front_ready_backends
+        expr: sum by (cluster, instance) (loadbalancer_backend_state{job="front-load-balancer", state="Ready"})
+      - record: ballast:spare_replicas
+        expr: (min by (cluster) (ballast:front_ready_backends > 0) or max by (cluster) (ballast:front_ready_backends)) - 1
+        labels: {part: front-backends}
       - record: ballast:spare_replicas
         expr: sum by (cluster) (up{job="kube-scheduler"}) - 1
         labels: {part: kube-scheduler}

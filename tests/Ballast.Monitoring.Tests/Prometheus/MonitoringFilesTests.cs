@@ -78,6 +78,27 @@ public sealed class MonitoringFilesTests : IDisposable
         "etcd_network_active_peers{job='etcd',instance='c',Local='c',Remote='b'} 1 0x6 1"
     )]
     [InlineData(
+        "BallastFailureBudgetExhausted",
+        6,
+        8,
+        "kubernetes_healthcheck{job='kube-apiserver-slis',type='readyz',instance='a'} 1x8",
+        "kubernetes_healthcheck{job='kube-apiserver-slis',type='readyz',instance='b'} 1x8",
+        "loadbalancer_backend_state{job='front-load-balancer',state='Ready',instance='x',backend='a'} 1x8",
+        "loadbalancer_backend_state{job='front-load-balancer',state='Ready',instance='x',backend='b'} 1 0x6 1",
+        "loadbalancer_backend_state{job='front-load-balancer',state='Ready',instance='y',backend='a'} 1x8",
+        "loadbalancer_backend_state{job='front-load-balancer',state='Ready',instance='y',backend='b'} 1x8",
+        "loadbalancer_backend_state{job='front-load-balancer',state='Ready',instance='starting',backend='a'} 0x8"
+    )]
+    [InlineData(
+        "BallastControlPlaneDown",
+        2,
+        3,
+        "kubernetes_healthcheck{job='kube-apiserver-slis',type='readyz',instance='a'} 1x8",
+        "up{job='front-load-balancer',instance='x'} 1x3",
+        "up{job='front-load-balancer',instance='down'} 0x3",
+        "loadbalancer_backend_state{job='front-load-balancer',state='Ready',instance='x',backend='a'} 1 0 0 1"
+    )]
+    [InlineData(
         "BallastEtcdQuorumLost",
         2,
         3,
