@@ -35,6 +35,25 @@ public sealed partial class LayoutTests
             select $"{Repository.RelativePath(file)}: {line.Trim()}"
         );
 
+    /// <summary>
+    /// A name may say what a token stands for, like <c>stop</c>. <c>token</c> is for lambdas and local functions, where <c>cancel</c> is
+    /// taken. An override keeps the name that its base has.
+    /// </summary>
+    [Fact]
+    public void A_plain_cancellation_token_is_called_cancel() =>
+        Repository.AssertNone(
+            from file in Repository.Files(Repository.Root)
+            where file.Extension == ".cs"
+            from method in MethodWithOtherName().Matches(File.ReadAllText(file.FullName))
+            select $"{Repository.RelativePath(file)}: {method.Value.Trim()}"
+        );
+
+    [GeneratedRegex(
+        @"^ *(public|internal|protected|private) (?!override)[^;{}]*?\bCancellationToken (token|ct|cancellation|cancellationToken)\b",
+        RegexOptions.Multiline
+    )]
+    private static partial Regex MethodWithOtherName();
+
     [GeneratedRegex("""("{3,}).*?\1|"(\\.|[^"\\\n])*"|'"'""", RegexOptions.Singleline)]
     private static partial Regex Literal();
 }

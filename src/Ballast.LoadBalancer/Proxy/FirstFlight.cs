@@ -145,8 +145,8 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
         private readonly TaskCompletionSource _fired = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly CancellationTokenRegistration _registration;
 
-        public Signal(CancellationToken token) =>
-            _registration = token.UnsafeRegister(static fired => ((TaskCompletionSource)fired!).TrySetResult(), _fired);
+        public Signal(CancellationToken cancel) =>
+            _registration = cancel.UnsafeRegister(static fired => ((TaskCompletionSource)fired!).TrySetResult(), _fired);
 
         public Task Fired => _fired.Task;
 

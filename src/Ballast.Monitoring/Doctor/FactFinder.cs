@@ -136,21 +136,21 @@ internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider ti
         );
     }
 
-    private static async Task<List<V1Pod>> PodsAsync(ApiClient api, IList<V1Node> nodes, CancellationToken token)
+    private static async Task<List<V1Pod>> PodsAsync(ApiClient api, IList<V1Node> nodes, CancellationToken cancel)
     {
         List<V1Pod> pods = [];
         foreach (var node in nodes.Where(n => n.IsControlPlane || n.IsEtcd))
-            pods.AddRange(await api.Resources<V1Pod>().ListCachedAsync(new(FieldSelector: $"spec.nodeName={node.Name()}"), token));
+            pods.AddRange(await api.Resources<V1Pod>().ListCachedAsync(new(FieldSelector: $"spec.nodeName={node.Name()}"), cancel));
         return pods;
     }
 
-    private static async Task<List<V1ValidatingWebhookConfiguration>> WebhooksAsync(ApiClient api, CancellationToken token)
+    private static async Task<List<V1ValidatingWebhookConfiguration>> WebhooksAsync(ApiClient api, CancellationToken cancel)
     {
         List<V1ValidatingWebhookConfiguration> all = [];
         foreach (var kind in new[] { "mutatingwebhookconfiguration", "validatingwebhookconfiguration" })
         {
             var path = $"apis/admissionregistration.k8s.io/v1/{kind}s?resourceVersion=0";
-            var list = await api.GetAsync<ResourceList<V1ValidatingWebhookConfiguration>>(path, token);
+            var list = await api.GetAsync<ResourceList<V1ValidatingWebhookConfiguration>>(path, cancel);
             all.AddRange(list.Items.Select(c => c with { Kind = kind }));
         }
         return all;
@@ -159,21 +159,21 @@ internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider ti
     private static async Task<List<V1EndpointSlice>> EndpointsAsync(
         ApiClient api,
         List<V1ValidatingWebhookConfiguration> configurations,
-        CancellationToken token
+        CancellationToken cancel
     )
     {
         var namespaces = configurations.SelectMany(c => c.Webhooks ?? []).Select(w => w.ClientConfig?.Service?.NamespaceProperty);
         List<V1EndpointSlice> slices = [];
         // The API does not validate these names.
         foreach (var ns in namespaces.OfType<string>().Distinct().Where(ns => ns.All(c => char.IsAsciiLetterOrDigit(c) || c == '-')))
-            slices.AddRange(await api.Resources<V1EndpointSlice>().ListCachedAsync(new(ns), token));
+            slices.AddRange(await api.Resources<V1EndpointSlice>().ListCachedAsync(new(ns), cancel));
         return slices;
     }
 
-    private static async Task<List<KubeconfigFacts>> PublishedKubeconfigsAsync(ApiClient api, CancellationToken token)
+    private static async Task<List<KubeconfigFacts>> PublishedKubeconfigsAsync(ApiClient api, CancellationToken cancel)
     {
-        var proxy = await api.Resources<V1ConfigMap>().ListCachedAsync(ListScope.One("kube-system", "kube-proxy"), token);
-        var join = await api.Resources<V1ConfigMap>().ListCachedAsync(ListScope.One("kube-public", "cluster-info"), token);
+        var proxy = await api.Resources<V1ConfigMap>().ListCachedAsync(ListScope.One("kube-system", "kube-proxy"), cancel);
+        var join = await api.Resources<V1ConfigMap>().ListCachedAsync(ListScope.One("kube-public", "cluster-info"), cancel);
         return [.. proxy.Concat(join).SelectMany(KubeconfigFacts.In)];
     }
 

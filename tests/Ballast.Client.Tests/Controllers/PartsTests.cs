@@ -47,9 +47,9 @@ public sealed class PartsTests
         await run.WaitAsync(TimeSpan.FromSeconds(30), Cancel);
     }
 
-    private async Task UntilCancelledAsync(CancellationToken token)
+    private async Task UntilCancelledAsync(CancellationToken cancel)
     {
-        await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Timeout.Infinite, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _ended.SetResult();
     }
 }
