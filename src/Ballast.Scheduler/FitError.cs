@@ -23,7 +23,9 @@ internal sealed class FitError(int nodeCount, IReadOnlyDictionary<string, Status
             if (nodeCount == 0)
                 return "no nodes available to schedule pods";
             var reasons = preFilter is not null ? preFilter.Message : Histogram(NodeStatuses.Values);
-            return $"0/{nodeCount} nodes are available:{(reasons.Length > 0 ? $" {reasons}." : "")}{(PostFilterMessage.Length > 0 ? $" {PostFilterMessage}" : "")}";
+            var why = reasons.Length > 0 ? $" {reasons}." : "";
+            var postFilter = PostFilterMessage.Length > 0 ? $" {PostFilterMessage}" : "";
+            return $"0/{nodeCount} nodes are available:{why}{postFilter}";
         }
     }
 

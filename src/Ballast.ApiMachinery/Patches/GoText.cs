@@ -21,9 +21,11 @@ public static class GoText
         value switch
         {
             null => "interface {}(nil)",
-            JsonObject map =>
-                $"map[string]interface {{}}{{{string.Join(", ", map.OrderBy(p => p.Key, StringComparer.Ordinal).Select(p => $"\"{p.Key}\":{Literal(p.Value)}"))}}}",
+            JsonObject map => $"map[string]interface {{}}{{{string.Join(", ", LiteralEntries(map))}}}",
             JsonArray list => $"[]interface {{}}{{{string.Join(", ", list.Select(Literal))}}}",
             _ => value.ToJsonString(),
         };
+
+    private static IEnumerable<string> LiteralEntries(JsonObject map) =>
+        map.OrderBy(p => p.Key, StringComparer.Ordinal).Select(p => $"\"{p.Key}\":{Literal(p.Value)}");
 }

@@ -116,8 +116,9 @@ internal sealed class RbacEscalation(IAuthorizer authorizer, IRuleResolver rules
         if (missing.Count == 0)
             return;
         var listed = RuleCoverage.Compact(missing).Select(r => r.ToString()).Distinct().Order(StringComparer.Ordinal);
+        var groups = string.Join(' ', user.Groups.Select(g => $"\"{g}\""));
         var message =
-            $"user \"{user.Name}\" (groups=[{string.Join(' ', user.Groups.Select(g => $"\"{g}\""))}]) is attempting to grant RBAC permissions not currently held:\n"
+            $"user \"{user.Name}\" (groups=[{groups}]) is attempting to grant RBAC permissions not currently held:\n"
             + string.Join('\n', listed);
         if (held.Errors.Count > 0)
             message += $"; resolution errors: [{string.Join(", ", held.Errors)}]";

@@ -57,11 +57,11 @@ internal static class MetadataValidation
             yield return FieldError.Invalid(Path.Child("uid"), document.Uid, "field is immutable");
         if (!old.IsBeingDeleted)
             yield break;
-        var added = document.Finalizers.Except(old.Finalizers).Order(StringComparer.Ordinal).ToArray();
+        var added = document.Finalizers.Except(old.Finalizers).Order(StringComparer.Ordinal).Select(f => $"\"{f}\"").ToArray();
         if (added.Length > 0)
             yield return FieldError.Forbidden(
                 Path.Child("finalizers"),
-                $"no new finalizers can be added if the object is being deleted, found new finalizers []string{{{string.Join(", ", added.Select(f => $"\"{f}\""))}}}"
+                $"no new finalizers can be added if the object is being deleted, found new finalizers []string{{{string.Join(", ", added)}}}"
             );
     }
 

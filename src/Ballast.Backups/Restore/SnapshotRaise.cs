@@ -75,9 +75,10 @@ public sealed class SnapshotRaise(ISite site, ISteps steps, TimeProvider time)
                     time,
                     token
                 );
+                var etcd = present == 0 ? "does not answer" : $"is at {present}";
                 return string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{source.Identity.Objects} objects at revision {source.Revision}; etcd {(present == 0 ? "does not answer" : $"is at {present}")}"
+                    $"{source.Identity.Objects} objects at revision {source.Revision}; etcd {etcd}"
                 );
             },
             cancel

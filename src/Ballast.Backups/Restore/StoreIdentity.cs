@@ -46,7 +46,9 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
             || Authorities.Overlaps(Fingerprints(File.ReadAllText(authorities)))
         )
             return null;
-        return $"it is of another cluster (kube-system is {Uid} there{(present?.Uid is { } here ? $", and {here} here" : "")}), with another CA than {authorities}: nobody's certificates and tokens would be accepted any more";
+        var here = present?.Uid is { } uid ? $", and {uid} here" : "";
+        return $"it is of another cluster (kube-system is {Uid} there{here}), with another CA than {authorities}: nobody's certificates "
+            + "and tokens would be accepted any more";
     }
 
     private static HashSet<string> Fingerprints(string pem)

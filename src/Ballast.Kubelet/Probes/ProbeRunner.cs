@@ -81,10 +81,10 @@ internal sealed class ProbeRunner : IProbeRunner, IDisposable
     {
         var scheme = action.Scheme?.ToUpperInvariant() == "HTTPS" ? "https" : "http";
         var host = Host(action.Host, target);
-        var path = action.Path is { Length: > 0 } given ? given : "/";
-        return new Uri(
-            $"{scheme}://{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{PortOf(action.Port, target)}{(path[0] == '/' ? "" : "/")}{path}"
-        );
+        if (host.Contains(':', StringComparison.Ordinal))
+            host = $"[{host}]";
+        var path = action.Path is ['/', ..] ? action.Path : $"/{action.Path}";
+        return new Uri($"{scheme}://{host}:{PortOf(action.Port, target)}{path}");
     }
 
     private static string Host(string? given, ProbeTarget target) => string.IsNullOrEmpty(given) ? target.Host : given;

@@ -56,8 +56,11 @@ public sealed class AffinityTerm : IEquatable<AffinityTerm>
 
     public override int GetHashCode() => _identity.GetHashCode();
 
-    public override string ToString() =>
-        $"{TopologyKey} {Weight} {Describe(_selector)} {string.Join(',', _namespaces.Order(StringComparer.Ordinal))} {Describe(_namespaceSelector)}";
+    public override string ToString()
+    {
+        var namespaces = string.Join(',', _namespaces.Order(StringComparer.Ordinal));
+        return $"{TopologyKey} {Weight} {Describe(_selector)} {namespaces} {Describe(_namespaceSelector)}";
+    }
 
     private static string Describe(LabelSelector selector) => selector.IsNothing ? "<nothing>" : selector.ToString();
 

@@ -160,7 +160,8 @@ internal static class InitCommand
             Console.WriteLine($"\nTo join a worker, run this on it (the token is not shown again):\n  {JoinText(init, host, "")}");
         if (key is not null)
             Console.WriteLine(
-                $"\nTo join a control plane, run this on it within two hours:\n  {JoinText(init, host, $" --control-plane --certificate-key {key.Text}")}"
+                "\nTo join a control plane, run this on it within two hours:\n  "
+                    + JoinText(init, host, $" --control-plane --certificate-key {key.Text}")
             );
         else
             Console.WriteLine("\nTo join more control planes: ballast init phase upload-certs --upload-certs prints the key you need.");

@@ -47,21 +47,7 @@ internal static class StatusCommand
         Table(
             ["HOST", "ROLE", "ADDRESS", "ZONE", "STATE", "NODE", "COMPONENTS"],
             status.Hosts.Select(h =>
-                new[]
-                {
-                    h.Name,
-                    h.Role,
-                    h.Address,
-                    h.Zone,
-                    h.State,
-                    h.Node,
-                    string.Join(
-                        ", ",
-                        h.Components.Select(c =>
-                            $"{c.Name}{(c.MemoryBytes > 0 ? $" {c.MemoryBytes >> 20}Mi" : "")}{(c.State == "running" ? "" : $" ({c.State})")}"
-                        )
-                    ),
-                }
+                new[] { h.Name, h.Role, h.Address, h.Zone, h.State, h.Node, string.Join(", ", h.Components.Select(Describe)) }
             )
         );
         Table(
@@ -136,5 +122,12 @@ internal static class StatusCommand
     {
         Output.WriteTable(columns, rows);
         Console.WriteLine();
+    }
+
+    private static string Describe(ComponentStatus component)
+    {
+        var memory = component.MemoryBytes > 0 ? $" {component.MemoryBytes >> 20}Mi" : "";
+        var state = component.State == "running" ? "" : $" ({component.State})";
+        return component.Name + memory + state;
     }
 }

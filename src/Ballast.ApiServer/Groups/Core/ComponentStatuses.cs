@@ -14,12 +14,12 @@ internal static class ComponentStatuses
                 "componentstatuses",
                 "ComponentStatus",
                 new ResourceStrategy(),
-                [Column.ObjectName, Column.Text("Status", "Status of the component conditions", d => Healthy(d).Text("status") switch
-                        {
-                            "True" => "Healthy",
-                            "False" => "Unhealthy",
-                            _ => "Unknown",
-                        }), Column.Text("Message", "Message of the component conditions", d => Healthy(d).Text("message")), Column.Text("Error", "Error of the component conditions", d => Healthy(d).Text("error"))]
+                [
+                    Column.ObjectName,
+                    Column.Text("Status", "Status of the component conditions", d => InWords(Healthy(d).Text("status"))),
+                    Column.Text("Message", "Message of the component conditions", d => Healthy(d).Text("message")),
+                    Column.Text("Error", "Error of the component conditions", d => Healthy(d).Text("error")),
+                ]
             )
             .WithShortNames("cs")
             .Deprecated("v1 ComponentStatus is deprecated in v1.19+") with
@@ -28,6 +28,14 @@ internal static class ComponentStatuses
             Virtual = components,
             ListKind = "ComponentStatusList",
             Singular = "componentstatus",
+        };
+
+    private static string InWords(string status) =>
+        status switch
+        {
+            "True" => "Healthy",
+            "False" => "Unhealthy",
+            _ => "Unknown",
         };
 
     private static JsonObject? Healthy(JsonObject document) =>
