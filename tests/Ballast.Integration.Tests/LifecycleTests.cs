@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Ballast.Admin.Clusters;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests;
@@ -32,6 +33,28 @@ public sealed class LifecycleTests
         );
         Assert.Single((await other.KubectlAsync("get", "nodes", "-o", "name")).Split('\n', StringSplitOptions.RemoveEmptyEntries));
         Assert.NotEqual((string)(await external.StatusAsync())["endpoint"]!, (string)(await other.StatusAsync())["endpoint"]!);
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Where_namespaces_are_not_allowed_up_says_so_and_goes_on_with_loopback_and_hollow_pods()
+    {
+        const string Script = "mount --bind /bin/false $(command -v ip) && exec $0 up --control-planes 1 --workers 0 --data-dir $1";
+        var folder = Directory.CreateTempSubdirectory("ballast-it-");
+        try
+        {
+            var up = (await Shell.RunAsync("unshare", ["--mount", "sh", "-c", Script, TestCluster.Program, folder.FullName])).MustSucceed();
+
+            Assert.Contains("hosts are loopback addresses, so they cannot be cut off", up.Error, StringComparison.Ordinal);
+            Assert.Contains("pods are hollow", up.Error, StringComparison.Ordinal);
+            var spec = new ClusterDirectory(folder.FullName, ClusterDirectory.DefaultName).Load();
+            Assert.Equal((HostNetworkKind.Loopback, false), (spec.NetworkKind, spec.RunsContainers));
+        }
+        finally
+        {
+            await Shell.RunAsync(TestCluster.Program, ["down", "--data-dir", folder.FullName]);
+            folder.Delete(recursive: true);
+        }
     }
 
     [Fact]
