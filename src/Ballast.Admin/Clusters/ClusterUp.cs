@@ -102,6 +102,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         var wanted = options.DualStack ? PodRuntime.Containerd : options.Runtime;
         var runtime = await new ContainerSupport(steps).ChooseAsync(wanted, obstacle, directory.Path, cancel);
         var spec = ClusterSpec.Create(options, SubnetClaims.OfThisMachine().Claim(directory.Path), network).Running(runtime);
+        await RefuseForeignListenersAsync(spec, cancel);
         if (options.Tracing)
             spec = ClusterTracing.Enable(spec, directory);
         directory.Save(spec);
