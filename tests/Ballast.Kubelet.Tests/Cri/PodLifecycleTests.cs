@@ -213,6 +213,37 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
         Assert.Equal("critical", Assert.Single(Fake.Sandboxes.Values).Metadata.Name);
     }
 
+    /// <summary>Inodes are counted for each pod. Process ids are not, so there the priority decides.</summary>
+    [Theory]
+    [InlineData("nodefs.inodesFree", "inodes", "DiskPressure", "writer", "idle")]
+    [InlineData("pid.available", "pids", "PIDPressure", "idle", "writer")]
+    public async Task A_shortage_is_reported_and_evicts_in_order(string signal, string resource, string pressure, string first, string last)
+    {
+        Run(Runtime);
+        await StartAsync("idle", "containers: [{name: app, image: image}]");
+        await StartAsync(
+            "writer",
+            """
+            priority: 1
+            containers: [{name: app, image: image, volumeMounts: [{name: scratch, mountPath: /scratch}]}]
+            volumes: [{name: scratch, emptyDir: {}}]
+            """
+        );
+        await StopAsync();
+        Run(Runtime, o => o with { Resources = new() { EvictionHard = [Threshold.Parse($"{signal}<999Ti")] } });
+
+        Assert.True(await EvictedAtAsync(first) < await EvictedAtAsync(last), $"{first} goes first");
+        var node = await Client.Resources<V1Node>().FindAsync(null, "node-1", Cancel);
+        Assert.Equal([pressure], node!.Status.Conditions.Where(c => c is { Status: "True", Type: not "Ready" }).Select(c => c.Type));
+
+        async Task<DateTime?> EvictedAtAsync(string name)
+        {
+            var status = (await UntilAsync(p => p.Status.Reason == "Evicted", name)).Status;
+            Assert.StartsWith($"The node was low on resource: {resource}.", status.Message, StringComparison.Ordinal);
+            return status.Conditions.Single(c => c.Type == "DisruptionTarget").LastTransitionTime;
+        }
+    }
+
     [Fact]
     public async Task Unused_images_are_collected_oldest_first_down_to_the_low_threshold()
     {
