@@ -30,7 +30,18 @@ public sealed class NetworkTests
         (await cluster.BallastAsync("node", "slow", "worker-1", "--loss", "1%")).MustSucceed();
         await WritesGoOnAsync(cluster, "one-link");
         var late = await cluster.BallastAsync("node", "slow", "worker-1", "--delay", "20ms");
-        Assert.True(late.Code == 0 || late.Error.Contains("kernel cannot delay packets", StringComparison.Ordinal), late.Error);
+        var subnet = endpoint.Host.Split('.')[2];
+        if (late.Code == 0)
+        {
+            Assert.Contains("worker-1 gets packets 20 ms late", await ProblemsAsync(cluster), StringComparison.Ordinal);
+            var queue = await Shell.RunAsync("tc", ["-n", $"ballast-{subnet}", "qdisc", "show", "dev", "worker-1"]);
+            Assert.Matches(@"netem .*delay 20(\.0)?ms", queue.MustSucceed().Output);
+        }
+        else
+        {
+            Assert.Contains("kernel cannot delay packets", late.Error, StringComparison.Ordinal);
+            Assert.DoesNotContain("ms late", await ProblemsAsync(cluster), StringComparison.Ordinal);
+        }
         var disk = await cluster.BallastAsync("node", "slow", "control-plane-2", "--disk", "20ms");
         if (disk.Code == 0)
             Assert.Contains(
@@ -43,7 +54,6 @@ public sealed class NetworkTests
         (await cluster.BallastAsync("node", "heal")).MustSucceed();
 
         // A restart of the machine takes all namespaces away, and every process.
-        var subnet = endpoint.Host.Split('.')[2];
         foreach (var name in await NamespacesAsync(subnet))
             (await Shell.RunAsync("ip", ["netns", "del", name])).MustSucceed();
         await cluster.UpAgainAsync();

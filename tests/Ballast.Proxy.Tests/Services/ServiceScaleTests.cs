@@ -8,7 +8,7 @@ namespace Ballast.Proxy.Tests.Services;
 [Trait("Category", "Long")]
 public sealed class ServiceScaleTests(Lab lab, ITestOutputHelper output) : LabTest(lab)
 {
-    /// <summary>Prints the time from a write to the API until a connection reaches the new endpoint.</summary>
+    /// <summary>Measures the time from a write to the API until a connection reaches the new endpoint.</summary>
     [Fact]
     public async Task One_change_among_10000_Services_with_100000_endpoints()
     {
@@ -48,5 +48,6 @@ public sealed class ServiceScaleTests(Lab lab, ITestOutputHelper output) : LabTe
         changes.Sort();
         output.WriteLine($"one change: p50 {changes[49]:0} ms, p99 {changes[98]:0} ms");
         Assert.True(changes[49] < first / 20, "a change must cost far less than writing everything");
+        Assert.True(changes[49] < 100, $"a change must reach the kernel within 100 ms, but the median is {changes[49]:0} ms");
     }
 }
