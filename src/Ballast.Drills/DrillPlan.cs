@@ -17,6 +17,15 @@ public sealed record DrillPlan(IReadOnlyList<Scenario> Scenarios, int Rounds, in
         from round in Enumerable.Range(1, Rounds)
         from scenario in Scenarios
         select (round, scenario);
+
+    /// <summary>Does not depend on what was played before, so that a scenario can be repeated alone.</summary>
+    internal Random RandomOf(int round, Scenario scenario) =>
+        new(scenario.Name.Aggregate(SeedOf(round), (mixed, letter) => mixed * 31 + letter));
+
+    /// <summary>The command that plays this turn again.</summary>
+    internal string RepeatOf(int round, Scenario scenario) => $"ballast drill {scenario.Name} --seed {SeedOf(round)}{Flags}";
+
+    private int SeedOf(int round) => Seed + round - 1;
 }
 
 /// <summary>Is told how a drill goes, one call at a time.</summary>

@@ -94,19 +94,14 @@ public sealed class DrillRun(ISite site, DrillPlan plan, IDrillProgress progress
             time,
             async (_, held) =>
             {
-                var seed = plan.Seed + round - 1;
                 Tell("start the workload");
                 await TryAsync("delete the last workload", token => Sandbox.SweepAsync(target.Api, _namespace, token));
                 var stage = new Stage(target, new(target.Layout.Kubeconfig, _namespace, prefix), new(time), Tell, held)
                 {
-                    Random = new(scenario.Name.Aggregate(seed, (mixed, letter) => mixed * 31 + letter)),
+                    Random = plan.RandomOf(round, scenario),
                     Hold = plan.Hold,
                 };
-                return await new ScenarioRun(scenario, stage).RunAsync() with
-                {
-                    Round = round,
-                    Repeat = $"ballast drill {scenario.Name} --seed {seed}{plan.Flags}",
-                };
+                return await new ScenarioRun(scenario, stage).RunAsync() with { Round = round, Repeat = plan.RepeatOf(round, scenario) };
 
                 void Tell(string what) => progress.Doing($"{scenario.Name}: {what}");
             },

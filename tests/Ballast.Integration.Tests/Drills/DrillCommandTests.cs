@@ -36,7 +36,7 @@ public sealed class DrillCommandTests(ITestOutputHelper output)
         var code = await InterruptAsync(
             cluster,
             "TERM",
-            ["scheduler-stopped", "--schedule", "* * * * *", "--rounds", "2", "--report", reports],
+            ["scheduler-stopped", "--schedule", "* * * * *", "--rounds", "2", "--seed", "41", "--report", reports],
             () =>
                 TestCluster.EventuallyAsync(
                     () =>
@@ -51,6 +51,9 @@ public sealed class DrillCommandTests(ITestOutputHelper output)
         );
 
         Assert.Equal(130, code);
+        Assert.Contains(Directory.GetFiles(reports, "report.html", SearchOption.AllDirectories).Select(File.ReadAllText), page =>
+            page.Contains($"ballast drill scheduler-stopped --seed 42 --name {cluster.Name}", StringComparison.Ordinal)
+        );
         Assert.Contains(
             "Scenario scheduler-stopped",
             await cluster.KubectlAsync("-n", "kube-system", "get", "events"),
