@@ -8,6 +8,8 @@ namespace Ballast.Monitoring.Tests.Dashboard;
 [Trait("Category", "Long")]
 public sealed class BrowserTests : IAsyncLifetime
 {
+    private const string Brightness = "getComputedStyle(document.body).backgroundColor.match(/\\d+/)[0]";
+
     private readonly SampleDashboard _dashboard = new();
     private IBrowser _browser = null!;
     private IPage _page = null!;
@@ -81,11 +83,10 @@ public sealed class BrowserTests : IAsyncLifetime
         await UntilAsync("document.documentElement.scrollWidth <= 320");
         await Assert.ThrowsAsync<EvaluationFailedException>(() => _page.EvaluateExpressionAsync("events.innerHTML = '<b>'"));
 
-        const string brightness = "getComputedStyle(document.body).backgroundColor.match(/\\d+/)[0]";
         await _page.EmulateMediaFeaturesAsync([new() { MediaFeature = MediaFeature.PrefersColorScheme, Value = "dark" }]);
-        await UntilAsync($"{brightness} < 50");
+        await UntilAsync($"{Brightness} < 50");
         await _page.ClickAsync("#theme");
-        await UntilAsync($"{brightness} > 200");
+        await UntilAsync($"{Brightness} > 200");
     }
 
     [Fact]
@@ -100,6 +101,40 @@ public sealed class BrowserTests : IAsyncLifetime
         var congested = DateTimeOffset.UtcNow;
         _dashboard.Stamp = () => congested + (DateTimeOffset.UtcNow - congested) / 1.5;
         await UntilAsync("document.body.className == 'stale'");
+    }
+
+    /// <summary>Leaves <c>out/tests/dashboard-*.png</c>, because only a person can tell whether it looks right.</summary>
+    [Fact]
+    public async Task A_failure_fits_a_phone_and_a_desktop_in_both_themes()
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(RepositoryRoot(), "out/tests")).FullName;
+        var (survey, now) = (_dashboard.Survey, DateTimeOffset.UtcNow);
+        _dashboard.Survey = survey with
+        {
+            Leaders = [.. survey.Leaders.Select(lease => lease with { RenewedAt = now })],
+            Backends = [survey.Backends[0] with { State = "Down", Connections = 0 }, .. survey.Backends.Skip(1)],
+        };
+        _dashboard.Now = now;
+        _dashboard.Watches.Events.Add(SampleDashboard.Warning("shop", "BackOff"), now);
+        _dashboard.Lose("cp1");
+        await UntilAsync("document.querySelector('[role=status]').textContent.includes('cp1: unreachable')");
+        foreach (var (device, width, height) in new[] { ("phone", 390, 844), ("desktop", 1440, 900) })
+        foreach (var theme in new[] { "dark", "light" })
+        {
+            await _page.SetViewportAsync(new() { Width = width, Height = height });
+            await _page.EmulateMediaFeaturesAsync([new() { MediaFeature = MediaFeature.PrefersColorScheme, Value = theme }]);
+            await UntilAsync($"document.body.className == 'live' && {Brightness} {(theme == "dark" ? "< 50" : "> 200")}");
+            await _page.ScreenshotAsync(Path.Combine(folder, $"dashboard-{device}-{theme}.png"), new() { FullPage = true });
+            Assert.InRange(await _page.EvaluateExpressionAsync<int>("document.documentElement.scrollWidth"), 0, width);
+        }
+    }
+
+    private static string RepositoryRoot()
+    {
+        var folder = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(folder, "Ballast.slnx")))
+            folder = Path.GetDirectoryName(folder)!;
+        return folder;
     }
 
     /// <summary>Chromium drops its requests whenever a network interface appears, as those of other tests do.</summary>

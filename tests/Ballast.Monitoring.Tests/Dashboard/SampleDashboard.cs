@@ -29,6 +29,9 @@ internal sealed class SampleDashboard : IAsyncDisposable
     /// <summary>The time that messages say they were sent at.</summary>
     public Func<DateTimeOffset> Stamp { get; set; } = TimeProvider.System.GetUtcNow;
 
+    /// <summary>When the survey was made, and the page.</summary>
+    public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch;
+
     public Probes Probes { get; } = new(TimeProvider.System, () => { });
 
     public Watches Watches { get; } = new("", TimeProvider.System, NullLogger.Instance);
@@ -58,12 +61,13 @@ internal sealed class SampleDashboard : IAsyncDisposable
         Page.Of(
             new(Survey, LiveStatus.Of(Survey, Probes, Watches))
             {
+                SurveyedAt = Now,
                 Endpoint = Answer.Ok,
                 Drills = Watches.Drills,
                 Events = Watches.Events.All,
             },
             new(Distribution.Ballast, " --name production", IsLocal: true),
-            DateTimeOffset.UnixEpoch
+            Now
         );
 
     public static Corev1Event Warning(string ns, string text) =>
