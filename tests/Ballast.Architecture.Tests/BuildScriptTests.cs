@@ -49,4 +49,31 @@ public sealed class BuildScriptTests
             root.Delete(recursive: true);
         }
     }
+
+    [Theory]
+    [InlineData(0, "flaky: Some.Test\n3 passed, 0 failed\n")]
+    [InlineData(1, "Some.Test [FAIL]\n  Total: 1, Failed: 1\n2 passed, 1 failed\n")]
+    public async Task A_failed_test_is_run_again_alone_and_is_flaky_if_it_passes_then(int failuresAlone, string end)
+    {
+        const string Script = """
+            root=$(mktemp -d); trap 'rm -rf $root' EXIT; cd $root
+            mkdir -p eng bin tests/Ballast.Some.Tests; cp $0/eng/test eng; ln -s /bin/true eng/s3-server; ln -s /bin/true eng/build
+            cat >bin/dotnet <<'END'
+            #!/bin/sh
+            case "$*" in *"-method Some.Test") total=1 failed=$ALONE ;; *.Tests.dll*) total=3 failed=1 ;; *) exit 0 ;; esac
+            [ $failed = 0 ] || echo "    Some.Test [FAIL]"
+            echo "  Total: $total, Failed: $failed"; exit $failed
+            END
+            chmod +x bin/dotnet; ALONE=$1 PATH=$root/bin:$PATH eng/test --project Some
+            """;
+        string[] arguments = ["-ec", Script, Repository.Root.FullName, $"{failuresAlone}"];
+        using var test = Process.Start(
+            new ProcessStartInfo("sh", arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
+        )!;
+        var output = await test.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
+        await test.WaitForExitAsync(TestContext.Current.CancellationToken);
+
+        Assert.EndsWith(end, output, StringComparison.Ordinal);
+        Assert.Equal(failuresAlone, test.ExitCode);
+    }
 }
