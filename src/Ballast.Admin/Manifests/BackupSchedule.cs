@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Flags;
 using Cronos;
 
 namespace Ballast.Admin.Manifests;
@@ -26,9 +27,9 @@ public sealed class BackupSchedule
         CronExpression cron;
         try
         {
-            cron = CronExpression.Parse(text);
+            cron = CronExpression.Parse(CronText.Normalize(text));
         }
-        catch (CronFormatException wrong)
+        catch (FormatException wrong)
         {
             throw new ClusterException($"\"{text}\" is not a schedule: {wrong.Message.TrimEnd('.')}", 2)
             {

@@ -28,7 +28,7 @@ internal sealed class CronSchedule
     public static CronSchedule Parse(string text, TimeZoneInfo zone)
     {
         if (!text.StartsWith(Every, StringComparison.Ordinal))
-            return new([.. Alternatives(text).Select(t => CronExpression.Parse(t))], default, zone);
+            return new([.. Alternatives(CronText.Normalize(text)).Select(t => CronExpression.Parse(t))], default, zone);
         if (!GoDuration.TryParse(text[Every.Length..], out var every))
             throw new FormatException($"\"{text[Every.Length..]}\" is not a duration");
         return new([], TimeSpan.FromSeconds(Math.Max(1, Math.Floor(every.TotalSeconds))), zone);
@@ -68,11 +68,9 @@ internal sealed class CronSchedule
     /// <summary>If both the day of the month and that of the week are given, cron means either; the parser means both.</summary>
     private static string[] Alternatives(string text)
     {
-        var fields = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-        return fields.Length != 5 || IsAny(fields[2]) || IsAny(fields[4])
+        var fields = text.Split(' ');
+        return fields.Length != 5 || fields[2] == "*" || fields[4] == "*"
             ? [text]
             : [string.Join(' ', fields[..4]) + " *", $"{fields[0]} {fields[1]} * {fields[3]} {fields[4]}"];
     }
-
-    private static bool IsAny(string field) => field is "*" or "?" or "*/1";
 }

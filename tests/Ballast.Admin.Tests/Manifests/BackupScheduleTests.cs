@@ -7,6 +7,7 @@ public sealed class BackupScheduleTests
     [Theory]
     [InlineData("0 */6 * * *", "2026-11-25T11:59:59Z", "2026-11-25T06:00:00Z", "2026-11-25T12:00:00Z")]
     [InlineData("0 */6 * * *", "2026-11-25T12:00:00Z", "2026-11-25T12:00:00Z", "2026-11-25T18:00:00Z")]
+    [InlineData("0 */24 * * *", "2026-11-25T12:00:00Z", "2026-11-25T00:00:00Z", "2026-11-26T00:00:00Z")]
     [InlineData("* * * * *", "2026-11-25T12:00:30Z", "2026-11-25T12:00:00Z", "2026-11-25T12:01:00Z")]
     [InlineData("0 3 * * SUN", "2026-11-25T12:00:00Z", "2026-11-22T03:00:00Z", "2026-11-29T03:00:00Z")]
     [InlineData("30 2 1 1 *", "2026-11-25T12:00:00Z", "2026-01-01T02:30:00Z", "2027-01-01T02:30:00Z")]
@@ -23,6 +24,7 @@ public sealed class BackupScheduleTests
     [Theory]
     [InlineData("every day", "\"every day\" is not a schedule: ")]
     [InlineData("0 25 * * *", "\"0 25 * * *\" is not a schedule: ")]
+    [InlineData("H * * * *", "\"H * * * *\" is not a schedule: ")]
     [InlineData("", "\"\" is not a schedule: ")]
     [InlineData("0 0 30 2 *", "the schedule \"0 0 30 2 *\" never occurs")]
     public void What_is_no_schedule_is_refused(string text, string message)

@@ -34,7 +34,7 @@ public sealed class ValidationTests
             { "jobs", "metadata: {name: j, uid: u}\nspec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}" },
             {
                 "cronjobs",
-                "metadata: {name: j}\nspec: {schedule: '*/5 * * * *', timeZone: Etc/UTC, jobTemplate: {spec: {template: {spec: {restartPolicy: OnFailure, containers: [{name: c, image: i}]}}}}}"
+                "metadata: {name: j}\nspec: {schedule: '*/5 */24 * * *', timeZone: Etc/UTC, jobTemplate: {spec: {template: {spec: {restartPolicy: OnFailure, containers: [{name: c, image: i}]}}}}}"
             },
             { "configmaps", "data: {a.b: x, _c: y}" },
             { "endpoints", "subsets: [{addresses: [{ip: 127.0.1.1}], ports: [{port: 6443}]}]" },
@@ -176,6 +176,12 @@ public sealed class ValidationTests
                 "cronjobs",
                 "spec: {schedule: 'TZ=UTC 0 0 * * *'}",
                 "spec.schedule: Invalid value: \"TZ=UTC 0 0 * * *\": cannot use TZ or CRON_TZ in schedule, use timeZone field instead"
+            },
+            { "cronjobs", "spec: {schedule: 'H * * * *'}", "spec.schedule: Invalid value: \"H * * * *\": failed to parse int from H" },
+            {
+                "cronjobs",
+                "spec: {schedule: '@every 1d'}",
+                "spec.schedule: Invalid value: \"@every 1d\": failed to parse duration @every 1d"
             },
             {
                 "cronjobs",

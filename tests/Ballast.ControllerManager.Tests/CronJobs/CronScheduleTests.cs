@@ -11,6 +11,12 @@ public class CronScheduleTests
     [InlineData("0 0 13 * 5", "UTC", "2026-03-06 00:00", "2026-03-13 00:00")]
     [InlineData("0 0 11 * 5", "UTC", "2026-03-06 00:00", "2026-03-11 00:00")] // the 11th, or any Friday
     [InlineData("0 0 29 2 *", "UTC", "2024-02-29 00:00", "2028-02-29 00:00")]
+    [InlineData("*/60 * * * *", "UTC", "2026-03-10 09:00", "2026-03-10 10:00")]
+    [InlineData("0 */24 * * *", "UTC", "2026-03-10 00:00", "2026-03-11 00:00")]
+    [InlineData("0 0 5-20/90 * *", "UTC", "2026-03-05 00:00", "2026-04-05 00:00")]
+    [InlineData("7,*/20, * * * ?", "UTC", "2026-03-10 09:40", "2026-03-10 10:00")]
+    [InlineData("0 0 5,* * FRI", "UTC", "2026-03-06 00:00", "2026-03-13 00:00")]
+    [InlineData("0 0 * * 3/2", "UTC", "2026-03-06 00:00", "2026-03-11 00:00")] // not Sunday, the 8th
     [InlineData("@daily", "UTC", "2026-03-10 00:00", "2026-03-11 00:00")]
     [InlineData("@every 90m", "UTC", "2026-03-10 09:00", "2026-03-10 10:30")]
     [InlineData("0 0 31 2 *", "UTC", null, null)]
@@ -31,6 +37,9 @@ public class CronScheduleTests
 
     [Theory]
     [InlineData("")]
+    [InlineData("H * * * *")]
+    [InlineData("*/0 * * * *")]
+    [InlineData(", * * * *")]
     [InlineData("61 * * * *")]
     [InlineData("* * * * * *")]
     [InlineData("@every so often")]

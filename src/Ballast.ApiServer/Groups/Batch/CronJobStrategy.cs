@@ -4,6 +4,7 @@ using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
+using Ballast.ComponentBase.Flags;
 using Cronos;
 
 namespace Ballast.ApiServer.Groups.Batch;
@@ -57,12 +58,16 @@ internal sealed class CronJobStrategy : ResourceStrategy
             return;
         }
         if (schedule.Text.StartsWith("@every ", StringComparison.Ordinal))
+        {
+            if (!GoDuration.TryParse(schedule.Text["@every ".Length..], out _))
+                schedule.Invalid($"failed to parse duration {schedule.Text}");
             return;
+        }
         try
         {
-            CronExpression.Parse(schedule.Text);
+            CronExpression.Parse(CronText.Normalize(schedule.Text));
         }
-        catch (CronFormatException problem)
+        catch (FormatException problem)
         {
             schedule.Invalid(problem.Message);
         }
