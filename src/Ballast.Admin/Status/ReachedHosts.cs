@@ -131,14 +131,19 @@ public sealed class ReachedHosts(ClusterDirectory directory, TimeProvider time) 
         return (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items.ToDictionary(n => n.Metadata.Name, n => n.Readiness);
     }
 
+    /// <summary>A cluster whose first <c>up</c> was interrupted has no configuration either, but has lost nothing.</summary>
+    internal static Damage WithoutConfiguration(ClusterDirectory directory)
+    {
+        var evidence = $"the ConfigMap kube-system/{ClusterObjects.ConfigurationName} is missing";
+        return directory.WasFormed
+            ? new("etcd may have lost its data", evidence, $"ballast etcd snapshot restore FILE{directory.Flags}")
+            : new("the cluster is not completely set up yet", evidence, $"ballast up{directory.Flags}");
+    }
+
     /// <summary>Goes the administrator's way. The other questions bypass the endpoint and RBAC, so they work on an empty etcd.</summary>
     private async Task<Damage?> DamageAsync(CancellationToken cancel)
     {
-        var emptied = new Damage(
-            "etcd may have lost its data",
-            $"the ConfigMap kube-system/{ClusterObjects.ConfigurationName} is missing",
-            $"ballast etcd snapshot restore FILE{directory.Flags}"
-        );
+        var emptied = WithoutConfiguration(directory);
         try
         {
             return await IsConfiguredAsync(directory.AdminKubeconfig(_spec)) ? null : emptied;

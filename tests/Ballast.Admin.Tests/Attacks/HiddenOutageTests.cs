@@ -1,3 +1,4 @@
+using Ballast.Admin.Clusters;
 using Ballast.Admin.Status;
 using Ballast.Admin.Tests.Status;
 using Ballast.Testing;
@@ -23,6 +24,17 @@ public sealed class HiddenOutageTests
     {
         var hosts = _healthy.Hosts.Select(h => h.Role == "control-plane" ? h with { Node = "Ready" } : h with { Node = "" });
         Assert.Equal(["node worker-1 is not registered"], ReachedHosts.NodeTrouble(hosts));
+    }
+
+    [Fact]
+    public void An_interrupted_up_is_not_taken_for_lost_data()
+    {
+        using var folder = new TemporaryFolder();
+        var directory = new ClusterDirectory(folder.Path, "one");
+        directory.Save(ClusterSpec.Create(new ClusterOptions { Name = "one" }, 20));
+        Assert.Equal($"ballast up{directory.Flags}", ReachedHosts.WithoutConfiguration(directory).Command);
+        directory.MarkFormed();
+        Assert.Equal("etcd may have lost its data", ReachedHosts.WithoutConfiguration(directory).Summary);
     }
 
     [Fact]
