@@ -61,10 +61,14 @@ public sealed record HostFaults(IReadOnlyList<HostFault> All)
     public static HostFaults None { get; } = new([]);
 
     /// <summary>Cuts a host off from others; from everyone, and this machine, if none are named.</summary>
-    public HostFaults Partition(string host, IReadOnlyList<string> from) =>
-        Change(host, fault =>
+    public HostFaults Partition(string host, IReadOnlyList<string> from)
+    {
+        if (from.Contains(host))
+            throw new ClusterException($"{host} cannot be cut off from itself: name another host with --from", 2);
+        return Change(host, fault =>
             from.Count == 0 ? fault with { IsCutOff = true } : fault with { CutOffFrom = [.. fault.CutOffFrom.Union(from)] }
         );
+    }
 
     public HostFaults Slow(string host, TimeSpan delay, int lostPerMille, TimeSpan diskDelay = default, int kilobitsPerSecond = 0) =>
         Change(host, fault =>

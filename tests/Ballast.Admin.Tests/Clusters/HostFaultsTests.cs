@@ -14,6 +14,10 @@ public sealed class HostFaultsTests
     }
 
     [Fact]
+    public void It_cannot_be_cut_off_from_itself() =>
+        Assert.Equal(2, Assert.Throws<ClusterException>(() => HostFaults.None.Partition("one", ["two", "one"])).ExitCode);
+
+    [Fact]
     public void It_can_be_cut_off_from_one_host_after_the_other()
     {
         var faults = HostFaults.None.Partition("one", ["two"]).Partition("one", ["three", "two"]);

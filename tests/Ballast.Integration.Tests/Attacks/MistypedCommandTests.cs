@@ -13,6 +13,7 @@ public sealed class MistypedCommandTests
     [InlineData("--runtime: \"docker\" is not one of containerd, hollow", "up", "--runtime", "docker")]
     [InlineData("a command is missing: choose from load, list, remove", "image")]
     [InlineData("ballast node kill: HOST is missing", "node", "kill")]
+    [InlineData("there is no file keys.yml", "etcd", "snapshot", "verify", "etcd.db", "--encryption-provider-config", "keys.yml")]
     public async Task The_mistake_is_named(string sentence, params string[] arguments)
     {
         var result = await Shell.RunAsync(TestCluster.Program, arguments);

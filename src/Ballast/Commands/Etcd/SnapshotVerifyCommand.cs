@@ -35,6 +35,9 @@ internal static class SnapshotVerifyCommand
         command.OnRun(
             async (result, cancel) =>
             {
+                // Found out later, a mistyped name would be recorded as a failure of the backup.
+                if (result.GetValue(keys) is { } named && !File.Exists(named))
+                    throw new ClusterException($"--encryption-provider-config: there is no file {named}", 2);
                 var scratch = ProofFolder.Make(Path.GetTempPath());
                 try
                 {
