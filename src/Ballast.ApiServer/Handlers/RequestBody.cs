@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -39,7 +40,7 @@ public static class RequestBody
         var reader = request.Http.Request.BodyReader;
         while (true)
         {
-            var read = await reader.ReadAsync(request.Cancel);
+            var read = await MoreAsync(reader, request.Cancel);
             if (read.Buffer.Length > Limit)
             {
                 // Given back, so that the server can read on to the request's end.
@@ -96,6 +97,19 @@ public static class RequestBody
         {
             // Bodies with a field twice are rare: only they are read a second time.
             return TryKeepTheLast(body.Span) ?? throw new FormatException(JsonSyntax.FirstError(body.Span) ?? failure.Message, failure);
+        }
+    }
+
+    /// <summary>Kestrel reports a client that gives up halfway as an I/O error, which would count as a failure of the server.</summary>
+    private static async ValueTask<ReadResult> MoreAsync(PipeReader reader, CancellationToken cancel)
+    {
+        try
+        {
+            return await reader.ReadAsync(cancel);
+        }
+        catch (IOException broken)
+        {
+            throw StatusException.BadRequest(broken.Message);
         }
     }
 

@@ -107,6 +107,6 @@ public sealed record WriteOptions(bool DryRun, string FieldManager, FieldValidat
         var agent = request.Headers.UserAgent.ToString();
         var slash = agent.IndexOf('/', StringComparison.Ordinal);
         var name = slash < 0 ? agent : agent[..slash];
-        return name.Length > 128 ? name[..128] : name;
+        return name.Length == 0 ? "unknown" : name[..Math.Min(name.Length, 128)];
     }
 }

@@ -1,13 +1,24 @@
+using System.IO.Pipelines;
 using System.Text;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ApiServer.Handlers;
+using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Tests.Handlers;
 
 public sealed class RequestBodyTests
 {
+    [Fact]
+    public async Task A_client_that_gives_up_halfway_is_no_failure_of_the_server()
+    {
+        var body = new Pipe();
+        await body.Writer.CompleteAsync(new IOException("The client reset the request stream."));
+        var http = new DefaultHttpContext { Request = { Body = body.Reader.AsStream() } };
+        Assert.Equal(400, (await Assert.ThrowsAsync<StatusException>(async () => await RequestBody.ReadAsync(new(http)))).Code);
+    }
+
     [Theory]
     [InlineData("""{"a": [1, "no", null, true]}""")]
     [InlineData("""{"a": 1.0}""")]
