@@ -1,4 +1,5 @@
 using System.Collections;
+using Ballast.Cel.Evaluation;
 
 namespace Ballast.Cel;
 
@@ -28,6 +29,7 @@ public abstract class CelList : IReadOnlyList<CelValue>
     public virtual CelList Concat(CelList other) =>
         Count == 0 ? other
         : other.Count == 0 ? this
+        : (long)Count + other.Count > int.MaxValue ? throw new CostLimitException()
         : new Concatenation(this, other);
 
     public virtual bool Contains(CelValue value)
@@ -41,7 +43,7 @@ public abstract class CelList : IReadOnlyList<CelValue>
     public virtual IEnumerator<CelValue> GetEnumerator()
     {
         for (var i = 0; i < Count; i++)
-            yield return this[i];
+            yield return Effort.Visit(this[i]);
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
@@ -62,6 +64,13 @@ public abstract class CelList : IReadOnlyList<CelValue>
     {
         public override int Count { get; } = left.Count + right.Count;
 
-        public override CelValue this[int index] => index < left.Count ? left[index] : right[index - left.Count];
+        public override CelValue this[int index]
+        {
+            get
+            {
+                Effort.Spend(1);
+                return index < left.Count ? left[index] : right[index - left.Count];
+            }
+        }
     }
 }

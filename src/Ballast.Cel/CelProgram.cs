@@ -38,6 +38,7 @@ public sealed class CelProgram
         var run = new Run(_slots, costLimit, cancel);
         foreach (var (slot, name) in _variables)
             run.Slots[slot] = variables.TryGetValue(name, out var value) ? value : CelValue.Error($"no such attribute(s): {name}");
+        using var effort = new Effort(costLimit);
         try
         {
             return new(_root.Evaluate(run), run.Cost, IsOverLimit: false);

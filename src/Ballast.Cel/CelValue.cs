@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Ballast.Cel.Evaluation;
 using Ballast.Cel.Values;
 
 namespace Ballast.Cel;
@@ -132,6 +133,7 @@ public readonly struct CelValue : IEquatable<CelValue>
 
     public bool Equals(CelValue other)
     {
+        Effort.Visit(this);
         if (Kind != other.Kind)
             return IsNumber && other.IsNumber && Numbers.Compare(this, other) == 0;
         return Kind switch
@@ -155,7 +157,7 @@ public readonly struct CelValue : IEquatable<CelValue>
 
     /// <summary>Equal numbers have the same hash, regardless of numeric type.</summary>
     public override int GetHashCode() =>
-        Kind switch
+        Effort.Visit(this).Kind switch
         {
             CelKind.Int => _bits.GetHashCode(),
             CelKind.Uint => ((ulong)_bits).GetHashCode(),

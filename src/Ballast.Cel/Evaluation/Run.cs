@@ -25,6 +25,9 @@ internal sealed class Run(int slots, ulong costLimit, CancellationToken cancel)
 
     public CelValue Charge(Overload overload, ReadOnlySpan<CelValue> arguments, CelValue result)
     {
+        foreach (var argument in arguments)
+            if (argument.Kind is CelKind.String or CelKind.Bytes)
+                Effort.Visit(argument);
         Charge(overload.Cost is { } cost ? cost.Actual(arguments, result) : 1);
         return result;
     }

@@ -1,5 +1,6 @@
 using Ballast.ApiMachinery.RegularExpressions;
 using Ballast.Cel.Costs;
+using Ballast.Cel.Evaluation;
 using Ballast.Cel.Syntax;
 using Ballast.Cel.Values;
 using static Ballast.Cel.Libraries.Signatures;
@@ -96,7 +97,11 @@ internal static class StandardLibrary
                 CelType.String,
                 CelType.String,
                 CelType.Bool,
-                (a, b) => CelValue.Of(a.AsString.Contains(b.AsString, StringComparison.Ordinal)),
+                (a, b) =>
+                {
+                    Effort.Search(a.AsString, b.AsString);
+                    return CelValue.Of(a.AsString.Contains(b.AsString, StringComparison.Ordinal));
+                },
                 CallCost.Contains
             ),
             Member(

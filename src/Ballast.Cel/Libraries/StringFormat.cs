@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
+using Ballast.Cel.Evaluation;
 
 namespace Ballast.Cel.Libraries;
 
@@ -48,7 +49,7 @@ internal static class StringFormat
             var (text, problem) = Clause(format[at], precision ?? DefaultPrecision, arguments[next++]);
             if (problem is not null)
                 return CelValue.Error(problem);
-            result.Append(text);
+            result.Append(Effort.Written(text));
         }
         return next == arguments.Count ? CelValue.Of(result.ToString()) : CelValue.Error("too many arguments supplied to format string");
     }
@@ -87,15 +88,15 @@ internal static class StringFormat
     /// <summary>Formats like <c>%s</c>, also inside lists and maps; null for values that cannot be formatted.</summary>
     private static string? Text(CelValue value)
     {
-        switch (value.Kind)
+        switch (Effort.Visit(value).Kind)
         {
             case CelKind.Double:
                 return double.IsFinite(value.AsDouble) ? value.ToString() : Special(value.AsDouble);
             case CelKind.Bytes:
-                return Encoding.UTF8.GetString(value.AsBytes.Span);
+                return Effort.Written(Encoding.UTF8.GetString(value.AsBytes.Span));
             case CelKind.List:
                 var elements = value.AsList.Select(Text).ToList();
-                return elements.Contains(null) ? null : $"[{string.Join(", ", elements)}]";
+                return elements.Contains(null) ? null : Effort.Written($"[{string.Join(", ", elements)}]");
             case CelKind.Map:
                 var entries = value
                     .AsMap.Keys.Select(key => (Key: Text(key), Value: value.AsMap.TryGet(key, out var found) ? Text(found) : null))
@@ -103,7 +104,7 @@ internal static class StringFormat
                     .ToList();
                 return entries.Exists(e => e.Key is null || e.Value is null)
                     ? null
-                    : $"{{{string.Join(", ", entries.Select(e => $"{e.Key}: {e.Value}"))}}}";
+                    : Effort.Written($"{{{string.Join(", ", entries.Select(e => $"{e.Key}: {e.Value}"))}}}");
             case CelKind.Object or CelKind.Opaque or CelKind.Error:
                 return null;
             default:

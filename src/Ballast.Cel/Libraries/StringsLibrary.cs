@@ -1,5 +1,6 @@
 using System.Text;
 using Ballast.Cel.Costs;
+using Ballast.Cel.Evaluation;
 using Ballast.Cel.Values;
 using static Ballast.Cel.Libraries.Signatures;
 
@@ -157,6 +158,7 @@ internal static class StringsLibrary
 
     private static CelValue IndexOf(string text, string part, long start)
     {
+        Effort.Search(text, part);
         if (Text.Offset(text, start) is not { } from)
             return OutOfRange(start);
         var found = text.IndexOf(part, from, StringComparison.Ordinal);
@@ -165,6 +167,7 @@ internal static class StringsLibrary
 
     private static CelValue LastIndexOf(string text, string part, long? start)
     {
+        Effort.Search(text, part);
         if (start is null)
             return CelValue.Of(text.LastIndexOf(part, StringComparison.Ordinal) is >= 0 and var last ? Text.CodePoint(text, last) : -1L);
         if (Text.Offset(text, start.Value) is not { } from)
@@ -183,6 +186,7 @@ internal static class StringsLibrary
 
     private static CelValue Replace(string text, string old, string with, long limit)
     {
+        Effort.Search(text, old);
         var result = new StringBuilder();
         var from = 0;
         for (var at = 0; limit != 0; limit--)
@@ -207,6 +211,7 @@ internal static class StringsLibrary
 
     private static CelValue SplitBy(string text, string separator, long limit)
     {
+        Effort.Search(text, separator);
         if (limit == 0)
             return CelValue.Of(CelList.Of([]));
         var count = limit < 0 || limit > int.MaxValue ? int.MaxValue : (int)limit;

@@ -1,3 +1,5 @@
+using Ballast.Cel.Evaluation;
+
 namespace Ballast.Cel.Values;
 
 /// <summary>Formats values for messages.</summary>
@@ -5,7 +7,9 @@ internal static class ValueText
 {
     private const int MaxElements = 100;
 
-    public static string Of(CelValue value) =>
+    public static string Of(CelValue value) => Effort.Written(Write(Effort.Visit(value)));
+
+    private static string Write(CelValue value) =>
         value.Kind switch
         {
             CelKind.Null => "null",

@@ -60,6 +60,24 @@ public sealed class HostileExpressionTests
     public void Results_do_not_fill_the_memory(string expression) =>
         Assert.Equal("the result is longer than 16777216 characters", Expressions.Evaluate(expression).AsError);
 
+    /// <summary>Each step is cheap, and doubles the value. The call at the end is charged too little, or too late.</summary>
+    [Theory]
+    [InlineData("dyn(1)", "dyn([a, a])", 23, "a == a")]
+    [InlineData("dyn(1)", "dyn({1: a, 2: a})", 23, "a in [a]")]
+    [InlineData("dyn(1)", "dyn([a, a])", 23, "sets.contains([1], a)")]
+    [InlineData("dyn([])", "dyn([a, a])", 23, "a.flatten(99) == []")]
+    [InlineData("dyn(1)", "dyn([a, a])", 20, "{dyn(1): true}[a]")]
+    [InlineData("dyn(1)", "dyn([a, a])", 20, "'%s'.format([a]) == ''")]
+    [InlineData("[1]", "a + a", 31, "a.size() == 0")]
+    [InlineData("'a'", "a + a", 17, "(a + a + a).indexOf(a + 'b') == 0")]
+    [InlineData("'a'", "a + a", 20, "lists.range(2000).exists(i, a.size() == 0)")]
+    public void The_work_inside_a_call_is_limited(string start, string step, int steps, string end)
+    {
+        var expression = $"[{start}]{string.Concat(Enumerable.Repeat($".map(a, {step})", steps))}.all(a, {end})";
+        var program = CelEnvironment.Kubernetes.Compile(expression);
+        Assert.True(program.Evaluate(Expressions.None, 1_000_000, TestContext.Current.CancellationToken).IsOverLimit);
+    }
+
     /// <summary>A parser that tries each way to split the digits has 2^100 of them.</summary>
     [Fact]
     public void A_wrong_duration_is_read_once() =>

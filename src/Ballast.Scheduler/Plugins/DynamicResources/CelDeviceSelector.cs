@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Ballast.ApiMachinery.Objects;
 using Ballast.Cel;
 using Ballast.Scheduler.Framework;
 using k8s.Models;
@@ -31,6 +32,20 @@ internal sealed class CelDeviceSelector : IDeviceSelector
     private readonly ConcurrentDictionary<string, (CelProgram? Program, string Problem)> _programs = [];
 
     public bool Matches(string expression, string driver, V1Device device)
+    {
+        // A tenant writes the patterns, and no other pod is scheduled meanwhile. They get the budget of one API request.
+        using var work = LongWork.EndWith(CancellationToken.None);
+        try
+        {
+            return Evaluate(expression, driver, device);
+        }
+        catch (StatusException)
+        {
+            throw new PluginException("CEL runtime error: its regular expressions take too many steps");
+        }
+    }
+
+    private bool Evaluate(string expression, string driver, V1Device device)
     {
         if (!_programs.TryGetValue(expression, out var compiled))
         {

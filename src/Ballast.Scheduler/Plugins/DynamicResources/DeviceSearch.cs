@@ -54,6 +54,8 @@ internal sealed class DeviceSearch(
         {
             if (!_candidates.TryGetValue(alternative, out var candidates))
                 _candidates[alternative] = candidates = Candidates(alternative);
+            if (IsGivenUp)
+                return false;
             var count = alternative.WantsAll ? candidates.Count : alternative.Count;
             if (count > 0 && Take(claim, request, alternative, candidates, 0, count))
                 return true;
@@ -103,6 +105,7 @@ internal sealed class DeviceSearch(
                 .SelectMany(p => p.Devices)
                 .Where(d => d.IsReachableFrom(node, labels))
                 .Where(d => request.WantsAll || request.IsAdmin || d.IsShared || !use.IsUsed(d.Id))
+                .TakeWhile(_ => !(IsGivenUp = IsGivenUp || isLate())) // Selectors can be slow.
                 .Where(d => isSelected(request, d))
                 // Shareable devices go last.
                 .OrderBy(d => d.IsShared),

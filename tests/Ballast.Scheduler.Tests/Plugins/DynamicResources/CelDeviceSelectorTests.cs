@@ -36,6 +36,13 @@ public class CelDeviceSelectorTests
     public void Expressions_see_a_device_as_its_driver_describes_it(string expression, bool expected) =>
         Assert.Equal(expected, new CelDeviceSelector().Matches(expression, "gpu.example.com", Gpu));
 
+    [Fact]
+    public void Patterns_have_a_budget() =>
+        A_selector_that_makes_no_sense_is_an_error(
+            $"'{new string('a', 9000)}'.matches('{string.Concat(Enumerable.Repeat(".{0,999}", 9))}b')",
+            "CEL runtime error: its regular expressions take too many steps"
+        );
+
     [Theory]
     [InlineData("device.attributes['gpu.example.com'].color == 'red'", "CEL runtime error: no such key: color")]
     [InlineData("device.driver", "CEL compile error: must evaluate to bool or the unknown type, not string")]

@@ -233,6 +233,17 @@ public sealed class DynamicResourcesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_time_limit_covers_the_selectors()
+    {
+        await CreateDevicesAsync();
+        await _cluster.CreateAsync(Claim("c", Request()));
+        var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMinutes(1) };
+        var late = new DynamicResourcesPlugin(_cluster.Client, _cluster.Informers, new ByModel(), _events, new(), time);
+        await _cluster.StartAsync();
+        Assert.Equal("timed out trying to allocate devices !", Make.Filter(late, Pod("p", "c"), Make.Snapshot([Make.Node("a")])));
+    }
+
+    [Fact]
     public async Task What_is_held_for_one_pod_is_not_there_for_the_next_until_it_is_let_go()
     {
         await CreateDevicesAsync();
