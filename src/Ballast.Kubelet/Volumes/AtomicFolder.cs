@@ -28,21 +28,31 @@ internal sealed partial class AtomicFolder(string path, TimeProvider time)
 
         var name = time.GetUtcNow().UtcDateTime.ToString("'..'yyyy_MM_dd_HH_mm_ss.fffffff", CultureInfo.InvariantCulture);
         var folder = Path.Combine(path, name);
-        Directory.CreateDirectory(folder, FolderMode);
-        foreach (var (file, content) in files)
+        try
         {
-            var target = Path.Combine(folder, file);
-            Directory.CreateDirectory(Path.GetDirectoryName(target)!, FolderMode);
-            File.WriteAllBytes(target, content.Content);
-            File.SetUnixFileMode(target, content.Mode);
+            Directory.CreateDirectory(folder, FolderMode);
+            foreach (var (file, content) in files)
+            {
+                var target = Path.Combine(folder, file);
+                Directory.CreateDirectory(Path.GetDirectoryName(target)!, FolderMode);
+                File.WriteAllBytes(target, content.Content);
+                File.SetUnixFileMode(target, content.Mode);
+            }
+            if (group is { } id)
+                VolumeOwner.Give(folder, id, writable: false);
+            var draft = Path.Combine(path, "..data_tmp");
+            File.Delete(draft);
+            File.CreateSymbolicLink(draft, name);
+            if (Rename(draft, link.FullName) != 0)
+                throw new IOException($"{link.FullName}: {Marshal.GetLastPInvokeErrorMessage()}");
         }
-        if (group is { } id)
-            VolumeOwner.Give(folder, id, writable: false);
-        var draft = Path.Combine(path, "..data_tmp");
-        File.Delete(draft);
-        File.CreateSymbolicLink(draft, name);
-        if (Rename(draft, link.FullName) != 0)
-            throw new IOException($"{link.FullName}: {Marshal.GetLastPInvokeErrorMessage()}");
+        catch
+        {
+            // A pod can make each attempt fail at its last file, and every copy would stay in the node's memory.
+            if (name != before && Directory.Exists(folder))
+                Directory.Delete(folder, recursive: true);
+            throw;
+        }
         Show(files.Keys);
         if (before is not null)
             Directory.Delete(Path.Combine(path, before), recursive: true);

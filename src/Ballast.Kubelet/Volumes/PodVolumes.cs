@@ -61,12 +61,10 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
     /// <exception cref="RuntimeException">A volume cannot be made; the message names it.</exception>
     public async Task PrepareAsync(V1Pod pod, CancellationToken cancel)
     {
-        foreach (var volume in (pod.Spec.Volumes ?? []).Where(v => !_mounted.ContainsKey(v.Name)))
-        {
-            if (_mounted.IsEmpty)
-                _refreshed = (environment.Time.GetTimestamp(), VersionOf(pod));
-            await PrepareAsync(pod, volume, cancel);
-        }
+        var missing = (pod.Spec.Volumes ?? []).Where(v => !_mounted.ContainsKey(v.Name)).ToList();
+        if (missing.Count > 0 && _mounted.IsEmpty)
+            _refreshed = (environment.Time.GetTimestamp(), VersionOf(pod));
+        await PrepareAllAsync(pod, missing, cancel);
     }
 
     /// <summary>Updates what may have changed, if that is due. A volume for which that fails keeps its content.</summary>
@@ -79,8 +77,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
         var (version, age) = (VersionOf(pod), environment.Time.GetElapsedTime(_refreshed.At));
         if (version == _refreshed.Pod && age < RefreshInterval)
             return RefreshInterval - age;
-        foreach (var volume in changing)
-            await PrepareAsync(pod, volume, cancel);
+        await PrepareAllAsync(pod, changing, cancel);
         _refreshed = (environment.Time.GetTimestamp(), version);
         return RefreshInterval;
     }
@@ -170,6 +167,19 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
     private static bool IsFailure(Exception e) =>
         e is RuntimeException or IOException or UnauthorizedAccessException or HttpOperationException or HttpRequestException;
 
+    private async Task PrepareAllAsync(V1Pod pod, List<V1Volume> volumes, CancellationToken cancel)
+    {
+        try
+        {
+            foreach (var volume in volumes)
+                await PrepareAsync(pod, volume, cancel);
+        }
+        finally
+        {
+            _content.ForgetObjects();
+        }
+    }
+
     private async Task PrepareAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
     {
         var started = environment.Time.GetTimestamp();
@@ -223,6 +233,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
         // Secrets and tokens never touch a disk.
         Mounts.Memory(folder, size: null);
         new AtomicFolder(folder, environment.Time).Write(await _content.ReadAsync(pod, volume, cancel), pod.Spec.SecurityContext?.FsGroup);
+        _content.Written(volume);
         return mounted;
     }
 

@@ -21,14 +21,18 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
     private const int MostBytesOfPod = 128 << 20;
     private const int BytesPerName = 4096;
 
-    private readonly Dictionary<string, long> _sizes = []; // By volume.
+    private static readonly Dictionary<string, byte[]> NoKeys = [];
+
+    private readonly Dictionary<string, (long Held, long Read)> _sizes = []; // By volume.
+    private readonly Dictionary<string, Dictionary<string, byte[]>?> _maps = [];
+    private readonly Dictionary<string, V1Secret?> _secrets = [];
     private readonly Dictionary<string, (string Token, DateTimeOffset RenewAt)> _tokens = [];
 
     /// <exception cref="RuntimeException">An object or a key that is not optional does not exist, or the files are too large.</exception>
     public async Task<IReadOnlyDictionary<string, VolumeFile>> ReadAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
     {
         var files = new Dictionary<string, VolumeFile>();
-        var (size, room) = (0L, MostBytesOfPod - _sizes.Where(other => other.Key != volume.Name).Sum(other => other.Value));
+        var (size, room) = (0L, MostBytesOfPod - _sizes.Where(other => other.Key != volume.Name).Sum(other => other.Value.Held));
         if (volume.ConfigMap is { } map)
             await AddAsync(map.Name, map.Items, map.Optional, map.DefaultMode);
         else if (volume.Secret is { } secret)
@@ -40,7 +44,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
             foreach (var source in volume.Projected?.Sources ?? [])
                 await AddProjectedAsync(source, volume.Projected!.DefaultMode);
         }
-        _sizes[volume.Name] = size;
+        _sizes[volume.Name] = (Math.Max(size, _sizes.GetValueOrDefault(volume.Name).Held), size);
         return files;
 
         async Task AddProjectedAsync(V1VolumeProjection source, int? mode)
@@ -65,21 +69,25 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
 
         async Task AddAsync(string name, IList<V1KeyToPath>? items, bool? optional, int? mode)
         {
-            var found = await objects.FindConfigMapAsync(pod.Metadata.NamespaceProperty, name, cancel);
-            if (found is null && optional != true)
+            if (!_maps.TryGetValue(name, out var data))
+                _maps[name] = data = await objects.FindConfigMapAsync(pod.Metadata.NamespaceProperty, name, cancel) is { } found
+                    ? (found.Data ?? new Dictionary<string, string>())
+                        .Select(d => KeyValuePair.Create(d.Key, Encoding.UTF8.GetBytes(d.Value)))
+                        .Concat(found.BinaryData ?? NoKeys)
+                        .ToDictionary()
+                    : null;
+            if (data is null && optional != true)
                 throw new RuntimeException($"configmap \"{name}\" not found");
-            var data = (found?.Data ?? new Dictionary<string, string>())
-                .Select(d => KeyValuePair.Create(d.Key, Encoding.UTF8.GetBytes(d.Value)))
-                .Concat(found?.BinaryData ?? new Dictionary<string, byte[]>());
-            AddKeys(data.ToDictionary(), items, optional, mode);
+            AddKeys(data ?? NoKeys, items, optional, mode);
         }
 
         async Task AddSecretAsync(string name, IList<V1KeyToPath>? items, bool? optional, int? mode)
         {
-            var found = await objects.FindSecretAsync(pod.Metadata.NamespaceProperty, name, cancel);
+            if (!_secrets.TryGetValue(name, out var found))
+                _secrets[name] = found = await objects.FindSecretAsync(pod.Metadata.NamespaceProperty, name, cancel);
             if (found is null && optional != true)
                 throw new RuntimeException($"secret \"{name}\" not found");
-            AddKeys(found?.Data ?? new Dictionary<string, byte[]>(), items, optional, mode);
+            AddKeys(found?.Data ?? NoKeys, items, optional, mode);
         }
 
         void AddKeys(IDictionary<string, byte[]> data, IList<V1KeyToPath>? items, bool? optional, int? mode)
@@ -120,6 +128,16 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
                 );
             files[path] = new VolumeFile(content, (UnixFileMode)(mode ?? DefaultMode));
         }
+    }
+
+    /// <summary>The files that were read last have replaced the volume's old ones, which count until then.</summary>
+    public void Written(V1Volume volume) => _sizes[volume.Name] = (_sizes[volume.Name].Read, _sizes[volume.Name].Read);
+
+    /// <summary>Until this is called, each ConfigMap and Secret is read once: a pod can name a large one thousands of times.</summary>
+    public void ForgetObjects()
+    {
+        _maps.Clear();
+        _secrets.Clear();
     }
 
     private async Task<string> TokenAsync(V1Pod pod, V1Volume volume, V1ServiceAccountTokenProjection projection, CancellationToken cancel)

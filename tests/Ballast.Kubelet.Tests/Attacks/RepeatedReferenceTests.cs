@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.Client;
 using Ballast.Kubelet.Api;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
@@ -28,6 +29,12 @@ public sealed class RepeatedReferenceTests : KubeletOnFakeCri
         for (var refresh = 0; refresh < 2; refresh++)
             Assert.Equal(100, (await content.ReadAsync(Build.Pod(), volume, Cancel)).Count);
         await Assert.ThrowsAsync<RuntimeException>(() => content.ReadAsync(Build.Pod(), volume with { Name = "b" }, Cancel));
+
+        // The old files stay if smaller ones cannot be written.
+        await content.ReadAsync(Build.Pod(), new() { Name = "a", DownwardAPI = new() }, Cancel);
+        await Assert.ThrowsAsync<RuntimeException>(() => content.ReadAsync(Build.Pod(), volume with { Name = "b" }, Cancel));
+        content.Written(volume);
+        Assert.Equal(100, (await content.ReadAsync(Build.Pod(), volume with { Name = "b" }, Cancel)).Count);
     }
 
     [Theory]
@@ -55,6 +62,27 @@ public sealed class RepeatedReferenceTests : KubeletOnFakeCri
         Run(Runtime);
         await CreateAsync(pod => pod.Spec.Containers = [container]);
         await UntilApp(app => app.State.Waiting?.Message == "argument list too long", "it is refused");
+    }
+
+    [Fact]
+    public async Task As_sources_that_add_nothing()
+    {
+        await CreateSecretAsync("key", []);
+        var objects = new CountedReads(Objects);
+        var volume = new V1Volume
+        {
+            Name = "a",
+            Projected = new() { Sources = Many(5, _ => new V1VolumeProjection()) },
+        };
+        var container = Build.App("app");
+        container.EnvFrom = Many(5, _ => new V1EnvFromSource());
+        foreach (var (source, variables) in volume.Projected.Sources.Zip(container.EnvFrom).SkipLast(2))
+            (source.Secret, variables.SecretRef) = (new() { Name = "s" }, new() { Name = "s" });
+        foreach (var (source, variables) in volume.Projected.Sources.Zip(container.EnvFrom).TakeLast(2))
+            (source.ConfigMap, variables.ConfigMapRef) = (new() { Name = "m", Optional = true }, new() { Name = "m", Optional = true });
+        await new VolumeContent(objects, TimeProvider.System).ReadAsync(Build.Pod(), volume, Cancel);
+        await ContainerInputs.ReadAsync(objects, Build.Pod(), container, Cancel);
+        Assert.Equal(["s", "m", "s", "m"], objects.Names);
     }
 
     [Fact]
@@ -91,4 +119,35 @@ public sealed class RepeatedReferenceTests : KubeletOnFakeCri
                 },
                 Cancel
             );
+
+    private sealed class CountedReads(IClusterObjects live) : IClusterObjects
+    {
+        public List<string> Names { get; } = [];
+
+        public Task<V1ConfigMap?> FindConfigMapAsync(string ns, string name, CancellationToken cancel)
+        {
+            Names.Add(name);
+            return live.FindConfigMapAsync(ns, name, cancel);
+        }
+
+        public Task<V1Secret?> FindSecretAsync(string ns, string name, CancellationToken cancel)
+        {
+            Names.Add(name);
+            return live.FindSecretAsync(ns, name, cancel);
+        }
+
+        public Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel) =>
+            Task.FromResult<IReadOnlyList<V1Service>>([]);
+
+        public Task<V1TokenRequestStatus> CreateTokenAsync(
+            V1Pod pod,
+            V1ServiceAccountTokenProjection projection,
+            CancellationToken cancel
+        ) => throw new NotSupportedException();
+
+        public Task<string> RuntimeHandlerAsync(string runtimeClass, CancellationToken cancel) => throw new NotSupportedException();
+
+        public Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
+            throw new NotSupportedException();
+    }
 }

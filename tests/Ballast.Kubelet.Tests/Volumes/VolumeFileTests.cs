@@ -111,6 +111,17 @@ public sealed class VolumeFileTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("a/b")]
+    [InlineData("b\0")]
+    public void A_write_that_fails_leaves_no_copy(string last)
+    {
+        var file = new VolumeFile([1], UnixFileMode.UserRead);
+        var files = new Dictionary<string, VolumeFile> { ["a"] = file, [last] = file };
+        Assert.NotNull(Record.Exception(() => new AtomicFolder(_folder.Path, TimeProvider.System).Write(files)));
+        Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
+    }
+
     [Fact]
     public async Task Trust_bundles_are_selected_and_merged()
     {
