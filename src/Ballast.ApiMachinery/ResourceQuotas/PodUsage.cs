@@ -42,15 +42,20 @@ public static class PodUsage
         IDictionary<string, ResourceQuantity>? ofPod
     )
     {
-        var (sidecars, initial) = (new Dictionary<string, Quantity>(), new Dictionary<string, Quantity>());
-        foreach (var container in pod.Spec.InitContainers ?? [])
+        // Each container touches only its own resources: a pod can have thousands of both.
+        var (running, initial) = (new Dictionary<string, Quantity>(), new Dictionary<string, Quantity>());
+        var inits = pod.Spec.InitContainers ?? [];
+        foreach (var (index, container) in inits.Concat(pod.Spec.Containers).Index())
         {
-            var own = Amounts.From(part(container.Resources)).Plus(sidecars);
-            if (container.RestartPolicy == "Always")
-                sidecars = own;
-            initial = initial.Or(own);
+            foreach (var (name, own) in Amounts.From(part(container.Resources)))
+            {
+                var together = running.TryGetValue(name, out var others) ? others + own : own;
+                if (index >= inits.Count || container.RestartPolicy == "Always")
+                    running[name] = together;
+                else if (!initial.TryGetValue(name, out var most) || together > most)
+                    initial[name] = together;
+            }
         }
-        var running = pod.Spec.Containers.Aggregate(sidecars, (sum, c) => sum.Plus(Amounts.From(part(c.Resources))));
         var total = running.Or(initial);
         foreach (var (name, amount) in Amounts.From(ofPod))
             total[name] = amount; // pod-level resources override the containers'

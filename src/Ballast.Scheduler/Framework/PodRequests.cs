@@ -24,15 +24,10 @@ internal static class PodRequests
         {
             var request = Of(container, withDefaults);
             if (container.RestartPolicy == "Always")
-            {
                 sidecars.Add(request);
-                starting.RaiseTo(sidecars);
-            }
-            else
-            {
-                request.Add(sidecars);
-                starting.RaiseTo(request);
-            }
+            else // Of what it does not request itself, the running pod needs at least as much.
+                foreach (var name in request.Names)
+                    starting[name] = Math.Max(starting[name], request[name] + sidecars[name]);
         }
         running.Add(sidecars);
         running.RaiseTo(starting);

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Protobuf;
+using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Tests.Groups;
@@ -259,6 +261,30 @@ public sealed class DefaultsTests
 
         Assert.Equal(expected, stored.Node("spec", field)?.ToJsonString());
         Assert.Equal(expected is null ? "" : annotation, version1.FromStorage!(stored).Text("metadata", "annotations", key));
+    }
+
+    [Fact]
+    public void An_annotation_of_version_1_has_the_limits_of_a_body()
+    {
+        var version1 = BuiltIns.Find("horizontalpodautoscalers").Versions.Single(v => v.Name == "v1");
+        var metrics = string.Join(',', Enumerable.Repeat("{}", ValueCount.MaxObjectsInLists + 1));
+        var sent = BuiltIns.Yaml($"metadata: {{annotations: {{autoscaling.alpha.kubernetes.io/metrics: '[{metrics}]'}}}}\nspec: {{}}");
+
+        Assert.Equal(413, Assert.Throws<StatusException>(() => version1.ToStorage!(sent)).Code);
+    }
+
+    [Fact]
+    public void The_requests_of_many_init_containers_beside_a_sidecar_take_linear_work()
+    {
+        var many = string.Join(", ", Enumerable.Range(0, 1000).Select(i => $"r{i}: '1'"));
+        var inits = string.Concat(Enumerable.Repeat(", {resources: {requests: {r0: '1'}}}", 1000));
+        var spec = BuiltIns.Yaml($"initContainers: [{{restartPolicy: Always, resources: {{requests: {{{many}}}}}}}{inits}]");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var total = ResourceAmounts.OfPod(spec, "requests");
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 20 << 20);
+        Assert.Equal((2, 1), (total["r0"].Value, total["r999"].Value));
     }
 
     [Fact]

@@ -54,9 +54,12 @@ internal sealed class RoundTripAnnotation(string name, string part, string field
 
     private static JsonNode? Parse(string text)
     {
+        var json = Encoding.UTF8.GetBytes(text);
+        // The limits of the request's body have seen only one string here.
+        new ValueCount().AddJson(json);
         try
         {
-            return JsonText.Parse(Encoding.UTF8.GetBytes(text));
+            return JsonText.Parse(json);
         }
         catch (FormatException)
         {

@@ -41,10 +41,9 @@ internal static class ResourceAmounts
             {
                 Add(total, wanted);
                 Add(sidecars, wanted);
-                wanted = [];
             }
-            Add(wanted, sidecars);
-            RaiseTo(starting, wanted);
+            else // Of what it does not want itself, the total is at least as much.
+                RaiseTo(starting, wanted.ToDictionary(own => own.Key, own => own.Value + sidecars.GetValueOrDefault(own.Key)));
         }
         RaiseTo(total, starting);
         return total;
