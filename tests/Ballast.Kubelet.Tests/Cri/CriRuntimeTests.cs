@@ -53,7 +53,7 @@ public sealed class CriRuntimeTests : KubeletOnFakeCri
 
         Runtime = Connect();
         Run(Runtime);
-        await Eventually.TrueAsync(() => Fake.Sandboxes.Count == 1, "the end of the unwanted pod");
+        await Eventually.TrueAsync(() => Fake.Sandboxes.Count == 1 && Fake.Containers.Count == 1, "the end of the unwanted pod");
         Assert.Equal((kept.Id, Wire.ContainerState.ContainerRunning), (Fake.Containers.Single().Key, kept.State));
     }
 
