@@ -126,7 +126,7 @@ public sealed class NodeLifecycleController : IController
     {
         node = await TaintAsync(node, cancel);
         // If all nodes are silent, Services are better off with pods that may be running than with none.
-        if (node.Condition("Ready")?.Status is "False" || (!node.IsReady && !_zones.IsMasterDisruption))
+        if (node.Condition("Ready")?.Status is "False" || (!node.IsReady && !_zones.IsOnHold))
             await MarkPodsNotReadyAsync(node, cancel);
         return node;
     }

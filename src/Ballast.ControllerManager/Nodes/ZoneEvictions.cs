@@ -23,9 +23,20 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
 {
     private readonly Dictionary<string, (double Tokens, long At)> _buckets = [];
     private Dictionary<string, (ZoneState State, int Nodes)> _zones = [];
+    private long? _noneReadyAt;
+    private long _disruptedAt = time.GetTimestamp(); // A new leader does not know what has just ended.
 
-    /// <summary>No zone has a ready, responsive node, so no eviction may start.</summary>
-    public bool IsMasterDisruption => _zones.Count > 0 && _zones.Values.All(z => z.State == ZoneState.FullDisruption);
+    /// <summary>No zone has a ready, responsive node.</summary>
+    private bool IsMasterDisruption => _zones.Count > 0 && _zones.Values.All(z => z.State == ZoneState.FullDisruption);
+
+    /// <summary>
+    /// No zone has a ready, responsive node, or had none a moment ago, so no eviction may start. Nodes that were cut off together do not
+    /// return in the same second. After mere silence the wait is short, or repeated silences would keep a dead node from being drained.
+    /// </summary>
+    public bool IsOnHold =>
+        time.GetElapsedTime(_disruptedAt) < options.NodeMonitorGracePeriod / 4
+        || (_noneReadyAt is { } at && time.GetElapsedTime(at) < options.NodeMonitorGracePeriod)
+        || IsMasterDisruption;
 
     /// <summary>
     /// No node's conditions say Ready, so evictions already started are cancelled too. Silence alone does not do that: repeated short
@@ -56,6 +67,10 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
                     return (StateOf(ready, all - ready), all);
                 }
             );
+        if (IsMasterDisruption)
+            _disruptedAt = time.GetTimestamp();
+        if (IsMasterDisruption && IsNoneReady)
+            _noneReadyAt = _disruptedAt;
     }
 
     /// <summary>Takes an eviction token for one node; false if the zone is rate limited.</summary>
@@ -65,7 +80,7 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
         var now = time.GetTimestamp();
         var (tokens, at) = _buckets.GetValueOrDefault(zone, (1, now));
         tokens = Math.Min(1, tokens + time.GetElapsedTime(at, now).TotalSeconds * Rate(zone));
-        var taken = !IsMasterDisruption && Rate(zone) > 0 && tokens >= 1;
+        var taken = !IsOnHold && Rate(zone) > 0 && tokens >= 1;
         _buckets[zone] = (taken ? tokens - 1 : tokens, now);
         return taken;
     }

@@ -98,6 +98,32 @@ public sealed class NodeLifecycleTests : IAsyncDisposable
         }
     }
 
+    [Theory]
+    [InlineData(120, 30)]
+    [InlineData(35, 5)] // Only the first to fall silent has been judged.
+    public async Task Nodes_that_were_cut_off_together_need_not_return_together(int cutOff, int late)
+    {
+        foreach (var node in (string[])["node-1", "node-2", "node-3"])
+        {
+            await AddNodeAsync(node);
+            await AddPodAsync($"hasty-{node}", node, tolerationSeconds: 0);
+        }
+        await _cluster.RunAsync(c => new NodeLifecycleController(c), c => new TaintEvictionController(c));
+        _alive.Clear();
+        _alive.Add("node-1");
+        await PassAsync(TimeSpan.FromSeconds(25));
+        _alive.Clear();
+        await PassAsync(TimeSpan.FromSeconds(cutOff));
+        Assert.False((await NodeAsync("node-2")).IsReady);
+        _alive.Add("node-1");
+        await PassAsync(TimeSpan.FromSeconds(late));
+        _alive.Add("node-2");
+        await PassAsync(TimeSpan.FromSeconds(60));
+        Assert.False(await IsLeavingAsync("hasty-node-2"));
+        Assert.Equal("True", (await _cluster.GetAsync<V1Pod>("hasty-node-2")).Status.Conditions.Single(c => c.Type == "Ready").Status);
+        await _cluster.UntilAsync(() => IsLeavingAsync("hasty-node-3"), "the pod of the node that stays away to leave");
+    }
+
     [Fact]
     public async Task A_short_silence_of_the_others_does_not_give_a_dead_node_its_time_again()
     {
