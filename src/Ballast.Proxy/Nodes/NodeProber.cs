@@ -51,6 +51,8 @@ internal sealed class NodeProber
         HasAnswered,
         IsLost,
         Hangs,
+        MayHaveRebooted,
+        IsStarting,
     }
 
     /// <summary>The names and the addresses of the nodes that have stopped answering.</summary>
@@ -65,6 +67,7 @@ internal sealed class NodeProber
             [
                 ("Pings", stop => ProbeAllAsync(PingAsync, stop)),
                 ("Knocks", stop => ProbeAllAsync(KnockAsync, stop)),
+                ("Readiness", stop => ProbeAllAsync(AskReadinessAsync, stop)),
                 ("Saved probes", stop => _saving.RunAsync((_, _) => SaveAsync(), stop)),
             ],
             _log,
@@ -100,7 +103,10 @@ internal sealed class NodeProber
                 continue;
             Record(peer, Fact.HasAnswered);
             if (Forget(peer, Fact.IsLost))
+            {
+                Record(peer, Fact.MayHaveRebooted);
                 _log.LogInformation("Node {Node} answers again", peer.Name);
+            }
             return;
         }
         if (_findings.Contains(new(peer, Fact.HasAnswered)) && Record(peer, Fact.IsLost))
@@ -124,6 +130,23 @@ internal sealed class NodeProber
             _log.LogWarning("The kube-proxy and the kubelet of node {Node} hang: avoiding its endpoints", peer.Name);
     }
 
+    /// <summary>
+    /// A node that has rebooted runs no pods until its kube-proxy is ready, and that needs the API. While the control plane is down,
+    /// nobody removes the endpoints that it had before.
+    /// </summary>
+    private async Task AskReadinessAsync(Peer peer, CancellationToken cancel)
+    {
+        if (!_findings.Contains(new(peer, Fact.MayHaveRebooted)))
+            return;
+        var isReady = await _probes.IsReady(new(IPAddress.Parse(peer.Address), ProxyPort), cancel);
+        if (isReady != false)
+            Forget(peer, Fact.IsStarting);
+        else if (Record(peer, Fact.IsStarting))
+            _log.LogWarning("The kube-proxy of node {Node} is not ready yet: avoiding its endpoints", peer.Name);
+        if (isReady == true)
+            Forget(peer, Fact.MayHaveRebooted);
+    }
+
     private bool Record(Peer peer, Fact fact) => Change(all => all.Add(new(peer, fact)));
 
     private bool Forget(Peer peer, Fact fact) => Change(all => all.Remove(new(peer, fact)));
@@ -138,7 +161,9 @@ internal sealed class NodeProber
                 return false;
             _findings = now;
             _saving.Request();
-            var unreachable = now.Where(f => f.Fact != Fact.HasAnswered).SelectMany(f => new[] { f.Peer.Name, f.Peer.Address }).ToList();
+            var unreachable = now.Where(f => f.Fact is Fact.IsLost or Fact.Hangs or Fact.IsStarting)
+                .SelectMany(f => new[] { f.Peer.Name, f.Peer.Address })
+                .ToList();
             if (Unreachable.SetEquals(unreachable))
                 return true;
             Unreachable = [.. unreachable];

@@ -18,16 +18,22 @@ internal enum KnockResult
 }
 
 /// <summary>The ways to ask another node whether it is alive. Each gives up by itself.</summary>
+/// <remarks><c>IsReady</c> asks a kube-proxy for <c>/readyz</c>, and gives null without an answer.</remarks>
 internal sealed record NodeProbes(
     Func<IPAddress, CancellationToken, Task<bool>> Ping,
-    Func<IPEndPoint, CancellationToken, Task<KnockResult>> Knock
+    Func<IPEndPoint, CancellationToken, Task<KnockResult>> Knock,
+    Func<IPEndPoint, CancellationToken, Task<bool?>> IsReady
 )
 {
     private static readonly TimeSpan PingTimeout = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan KnockTimeout = TimeSpan.FromSeconds(2);
 
     public static NodeProbes OnNetwork(Func<Socket> newSocket, TimeProvider time) =>
-        new(PingAsync, (target, cancel) => KnockAsync(newSocket, target, time, cancel));
+        new(
+            PingAsync,
+            (target, cancel) => KnockAsync(newSocket, target, time, cancel),
+            (target, cancel) => IsReadyAsync(newSocket, target, time, cancel)
+        );
 
     private static async Task<bool> PingAsync(IPAddress address, CancellationToken cancel)
     {
@@ -69,6 +75,27 @@ internal sealed record NodeProbes(
         {
             cancel.ThrowIfCancellationRequested();
             return isAccepted ? KnockResult.Ignored : KnockResult.Dropped;
+        }
+    }
+
+    private static async Task<bool?> IsReadyAsync(Func<Socket> newSocket, IPEndPoint target, TimeProvider time, CancellationToken cancel)
+    {
+        using var deadline = new CancellationTokenSource(KnockTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
+        try
+        {
+            using var socket = newSocket();
+            await socket.ConnectAsync(target, either.Token);
+            await using var stream = new NetworkStream(socket);
+            await stream.WriteAsync("GET /readyz HTTP/1.0\r\n\r\n"u8.ToArray(), either.Token);
+            var status = new byte["HTTP/1.1 503".Length];
+            await stream.ReadExactlyAsync(status, either.Token);
+            return !status.AsSpan().EndsWith("503"u8); // Upstream's has no such path.
+        }
+        catch (Exception failure) when (failure is SocketException or IOException or NotSupportedException or OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return null;
         }
     }
 }

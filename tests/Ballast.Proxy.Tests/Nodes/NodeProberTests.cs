@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using Ballast.Client.Informers;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Tests.Fixtures;
@@ -42,10 +45,41 @@ public sealed class NodeProberTests : IDisposable
         Assert.False(await AvoidsAsync(proxy: KnockResult.Ignored));
     }
 
+    [Fact]
+    public async Task A_node_that_was_lost_is_avoided_while_its_proxy_waits_for_the_api()
+    {
+        Assert.False(await AvoidsAsync(isReady: false)); // Only its kube-proxy has restarted.
+        Assert.True(await AvoidsAsync(ping: false, isReady: null));
+        Assert.False(await AvoidsAsync(isReady: null));
+        Assert.True(await AvoidsAsync(isReady: false));
+        Assert.False(await AvoidsAsync(isReady: true));
+        Assert.False(await AvoidsAsync(isReady: false));
+    }
+
+    [Theory]
+    [InlineData(200, true)]
+    [InlineData(404, true)]
+    [InlineData(503, false)]
+    public async Task Only_a_proxy_that_says_so_is_not_ready(int status, bool isReady)
+    {
+        var probes = NodeProbes.OnNetwork(() => new(SocketType.Stream, ProtocolType.Tcp), new FakeTimeProvider());
+        var cancel = TestContext.Current.CancellationToken;
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var target = (IPEndPoint)listener.LocalEndpoint;
+        var asked = probes.IsReady(target, cancel);
+        using var accepted = await listener.AcceptSocketAsync(cancel);
+        await accepted.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status} \r\n\r\n"), cancel);
+        Assert.Equal(isReady, await asked);
+        listener.Stop();
+        Assert.Null(await probes.IsReady(target, cancel));
+    }
+
     private async Task<bool> AvoidsAsync(
         bool ping = true,
         KnockResult proxy = KnockResult.Answered,
-        KnockResult kubelet = KnockResult.Answered
+        KnockResult kubelet = KnockResult.Answered,
+        bool? isReady = true
     )
     {
         await _api.PutAsync<V1Node>("there", "status: {addresses: [{type: InternalIP, address: 127.0.0.2}]}", ns: null);
@@ -56,7 +90,11 @@ public sealed class NodeProberTests : IDisposable
             new("here") { ProbeNodes = true, ProbeStateFile = _file },
             new(informers.For<V1Node>(), "here"),
             _ => true,
-            new((_, _) => Count(ref pings, ping), (target, _) => Count(ref knocks, target.Port == NodeProber.ProxyPort ? proxy : kubelet)),
+            new(
+                (_, _) => Count(ref pings, ping),
+                (target, _) => Count(ref knocks, target.Port == NodeProber.ProxyPort ? proxy : kubelet),
+                (_, _) => Task.FromResult(isReady)
+            ),
             new(NullLoggerFactory.Instance, time)
         );
         informers.Start(stop.Token);
