@@ -162,6 +162,11 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
                 "if it holds the endpoint, the other one takes over within 2 s"
             ),
             "load-balancer" => new(host.Name, Survives: false, "clients cannot connect until it is back; the cluster keeps working"),
+            "worker" when !SizeOf(status).MayHold || HasAlarm(status) => new(
+                host.Name,
+                Survives: false,
+                "its pods are not replaced while etcd refuses writes"
+            ),
             "worker" => new(
                 host.Name,
                 Works(status),

@@ -61,6 +61,13 @@ public sealed class FailureBudgetTests
     }
 
     [Fact]
+    public void Without_a_quorum_no_pod_is_replaced()
+    {
+        var budget = FailureBudget.Of(Without(Without(Cluster(controlPlanes: 3), "control-plane-2"), "control-plane-3"));
+        Assert.Equal("its pods are not replaced while etcd refuses writes", Loss(budget, "worker-1").Effect);
+    }
+
+    [Fact]
     public void With_one_lost_no_other_may_be()
     {
         var budget = FailureBudget.Of(Without(Cluster(controlPlanes: 3), "control-plane-3"));
