@@ -137,7 +137,9 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
         Run(Runtime);
         await StartAsync("first", "containers: [{name: a, image: image, resources: {requests: {cpu: 40}}, ports: [{hostPort: 80}]}]");
         await CreateAsync("pod", $"{pod}\ncontainers: [{{name: app, image: image, {container}}}]");
-        Assert.Equal(reason, (await UntilAsync(p => p.Status.Phase == "Failed")).Status.Reason);
+        var status = (await UntilAsync(p => p.Status.Phase == "Failed")).Status;
+        Assert.Equal(reason, status.Reason);
+        Assert.Null(status.ContainerStatuses);
         Assert.Single(Fake.Sandboxes);
     }
 
