@@ -6,6 +6,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Rollouts;
+using Ballast.Client;
 
 namespace Ballast.Admin.Clusters;
 
@@ -142,6 +143,8 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         {
             LoadBalancer = given.Contains("--load-balancer") ? options.LoadBalancer : spec.LoadBalancer,
         };
+        foreach (var host in scaled.LeavingHosts.Except(spec.LeavingHosts))
+            RefuseToDeleteVolumes(host);
         await RefuseForeignListenersAsync(scaled, cancel);
         if (!directory.WasFormed && scaled.Settled.Hosts.Count != scaled.Hosts.Count)
             throw new ClusterException($"the cluster \"{spec.Name}\" has never been ready, so hosts cannot be added or removed yet")
@@ -226,6 +229,17 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
                 );
             new ControlPlanePki(directory.Paths(first), spec.KeyAlgorithm, time).CopyShared(directory.Paths(other), f => f == file);
         }
+    }
+
+    /// <summary>The claims would stay Bound, and be empty when a host of that name returns.</summary>
+    private void RefuseToDeleteVolumes(ClusterHost leaving)
+    {
+        var folder = Path.Combine(directory.Paths(leaving).KubeletData, LocalPath.Folder);
+        if (Directory.Exists(folder) && Directory.GetDirectories(folder) is [var volume, ..])
+            throw new ClusterException($"{leaving.Name} cannot be removed: it has the only copy of the volume {Path.GetFileName(volume)}")
+            {
+                Hint = $"delete the claims of its volumes (kubectl get pv shows them), or move their data out of {folder}",
+            };
     }
 
     /// <summary>In a network of their own nobody else has the hosts' addresses.</summary>

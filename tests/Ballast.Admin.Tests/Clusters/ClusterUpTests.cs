@@ -38,6 +38,42 @@ public sealed class ClusterUpTests
         }
     }
 
+    [Fact]
+    public async Task A_host_with_a_volume_is_not_removed()
+    {
+        using var folder = new TemporaryFolder();
+        var directory = new ClusterDirectory(folder.Path, "stateful");
+        var options = new ClusterOptions { Name = directory.Name, Network = HostNetworkKind.Loopback };
+        var claims = SubnetClaims.OfThisMachine();
+        Directory.CreateDirectory(directory.Path);
+        try
+        {
+            var spec = ClusterSpec.Create(options, claims.Claim(directory.Path));
+            directory.Save(spec);
+            Directory.CreateDirectory($"{directory.Paths(spec.Hosts.Single(h => h.Name == "worker-2")).KubeletData}/local-path/pvc-1");
+            var up = new ClusterUp(directory, "/bin/false", new OnlyChecks(), TimeProvider.System);
+
+            var refusal = await Assert.ThrowsAsync<ClusterException>(() =>
+                up.RunAsync(
+                    options with
+                    {
+                        Workers = 1,
+                    },
+                    new HashSet<string> { "--workers" },
+                    TimeSpan.Zero,
+                    TestContext.Current.CancellationToken
+                )
+            );
+
+            Assert.Equal("worker-2 cannot be removed: it has the only copy of the volume pvc-1", refusal.Message);
+            Assert.Equal(2, directory.Load().Workers);
+        }
+        finally
+        {
+            claims.Release(directory.Path);
+        }
+    }
+
     private sealed class OnlyChecks : ISteps
     {
         public Task RunAsync(string title, Func<CancellationToken, Task<string>> work, CancellationToken cancel)
