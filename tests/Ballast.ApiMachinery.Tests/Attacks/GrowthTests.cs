@@ -121,8 +121,10 @@ public sealed class GrowthTests
     [MemberData(nameof(Cases))]
     public void Time_grows_with_the_input(string what)
     {
+        if (ProcessorTime.Shortest(All[what](Few * Times), 1) < Soon)
+            return;
         var few = ProcessorTime.Shortest(All[what](Few), 5);
-        var many = ProcessorTime.Shortest(All[what](Few * Times), 2);
+        var many = ProcessorTime.Shortest(All[what](Few * Times), 1);
         Assert.True(
             many < Soon || many < few * MostTimes,
             $"{Few} took {few.TotalMilliseconds} ms, {Few * Times} took {many.TotalMilliseconds} ms"
