@@ -119,7 +119,7 @@ internal sealed record VolumeBindingArgs : PluginArgs
 
 internal sealed record DynamicResourcesArgs : PluginArgs
 {
-    /// <summary>How long the search for devices may take on one node; 0 for no limit.</summary>
+    /// <summary>How long the search for devices may take for one pod, on all nodes together; 0 for no limit.</summary>
     public TimeSpan FilterTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long devices may take to become ready for a pod.</summary>

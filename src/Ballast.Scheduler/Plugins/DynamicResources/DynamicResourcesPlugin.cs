@@ -115,7 +115,7 @@ internal sealed class DynamicResourcesPlugin
             else
                 return Status.Unresolvable(Name, problem!);
         }
-        var devices = new PodDevices(ready, open, _pools.Current, new(_byDevice, pending));
+        var devices = new PodDevices(ready, open, _pools.Current, new(_byDevice, pending)) { SearchStarted = _time.GetTimestamp() };
         state.Write(devices);
         state.Write(new DeviceSupply((resource, node) => Count(devices, resource, node)));
         return null;
@@ -180,7 +180,8 @@ internal sealed class DynamicResourcesPlugin
         var devices = OnNode(anywhere, pod, Resources.From(node?.Status?.Allocatable));
         state.Write(devices);
         var labels = node?.Metadata.Labels ?? new Dictionary<string, string>();
-        var (chosen, refusal) = Search(devices, nodeName, labels);
+        // Other nodes may have used up the time in which this one was found.
+        var (chosen, refusal) = Search(devices with { SearchStarted = _time.GetTimestamp() }, nodeName, labels);
         if (chosen is null)
             return refusal;
         devices.Held =
@@ -271,13 +272,12 @@ internal sealed class DynamicResourcesPlugin
         IDictionary<string, string> labels
     )
     {
-        var started = _time.GetTimestamp();
         var search = new DeviceSearch(
             devices.Open,
             [.. devices.Pools.For(node)],
             devices.Use,
             (request, device) => IsSelected(devices.Pools, request, device),
-            () => _filterTimeout > TimeSpan.Zero && _time.GetElapsedTime(started) > _filterTimeout,
+            () => _filterTimeout > TimeSpan.Zero && _time.GetElapsedTime(devices.SearchStarted) > _filterTimeout,
             node,
             labels
         );

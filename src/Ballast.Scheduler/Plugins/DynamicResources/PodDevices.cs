@@ -18,6 +18,9 @@ internal sealed record PodDevices(IReadOnlyList<Resourcev1ResourceClaim> Ready, 
     /// <summary>Names the claim among them that is for the pod's extended resources. It depends on the node.</summary>
     public V1PodExtendedResourceClaimStatus? Extended { get; init; }
 
+    /// <summary>When <c>filterTimeout</c> began. All nodes share it, because every other pod waits meanwhile.</summary>
+    public required long SearchStarted { get; init; }
+
     public ICycleData Copy() => this;
 
     /// <summary>Whether the devices of a claim can be used on the node.</summary>

@@ -244,6 +244,20 @@ public sealed class DynamicResourcesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_time_limit_is_for_all_nodes_together_and_a_node_found_in_time_is_taken()
+    {
+        await CreateDevicesAsync();
+        await _cluster.CreateAsync(Claim("c", Request()));
+        await _cluster.StartAsync();
+        var (state, pod) = (new CycleState(), Pod("p", "c").Info());
+        Assert.Null(_plugin.PreFilter(state, pod, Make.Snapshot([])));
+        Assert.Null(_plugin.Filter(state, pod, Make.Node("a").Info()));
+        _time.Advance(TimeSpan.FromSeconds(11));
+        Assert.NotNull(_plugin.Filter(state, pod, Make.Node("b").Info()));
+        Assert.Null(_plugin.Reserve(state, pod, "a"));
+    }
+
+    [Fact]
     public async Task What_is_held_for_one_pod_is_not_there_for_the_next_until_it_is_let_go()
     {
         await CreateDevicesAsync();
