@@ -17,23 +17,23 @@ internal static class PodRequests
     {
         var running = new Resources();
         foreach (var container in spec.Containers ?? [])
-            running.Add(Of(container, withDefaults));
+            running.Include(Of(container, withDefaults));
         var sidecars = new Resources();
         var starting = new Resources();
         foreach (var container in spec.InitContainers ?? [])
         {
             var request = Of(container, withDefaults);
             if (container.RestartPolicy == "Always")
-                sidecars.Add(request);
+                sidecars.Include(request);
             else // Of what it does not request itself, the running pod needs at least as much.
                 foreach (var name in request.Names)
                     starting[name] = Math.Max(starting[name], request[name] + sidecars[name]);
         }
-        running.Add(sidecars);
+        running.Include(sidecars);
         running.RaiseTo(starting);
         foreach (var (name, quantity) in spec.Resources?.Requests ?? new Dictionary<string, ResourceQuantity>())
             running[name] = Resources.Amount(name, quantity);
-        running.Add(Resources.From(spec.Overhead));
+        running.Include(Resources.From(spec.Overhead));
         if (withDefaults && spec.Resources?.Requests is { Count: > 0 })
         {
             // With pod-level requests, defaults stand in only for a resource that the pod does not request at all.

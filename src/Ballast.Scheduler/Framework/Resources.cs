@@ -11,6 +11,9 @@ public sealed class Resources
         EphemeralStorageName = "ephemeral-storage",
         Pods = "pods";
 
+    /// <summary>The most of anything that a node has or a pod takes (4 PiB), so that sums and scores do not overflow.</summary>
+    private const long Most = 1L << 52;
+
     public long MilliCpu { get; set; }
 
     public long Memory { get; set; }
@@ -34,12 +37,12 @@ public sealed class Resources
         try
         {
             // Many times cheaper than going through its text.
-            return (long)Math.Ceiling(quantity.ToDecimal() * (name == Cpu ? 1000 : 1));
+            return (long)Math.Min(Math.Ceiling(quantity.ToDecimal() * (name == Cpu ? 1000 : 1)), Most);
         }
         catch (OverflowException)
         {
             var parsed = Quantity.Parse(quantity.ToString());
-            return name == Cpu ? parsed.MilliValue : parsed.Value;
+            return Math.Min(name == Cpu ? parsed.MilliValue : parsed.Value, Most);
         }
     }
 
@@ -110,6 +113,14 @@ public sealed class Resources
             return;
         foreach (var (name, amount) in other.Scalars)
             this[name] += sign * amount;
+    }
+
+    /// <summary>Adds a part of a pod's requests. However many parts there are, the sum stays in range.</summary>
+    public void Include(Resources part)
+    {
+        Add(part);
+        foreach (var name in part.Names)
+            this[name] = Math.Min(this[name], Most);
     }
 
     /// <summary>Raises each amount to at least <paramref name="other"/>'s.</summary>

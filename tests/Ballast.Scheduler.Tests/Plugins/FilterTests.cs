@@ -26,6 +26,21 @@ public class FilterTests
         );
     }
 
+    [Theory]
+    [InlineData("memory", "5e18", 2)]
+    [InlineData("cpu", "1e40", 2)]
+    [InlineData("memory", "1Ei", 16)]
+    [InlineData("example.com/gpu", "4Pi", 4096)]
+    public void Huge_requests_do_not_add_up_to_little(string resource, string amount, int containers)
+    {
+        var container = new V1Container
+        {
+            Resources = new() { Requests = new Dictionary<string, ResourceQuantity> { [resource] = new(amount) } },
+        };
+        var pod = Make.Pod("p", with: p => p.Spec.Containers = [.. Enumerable.Repeat(container, containers)]);
+        Assert.InRange(pod.Info().Requests[resource], 1L << 50, long.MaxValue / 1000);
+    }
+
     [Fact]
     public void A_named_node_is_the_only_one() =>
         Assert.Equal(
