@@ -5,6 +5,9 @@ namespace Ballast.ComponentBase.Flags;
 /// <summary>Rewrites a schedule that Kubernetes accepts into one with the same times that Cronos, our parser, accepts too.</summary>
 public static class CronText
 {
+    /// <summary>Cronos recurses for each item of a list, and a stack overflow ends the process.</summary>
+    private const int MostItems = 256;
+
     private static readonly (int First, int Last)[] Ranges = [(0, 59), (0, 23), (1, 31), (1, 12), (0, 6)];
 
     /// <summary>Five fields with one space between them. A name like <c>@daily</c> stays as it is.</summary>
@@ -22,6 +25,8 @@ public static class CronText
     private static string Field(string field, (int First, int Last) range)
     {
         var items = field.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(item => Item(item, range)).ToArray();
+        if (items.Length > MostItems)
+            throw new FormatException($"a field may list at most {MostItems} items");
         return items.Length == 0 ? field
             : items.Contains("*") ? "*"
             : string.Join(',', items);

@@ -47,6 +47,15 @@ public class CronScheduleTests
     public void Refuses_what_is_no_schedule(string text) =>
         Assert.ThrowsAny<FormatException>(() => CronSchedule.Parse(text, TimeZoneInfo.Utc));
 
+    [Fact]
+    public void Refuses_a_list_that_would_overflow_the_parsers_stack()
+    {
+        Assert.NotNull(CronSchedule.Parse($"{string.Join(',', Enumerable.Range(0, 60))} * * * *", TimeZoneInfo.Utc));
+        Assert.Throws<FormatException>(() =>
+            CronSchedule.Parse($"{string.Join(',', Enumerable.Repeat(1, 500_000))} * * * *", TimeZoneInfo.Utc)
+        );
+    }
+
     [Theory]
     [InlineData("* * * * *")]
     [InlineData("@every 1m")]
