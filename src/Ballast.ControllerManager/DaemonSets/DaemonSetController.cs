@@ -103,7 +103,7 @@ public sealed class DaemonSetController : ObjectController<V1DaemonSet>
         var step = pods.Place(pod => MayDelete(set, pod));
         if (step.IsNothing)
             step = pods.Roll();
-        V1Pod[] create = [.. step.Create.Take(PodControl.Burst).Select(node => Placement.NewPod(set, node, hash))];
+        var create = step.Create.Take(PodControl.Burst).Select(Func<V1Pod> (node) => () => Placement.NewPod(set, node, hash)).ToList();
         V1Pod[] delete = [.. step.Delete.Take(PodControl.Burst)];
         foreach (var pod in delete.Where(p => p.IsTerminal))
             Announce(set, pod);

@@ -8,7 +8,7 @@ namespace Ballast.ControllerManager.Jobs;
 /// <param name="Create">Pods to create.</param>
 /// <param name="Surplus">Active pods that it does not want: they count neither as failed nor as succeeded.</param>
 /// <param name="Wait">When to requeue, since pods that failed are not replaced at once; zero if there is nothing to wait for.</param>
-internal sealed record Step(IReadOnlyList<V1Pod> Create, IReadOnlyList<V1Pod> Surplus, TimeSpan Wait)
+internal sealed record Step(IReadOnlyList<Func<V1Pod>> Create, IReadOnlyList<V1Pod> Surplus, TimeSpan Wait)
 {
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestBackoff = TimeSpan.FromMinutes(10);
@@ -30,8 +30,8 @@ internal sealed record Step(IReadOnlyList<V1Pod> Create, IReadOnlyList<V1Pod> Su
         return Nothing with
         {
             Create = job.IsIndexed
-                ? [.. Taken(tally).Missing(tally.Completions).Take(missing).Select(i => NewPods.Indexed(job, i))]
-                : [.. Enumerable.Repeat(NewPods.Plain(job), missing)],
+                ? [.. Taken(tally).Missing(tally.Completions).Take(missing).Select(Func<V1Pod> (i) => () => NewPods.Indexed(job, i))]
+                : [.. Enumerable.Repeat(() => NewPods.Plain(job), missing)],
         };
     }
 
@@ -66,13 +66,13 @@ internal sealed record Step(IReadOnlyList<V1Pod> Create, IReadOnlyList<V1Pod> Su
             r => r.Key,
             r => Remaining((long)r.Value.Failures + r.Value.IgnoredFailures + 1, r.Value.EndedAt, now)
         );
-        V1Pod[] create =
+        Func<V1Pod>[] create =
         [
             .. Taken(tally)
                 .Missing(tally.Completions)
                 .Where(i => waits.GetValueOrDefault(i) <= TimeSpan.Zero)
                 .Take(missing)
-                .Select(i => NewPods.Indexed(tally.Job, i, tally.Replaceable.GetValueOrDefault(i))),
+                .Select(Func<V1Pod> (i) => () => NewPods.Indexed(tally.Job, i, tally.Replaceable.GetValueOrDefault(i))),
         ];
         var later = waits.Values.Where(w => w > TimeSpan.Zero).DefaultIfEmpty().Min();
         return new(create, [], create.Length < missing ? later : TimeSpan.Zero);

@@ -63,7 +63,7 @@ public abstract class ReplicaController<T> : ObjectController<T>
     {
         var missing = (set.Spec.Replicas ?? 1) - active.Count;
         var count = Math.Min(Math.Abs(missing), PodControl.Burst);
-        V1Pod[] create = missing <= 0 ? [] : [.. Enumerable.Repeat(PodFactory.FromTemplate(set.Spec.Template, set), count)];
+        Func<V1Pod>[] create = missing <= 0 ? [] : [.. Enumerable.Repeat(() => PodFactory.FromTemplate(set.Spec.Template, set), count)];
         V1Pod[] delete = missing >= 0 ? [] : [.. DeletionRanking.FirstToGo(active, SiblingPods(item), Context.Now).Take(count)];
         if (delete.Length > 0)
             ObserveAges(delete, active);

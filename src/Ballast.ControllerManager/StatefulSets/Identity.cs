@@ -58,6 +58,7 @@ internal static class Identity
                     PersistentVolumeClaim = new() { ClaimName = set.ClaimName(claim, ordinal) },
                 })
                 .ToList();
+            var names = claimed.Select(c => c.Name).ToHashSet();
             return pod with
             {
                 Metadata = pod.Metadata with { Name = set.PodName(ordinal), GenerateName = null, Labels = labels },
@@ -65,7 +66,7 @@ internal static class Identity
                 {
                     Hostname = set.PodName(ordinal),
                     Subdomain = set.Spec.ServiceName,
-                    Volumes = [.. claimed, .. (template.Spec.Volumes ?? []).Where(v => claimed.TrueForAll(c => c.Name != v.Name))],
+                    Volumes = [.. claimed, .. (template.Spec.Volumes ?? []).Where(v => !names.Contains(v.Name))],
                 },
             };
         }

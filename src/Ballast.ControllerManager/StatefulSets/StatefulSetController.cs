@@ -80,15 +80,12 @@ public sealed class StatefulSetController : ObjectController<V1StatefulSet>
                 await KeepAsync(set, pod, set.OrdinalOf(pod)!.Value, cancel);
             var step = new Replicas(set, pods, Context.Now, ordinal => _claims.AreFree(set, ordinal)).Next(update.Metadata.Name);
             var former = new Lazy<V1PodTemplateSpec>(() => RevisionData.TemplateOf(current));
-            V1Pod[] create =
-            [
-                .. step.Create.Select(ordinal =>
-                    IsHeldBack(set, ordinal)
-                        ? set.NewPod(ordinal, former.Value, current.Metadata.Name)
-                        : set.NewPod(ordinal, set.Spec.Template, update.Metadata.Name)
-                ),
-            ];
-            var (_, unprepared) = await SlowStart.RunAsync(create.Length, i => PrepareAsync(set, create[i], step.Create[i], cancel));
+            V1Pod NewPod(int ordinal) =>
+                IsHeldBack(set, ordinal)
+                    ? set.NewPod(ordinal, former.Value, current.Metadata.Name)
+                    : set.NewPod(ordinal, set.Spec.Template, update.Metadata.Name);
+            var create = step.Create.Select(Func<V1Pod> (ordinal) => () => NewPod(ordinal)).ToList();
+            var (_, unprepared) = await SlowStart.RunAsync(create.Count, i => PrepareAsync(set, step.Create[i], cancel));
             var failure = await _control.ApplyAsync(set, unprepared is null ? create : [], step.Delete, cancel);
             return unprepared ?? failure?.Cause;
         }
@@ -119,7 +116,7 @@ public sealed class StatefulSetController : ObjectController<V1StatefulSet>
         Context.Events.Event(set, EventType.Normal, "SuccessfulUpdate", Message("update", set.Metadata.Name, pod.Metadata.Name, null));
     }
 
-    private async Task PrepareAsync(V1StatefulSet set, V1Pod pod, int ordinal, CancellationToken cancel)
+    private async Task PrepareAsync(V1StatefulSet set, int ordinal, CancellationToken cancel)
     {
         try
         {
@@ -131,7 +128,7 @@ public sealed class StatefulSetController : ObjectController<V1StatefulSet>
                 set,
                 EventType.Warning,
                 "FailedCreate",
-                Message("create", set.Metadata.Name, pod.Metadata.Name, e.Message)
+                Message("create", set.Metadata.Name, set.PodName(ordinal), e.Message)
             );
             throw;
         }

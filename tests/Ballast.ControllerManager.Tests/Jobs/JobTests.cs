@@ -47,6 +47,17 @@ public sealed class JobTests : IAsyncDisposable
     }
 
     [Fact]
+    public void Pods_are_not_built_before_their_turn()
+    {
+        var job = Make.Job("sum", completions: 500, parallelism: 500);
+        job.Spec.CompletionMode = "Indexed";
+        job.Spec.Template.Spec.Containers = [.. Enumerable.Range(0, 200).Select(i => new V1Container { Name = $"c{i}" })];
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Equal(500, Step.Next(new(job, []), DateTime.UtcNow).Create.Count);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 2 << 20);
+    }
+
+    [Fact]
     public async Task Without_a_number_of_completions_the_first_success_is_the_last_pod()
     {
         await StartAsync(Make.Job("sum", completions: null, parallelism: 3));

@@ -47,6 +47,26 @@ public sealed class StatefulSetTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_set_with_many_volumes_and_replicas_comes_to_its_first_pod_at_once()
+    {
+        var claims = _cluster.Client.Resources<V1PersistentVolumeClaim>();
+        var metadata = new V1ObjectMeta
+        {
+            Name = "c0000-web-0",
+            NamespaceProperty = "default",
+            Finalizers = ["example.com/hold"],
+        };
+        await claims.CreateAsync(new() { Metadata = metadata, Spec = new() }, Cluster.Cancel);
+        await claims.DeleteAsync("default", metadata.Name, new(), Cluster.Cancel);
+        var set = Make.StatefulSet("web", 500, "Parallel", [.. Enumerable.Range(0, 1000).Select(i => $"c{i:0000}")]);
+        set.Spec.Template.Spec.Volumes = [.. Enumerable.Range(0, 5000).Select(i => new V1Volume { Name = $"v{i:0000}" })];
+        await StartAsync();
+        await CreateAsync(set);
+        const string Refusal = "Warning FailedCreate create Pod web-0 in StatefulSet web failed error: pvc c0000-web-0 is being deleted";
+        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains(Refusal)), "the refusal");
+    }
+
+    [Fact]
     public async Task An_update_replaces_from_the_highest_and_undo_takes_the_former_revision()
     {
         await StartAsync();
