@@ -388,6 +388,29 @@ public sealed class ValidationTests
     }
 
     [Fact]
+    public void Finding_the_targets_of_ephemeral_containers_costs_little()
+    {
+        var without = Cost("");
+        Assert.InRange(Cost("c499"), 0, 2 * without);
+
+        static long Cost(string target)
+        {
+            var containers = string.Join(',', Enumerable.Range(0, 500).Select(i => $"{{name: c{i}, image: i}}"));
+            var added = string.Join(
+                ',',
+                Enumerable.Range(0, 500).Select(i => $"{{name: e{i}, image: i, targetContainerName: '{target}'}}")
+            );
+            var pod = BuiltIns.Created(
+                "pods",
+                $"metadata: {{name: p}}\nspec: {{containers: [{containers}], ephemeralContainers: [{added}]}}"
+            );
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.Single(BuiltIns.Find("pods").Strategy.Validate(pod));
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Fact]
     public void Only_approval_decides_on_a_certificate()
     {
         var old = BuiltIns.Yaml("spec: {signerName: a.b/c}\nstatus: {}");

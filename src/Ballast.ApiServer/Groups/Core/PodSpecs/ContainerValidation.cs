@@ -21,6 +21,9 @@ internal sealed class ContainerValidation(Field spec)
                 .Select(v => v["name"].Text),
         ];
 
+    private HashSet<string> Targets =>
+        field ??= [.. spec["containers"].Items.Concat(spec["initContainers"].Items).Select(c => c["name"].Text)];
+
     public void CheckAll()
     {
         if (spec["containers"].IsEmpty)
@@ -65,7 +68,7 @@ internal sealed class ContainerValidation(Field spec)
         if (container["resources"]["limits"].IsPresent || container["resources"]["requests"].IsPresent)
             container["resources"].Forbidden("cannot be set for an Ephemeral Container");
         var target = container["targetContainerName"];
-        if (!target.IsEmpty && !spec["containers"].Items.Concat(spec["initContainers"].Items).Any(c => c["name"].Text == target.Text))
+        if (!target.IsEmpty && !Targets.Contains(target.Text))
             target.NotFound();
         foreach (var mount in container["volumeMounts"].Items)
         {
