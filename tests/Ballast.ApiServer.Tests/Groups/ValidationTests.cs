@@ -189,6 +189,11 @@ public sealed class ValidationTests
                 "spec.timeZone: Invalid value: \"Mars/Base\": unknown time zone Mars/Base"
             },
             {
+                "cronjobs",
+                "spec: {schedule: '0 0 * * *', timeZone: Europe//London}",
+                "spec.timeZone: Invalid value: \"Europe//London\": unknown time zone Europe//London"
+            },
+            {
                 "configmaps",
                 "data: {a/b: x}",
                 "data[a/b]: Invalid value: \"a/b\": a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. "

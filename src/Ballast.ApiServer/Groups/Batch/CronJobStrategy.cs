@@ -79,7 +79,8 @@ internal sealed class CronJobStrategy : ResourceStrategy
             zone.Invalid("timeZone must be nil or non-empty string");
         else if (zone.Text.Equals("Local", StringComparison.OrdinalIgnoreCase))
             zone.Invalid("timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones");
-        else if (!TimeZoneInfo.TryFindSystemTimeZoneById(zone.Text, out _))
+        // .NET takes the name for a path, and keeps a copy of the zone for each spelling of it for ever.
+        else if (zone.Text.Split('/').Any(part => part is "" or "." or "..") || !TimeZoneInfo.TryFindSystemTimeZoneById(zone.Text, out _))
             zone.Invalid($"unknown time zone {zone.Text}");
     }
 }
