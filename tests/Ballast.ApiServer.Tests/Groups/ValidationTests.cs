@@ -415,6 +415,12 @@ public sealed class ValidationTests
         }
     }
 
+    [Theory]
+    [InlineData(", resizePolicy: [{resourceName: disk, restartPolicy: NotRequired}]")]
+    [InlineData(", resources: {claims: [{name: unknown}]}")]
+    public void A_resize_leaves_the_containers_valid(string change) =>
+        Assert.Single(BuiltIns.Updated("pods", BuiltIns.Created("pods", Pod("")), BuiltIns.Yaml(Pod(change)), "resize").Errors);
+
     [Fact]
     public void Only_approval_decides_on_a_certificate()
     {
