@@ -189,6 +189,11 @@ public sealed class ValidationTests
                 "spec.timeZone: Invalid value: \"Mars/Base\": unknown time zone Mars/Base"
             },
             {
+                "cronjobs",
+                "spec: {schedule: '0 0 * * *', timeZone: Europe//London}",
+                "spec.timeZone: Invalid value: \"Europe//London\": unknown time zone Europe//London"
+            },
+            {
                 "configmaps",
                 "data: {a/b: x}",
                 "data[a/b]: Invalid value: \"a/b\": a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. "
@@ -386,6 +391,35 @@ public sealed class ValidationTests
         Assert.Equal("i", document["spec"]!["containers"]![0]!["image"]!.GetValue<string>());
         Assert.Equal("""{"requests":{"cpu":2}}""", document["spec"]!["containers"]![0]!["resources"]!.ToJsonString());
     }
+
+    [Fact]
+    public void Finding_the_targets_of_ephemeral_containers_costs_little()
+    {
+        var without = Cost("");
+        Assert.InRange(Cost("c499"), 0, 2 * without);
+
+        static long Cost(string target)
+        {
+            var containers = string.Join(',', Enumerable.Range(0, 500).Select(i => $"{{name: c{i}, image: i}}"));
+            var added = string.Join(
+                ',',
+                Enumerable.Range(0, 500).Select(i => $"{{name: e{i}, image: i, targetContainerName: '{target}'}}")
+            );
+            var pod = BuiltIns.Created(
+                "pods",
+                $"metadata: {{name: p}}\nspec: {{containers: [{containers}], ephemeralContainers: [{added}]}}"
+            );
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.Single(BuiltIns.Find("pods").Strategy.Validate(pod));
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Theory]
+    [InlineData(", resizePolicy: [{resourceName: disk, restartPolicy: NotRequired}]")]
+    [InlineData(", resources: {claims: [{name: unknown}]}")]
+    public void A_resize_leaves_the_containers_valid(string change) =>
+        Assert.Single(BuiltIns.Updated("pods", BuiltIns.Created("pods", Pod("")), BuiltIns.Yaml(Pod(change)), "resize").Errors);
 
     [Fact]
     public void Only_approval_decides_on_a_certificate()
