@@ -1,18 +1,20 @@
 using Ballast.ApiMachinery.Objects;
 using k8s;
+using k8s.Authentication;
+using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Client;
 
 /// <summary>
-/// A connection to the API: KubernetesClient's whole typed surface, and <see cref="Resources{T}"/> for code that is generic over the kind
-/// (informers, controllers). Thread-safe; one per component is enough.
+/// A connection to the API. <see cref="Resources{T}"/> has the verbs for each kind. Thread-safe; one per component is enough.
 /// </summary>
 /// <remarks>
-/// Error responses are thrown as <see cref="k8s.Autorest.HttpOperationException"/>, whose <see cref="ApiErrors"/> members say what went
+/// Error responses are thrown as <see cref="HttpOperationException"/>, whose <see cref="ApiErrors"/> members say what went
 /// wrong; a server that could not be reached is an <see cref="HttpRequestException"/>.
+/// The package's own client is not used: it has thousands of methods, and every process would load them all at its start.
 /// </remarks>
-public sealed class ApiClient : Kubernetes
+public sealed class ApiClient : IDisposable
 {
     // Must run once per process, before the serializer's first use freezes its options. A program that uses the serializer before it
     // creates a client keeps the default limit.
@@ -23,21 +25,35 @@ public sealed class ApiClient : Kubernetes
                 options.MaxDepth = Json.MaxDepth;
         });
 
-    private readonly string _userAgent;
+    private readonly ServiceClientCredentials? _credentials;
+    private readonly string? _serverName;
 
     /// <param name="config">Where the API is, and the credentials that go into headers.</param>
     /// <param name="transport">Sends the requests; disposed with the client.</param>
     /// <param name="userAgent">The component's name.</param>
     public ApiClient(KubernetesClientConfiguration config, HttpMessageHandler transport, string userAgent)
-        : base(config)
     {
-        _userAgent = userAgent;
-        HttpClient.Dispose();
+        (BaseUri, UserAgent, _serverName) = (new(config.Host.TrimEnd('/') + "/"), userAgent, config.TlsServerName);
+        _credentials = config switch
+        {
+            { TokenProvider: { } renewed } => new TokenCredentials(renewed),
+            { AccessToken.Length: > 0 } => new TokenCredentials(config.AccessToken),
+            { Username.Length: > 0 } => new BasicAuthenticationCredentials { UserName = config.Username, Password = config.Password },
+            _ => null,
+        };
         HttpClient = new HttpClient(transport) { Timeout = Timeout.InfiniteTimeSpan };
         HttpClient.DefaultRequestHeaders.TryAddWithoutValidation("User-Agent", userAgent);
     }
 
-    public string UserAgent => _userAgent;
+    /// <summary>Ends with a slash.</summary>
+    public Uri BaseUri { get; }
+
+    public string UserAgent { get; }
+
+    /// <summary>The connections, with the client certificate but without credentials that go into headers.</summary>
+    public HttpClient HttpClient { get; }
+
+    public void Dispose() => HttpClient.Dispose();
 
     /// <summary>The verbs on a kind of the KubernetesClient package.</summary>
     public ResourceClient<T> Resources<T>()
@@ -58,7 +74,23 @@ public sealed class ApiClient : Kubernetes
     {
         var request = new HttpRequestMessage(method, UriOf(path)) { Version = System.Net.HttpVersion.Version20, Content = body };
         request.Headers.TryAddWithoutValidation("Accept", accept);
-        return await SendRequestRaw("", request, cancel);
+        // The server's certificate is checked against this header.
+        if (_serverName is { Length: > 0 })
+            request.Headers.Host = _serverName;
+        if (_credentials is not null)
+            await _credentials.ProcessHttpRequestAsync(request, cancel);
+        var response = await HttpClient.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
+        if (response.IsSuccessStatusCode)
+            return response;
+        using (response)
+        {
+            var answer = await response.Content.ReadAsStringAsync(cancel);
+            throw new HttpOperationException($"the server answered {(int)response.StatusCode} {response.StatusCode}: {answer}")
+            {
+                Request = new(request, ""),
+                Response = new(response, answer),
+            };
+        }
     }
 
     /// <summary>GETs a path that is not a resource (discovery, /version) and reads its JSON.</summary>

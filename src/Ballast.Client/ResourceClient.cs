@@ -150,6 +150,16 @@ public sealed class ResourceClient<T>
     public Task<T> CreateAsync(T item, CancellationToken cancel) =>
         ReadAsync<T>(HttpMethod.Post, Path(item.Metadata.NamespaceProperty), Json.Content(Identify(item)), JsonAccept, cancel);
 
+    /// <summary>Fails as <see cref="CreateAsync"/> would, but stores nothing.</summary>
+    public Task<T> DryRunCreateAsync(T item, CancellationToken cancel) =>
+        ReadAsync<T>(
+            HttpMethod.Post,
+            Path(item.Metadata.NamespaceProperty) + "?dryRun=All",
+            Json.Content(Identify(item)),
+            JsonAccept,
+            cancel
+        );
+
     /// <summary>Replaces the object; refused with a conflict if its resourceVersion is no longer the current one.</summary>
     public Task<T> UpdateAsync(T item, CancellationToken cancel) =>
         ReadAsync<T>(
@@ -168,6 +178,16 @@ public sealed class ResourceClient<T>
             HttpMethod.Put,
             Path(item.Metadata.NamespaceProperty, item.Metadata.Name) + "/" + subresource,
             Json.Content(Identify(item)),
+            JsonAccept,
+            cancel
+        );
+
+    /// <summary>Refused with a conflict if the object has changed since its scale was read.</summary>
+    public Task<V1Scale> UpdateScaleAsync(V1Scale scale, CancellationToken cancel) =>
+        ReadAsync<V1Scale>(
+            HttpMethod.Put,
+            Path(scale.Metadata.NamespaceProperty, scale.Metadata.Name) + "/scale",
+            Json.Content(scale),
             JsonAccept,
             cancel
         );

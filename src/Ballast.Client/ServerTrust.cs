@@ -8,12 +8,14 @@ namespace Ballast.Client;
 /// <summary>Verifies a server's identity.</summary>
 internal static class ServerTrust
 {
-    /// <summary>True if the server's certificate matches the requested name and chains to a configured CA.</summary>
+    /// <summary>True if the certificate has the requested name and chains to a configured CA, or without one to a public CA.</summary>
     public static bool Trusts(KubernetesClientConfiguration config, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (config.SkipTlsVerify || errors == SslPolicyErrors.None)
+        if (config.SkipTlsVerify)
             return true;
-        if (certificate is null || chain is null || errors != SslPolicyErrors.RemoteCertificateChainErrors || config.SslCaCerts is null)
+        if (config.SslCaCerts is null or { Count: 0 })
+            return errors == SslPolicyErrors.None;
+        if (certificate is null || chain is null || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != 0)
             return false;
         using var ours = new X509Chain { ChainPolicy = OfflineTrust.Policy(config.SslCaCerts) };
         foreach (var sent in chain.ChainElements.Skip(1))

@@ -2,8 +2,8 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
-using k8s;
 using k8s.Autorest;
+using k8s.Models;
 
 namespace Ballast.Admin.Clusters;
 
@@ -73,7 +73,7 @@ public sealed class ClusterReadiness : IDisposable
         await PollAsync(
             async () =>
             {
-                var nodes = await _client.Value.CoreV1.ListNodeAsync(cancellationToken: cancel);
+                var nodes = await _client.Value.Resources<V1Node>().ListAsync(ListScope.All, cancel);
                 var ready = nodes.Items.Where(n => n.IsReady).Select(n => n.Metadata.Name).ToHashSet();
                 return string.Join(", ", wanted.Where(n => !ready.Contains(n)).Select(n => $"node {n} is not Ready"));
             },
@@ -94,11 +94,7 @@ public sealed class ClusterReadiness : IDisposable
         await PollAsync(
             async () =>
             {
-                var pods = await _client.Value.CoreV1.ListNamespacedPodAsync(
-                    "kube-system",
-                    labelSelector: "tier in (control-plane, node)",
-                    cancellationToken: cancel
-                );
+                var pods = await _client.Value.Resources<V1Pod>().ListAsync(new("kube-system", "tier in (control-plane, node)"), cancel);
                 var ready = pods.Items.Where(p => p.IsReady).Select(p => p.Metadata.Name).ToHashSet();
                 return string.Join(", ", wanted.Where(n => !ready.Contains(n)).Select(n => $"pod {n} is not Ready"));
             },

@@ -171,7 +171,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         }
         try
         {
-            await api.CoreV1.DeleteNodeAsync(node, cancellationToken: cancel);
+            await api.Resources<V1Node>().DeleteAsync(null, node, null, cancel);
             return node;
         }
         catch (HttpOperationException gone) when (gone.IsNotFound)

@@ -144,7 +144,7 @@ public static class ClusterObjects
         {
             try
             {
-                await client.CoreV1.PatchNodeAsync(new V1Patch(labels, V1Patch.PatchType.MergePatch), node, cancellationToken: cancel);
+                await client.Resources<V1Node>().MergePatchAsync(null, node, labels, cancel);
                 return;
             }
             catch (HttpOperationException error) when (error.IsNotFound)

@@ -72,27 +72,30 @@ public sealed class CertificateApprover : IController
 
     private async Task<bool> MayAsync(V1CertificateSigningRequest csr, string subresource, CancellationToken cancel)
     {
-        var review = await _context.Client.AuthorizationV1.CreateSubjectAccessReviewAsync(
-            new V1SubjectAccessReview
-            {
-                Spec = new()
+        var review = await _context
+            .Client.Resources<V1SubjectAccessReview>()
+            .CreateAsync(
+                new()
                 {
-                    User = csr.Spec.Username,
-                    Uid = csr.Spec.Uid,
-                    Groups = csr.Spec.Groups,
-                    Extra = csr.Spec.Extra,
-                    ResourceAttributes = new()
+                    Metadata = new(),
+                    Spec = new()
                     {
-                        Group = "certificates.k8s.io",
-                        Resource = "certificatesigningrequests",
-                        Verb = "create",
-                        Version = "*",
-                        Subresource = subresource,
+                        User = csr.Spec.Username,
+                        Uid = csr.Spec.Uid,
+                        Groups = csr.Spec.Groups,
+                        Extra = csr.Spec.Extra,
+                        ResourceAttributes = new()
+                        {
+                            Group = "certificates.k8s.io",
+                            Resource = "certificatesigningrequests",
+                            Verb = "create",
+                            Version = "*",
+                            Subresource = subresource,
+                        },
                     },
                 },
-            },
-            cancellationToken: cancel
-        );
+                cancel
+            );
         return review.Status?.Allowed == true;
     }
 

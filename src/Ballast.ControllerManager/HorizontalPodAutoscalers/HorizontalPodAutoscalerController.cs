@@ -226,22 +226,8 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
     }
 
     /// <summary>Conditional on the scale being unchanged, so that a concurrent resize is not overwritten.</summary>
-    private Task<V1Scale> ResizeAsync(GroupVersionResource resource, V1Scale scale, int replicas, CancellationToken cancel)
-    {
-        var (name, ns) = (scale.Metadata.Name, scale.Metadata.NamespaceProperty);
-        scale = scale with { Spec = new() { Replicas = replicas } };
-        return resource.Group.Length == 0
-            ? Context.Client.CoreV1.ReplaceNamespacedReplicationControllerScaleAsync(scale, name, ns, cancellationToken: cancel)
-            : Context.Client.CustomObjects.ReplaceNamespacedCustomObjectScaleAsync<V1Scale>(
-                scale,
-                resource.Group,
-                resource.Version,
-                ns,
-                resource.Resource,
-                name,
-                cancellationToken: cancel
-            );
-    }
+    private Task<V1Scale> ResizeAsync(GroupVersionResource resource, V1Scale scale, int replicas, CancellationToken cancel) =>
+        Context.Client.MetadataOf(resource).UpdateScaleAsync(scale with { Spec = new() { Replicas = replicas } }, cancel);
 
     private void Tell(V2HorizontalPodAutoscaler scaler, string type, string reason, string message) =>
         Context.Events.Event(scaler, type, reason, message);

@@ -47,12 +47,14 @@ internal sealed class WebhookDead()
     {
         try
         {
-            using var accepted = await api.CoreV1.CreateNamespacedConfigMapWithHttpMessagesAsync(
-                new() { Metadata = new() { Name = name } },
-                "default",
-                dryRun: "All",
-                cancellationToken: cancel
-            );
+            await api.Resources<V1ConfigMap>()
+                .DryRunCreateAsync(
+                    new()
+                    {
+                        Metadata = new() { Name = name, NamespaceProperty = "default" },
+                    },
+                    cancel
+                );
             return false;
         }
         catch (HttpOperationException refused) when (refused.Words.Contains("failed calling webhook", StringComparison.Ordinal))
