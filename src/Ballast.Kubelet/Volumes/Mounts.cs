@@ -11,6 +11,9 @@ internal static partial class Mounts
     private const ulong MS_BIND = 4096;
     private const ulong MS_SHARED = 1 << 20;
 
+    // Each level may be a new folder that no limit of the pod counts, and is looked up from the top.
+    private const int MostLevels = 32;
+
     /// <summary>Lets mounts below a folder propagate to and from containers. If need be, the folder is mounted onto itself.</summary>
     public static void Share(string folder)
     {
@@ -37,7 +40,7 @@ internal static partial class Mounts
     /// Bind-mounts <paramref name="path"/> below <paramref name="folder"/> at <paramref name="target"/>, creating a directory if nothing is
     /// there. Anyone who can write to the folder may plant symlinks at any time; nothing outside it is ever mounted.
     /// </summary>
-    /// <exception cref="RuntimeException">The path leads out of the folder.</exception>
+    /// <exception cref="RuntimeException">The path leads out of the folder, or is too deep.</exception>
     public static void BindBeneath(string folder, string path, string target)
     {
         using var root = PathHandle.Open(folder);
@@ -52,8 +55,11 @@ internal static partial class Mounts
 
     private static PathHandle OpenOrMake(PathHandle root, string path, UnixFileMode mode)
     {
+        var parts = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        if (parts.Length > MostLevels)
+            throw new RuntimeException($"it is {parts.Length} levels deep, and at most {MostLevels} are allowed");
         var made = ".";
-        foreach (var part in path.Split('/', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var part in parts)
         {
             using var parent = root.OpenBeneath(made);
             made = Path.Combine(made, part);
