@@ -15,14 +15,18 @@ public sealed class ArchiveFile : IDisposable
 
     internal string Location { get; private set; }
 
+    /// <summary>The whole names of its images.</summary>
+    internal IReadOnlyList<string> Images { get; private set; } = [];
+
     /// <summary>Opens a file or a pipe; <c>-</c> is standard input.</summary>
-    /// <exception cref="UsageException">There is no such file, or its compressed data is damaged.</exception>
+    /// <exception cref="UsageException">There is no such file, or it is no intact image archive.</exception>
     public static async Task<ArchiveFile> OpenAsync(string path, CancellationToken cancel)
     {
         var archive = new ArchiveFile(path);
         try
         {
             await archive.MakePlainAsync(cancel);
+            await archive.CheckAsync(cancel);
             return archive;
         }
         catch
@@ -56,6 +60,19 @@ public sealed class ArchiveFile : IDisposable
         catch (InvalidDataException)
         {
             throw new UsageException($"cannot load {Name}: its gzip data is damaged");
+        }
+    }
+
+    private async Task CheckAsync(CancellationToken cancel)
+    {
+        await using var file = File.OpenRead(Location);
+        try
+        {
+            Images = await ArchiveCheck.RunAsync(file, cancel);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new UsageException($"cannot load {Name}: {e.Message}");
         }
     }
 

@@ -12,8 +12,12 @@ public sealed class ContainerdImages(string socket)
 {
     private const string LoadedLabel = "ballast.dev/loaded";
 
-    /// <summary>ctr's error messages for a file that is not an image archive.</summary>
-    private static readonly string[] NoArchive = ["unrecognized image format", "archive/tar", "unexpected EOF"];
+    /// <summary>ctr's error messages for an image that has its name, but cannot be used.</summary>
+    private static readonly string[] NotUnpacked = ["failed to extract layer", "wrong diff id", "mismatched image rootfs"];
+
+    private static readonly string[] BadLayer = ["archive/tar", "unexpected EOF", "gzip:", "wrong diff id", "mismatched image rootfs"];
+
+    private static readonly string[] BadManifest = ["json:", "invalid character", "unmarshal"];
 
     private static readonly string[] NoPlatform = ["no match for platform", "does not match", "might be filtered out"];
 
@@ -34,7 +38,7 @@ public sealed class ContainerdImages(string socket)
     public async Task<IReadOnlyList<string>> LoadAsync(ArchiveFile archive, CancellationToken cancel)
     {
         var failure = $"cannot load {archive.Name}";
-        var output = await RunAsync(failure, ["images", "import", archive.Location], cancel);
+        var output = await ImportAsync(failure, archive, cancel);
         string[] names =
         [
             .. output.Where(line => line.StartsWith("unpacking ", StringComparison.Ordinal)).Select(line => line.Split(' ')[1]),
@@ -93,6 +97,29 @@ public sealed class ContainerdImages(string socket)
         }
     }
 
+    private static bool Says(string reason, string[] signs) => signs.Any(sign => reason.Contains(sign, StringComparison.Ordinal));
+
+    private async Task<string[]> ImportAsync(string failure, ArchiveFile archive, CancellationToken cancel)
+    {
+        try
+        {
+            return await new Ctr(socket).RunAsync(["images", "import", archive.Location], cancel);
+        }
+        catch (RuntimeException e) when (Says(e.Message, NotUnpacked))
+        {
+            foreach (var name in archive.Images)
+                await RemoveAsync(name, cancel);
+            // Otherwise it is the node's fault: a full disk, for example.
+            var reason = Says(e.Message, BadLayer) ? ArchiveCheck.Damaged("a layer cannot be unpacked") : e.Message;
+            throw new UsageException($"{failure}: {reason}");
+        }
+        catch (RuntimeException e)
+        {
+            var reason = Says(e.Message, BadManifest) ? ArchiveCheck.Damaged("a manifest is malformed") : Explain(e.Message);
+            throw new UsageException($"{failure}: {reason}");
+        }
+    }
+
     private async Task<string[]> RunAsync(string failure, string[] arguments, CancellationToken cancel)
     {
         try
@@ -106,9 +133,7 @@ public sealed class ContainerdImages(string socket)
     }
 
     private string Explain(string reason) =>
-        NoArchive.Any(sign => reason.Contains(sign, StringComparison.Ordinal))
-            ? "it is not a complete image archive (tar or tar.gz); create one with `docker save app:1 -o app.tar`"
-        : NoPlatform.Any(sign => reason.Contains(sign, StringComparison.Ordinal)) ? ForAnotherMachine
+        Says(reason, NoPlatform) ? ForAnotherMachine
         : reason.Contains("connection error", StringComparison.Ordinal) || reason.Contains("failed to dial", StringComparison.Ordinal)
             ? $"containerd does not answer at {socket}"
         : reason;

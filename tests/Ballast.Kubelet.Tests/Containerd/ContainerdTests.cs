@@ -216,6 +216,16 @@ public sealed class ContainerdTests(ContainerdHost host) : WholeKubelet, IAsyncL
     }
 
     [Fact]
+    public async Task An_image_that_cannot_be_unpacked_is_not_left_behind()
+    {
+        // Its checksum is right, but it is no tar file.
+        await ArchiveFileTests.WriteAsDockerAsync(Folder["app.tar"], "layer");
+        var refused = await Assert.ThrowsAsync<UsageException>(() => host.Images.LoadAsync(Folder["app.tar"], Cancel));
+        Assert.DoesNotContain("docker.io/library/app:1", await host.Images.ListAsync(Cancel));
+        Assert.EndsWith("it is damaged (a layer cannot be unpacked); save the image again", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_compressed_archive_is_loaded_from_a_pipe()
     {
         using var pipe = new AnonymousPipeServerStream(PipeDirection.Out);
