@@ -70,7 +70,7 @@ internal interface IRuntime : IAsyncDisposable
     Task RemovePodSandboxAsync(string sandboxId, CancellationToken cancel);
 
     /// <summary>Removes what was made for a pod besides its sandboxes, even if none of them ever ran.</summary>
-    void ForgetPod(string podUid) { }
+    void ForgetPod(string podUid, string logDirectory) { }
 
     /// <returns>The new container's id.</returns>
     Task<string> CreateContainerAsync(string sandboxId, ContainerConfig config, CancellationToken cancel);

@@ -26,4 +26,17 @@ public sealed class RuntimeOutageTests : KubeletOnFakeCri
         await Eventually.TrueAsync(() => Volatile.Read(ref attempts) > 1, "the next probe");
         Assert.Single(Fake.Containers);
     }
+
+    [Fact]
+    public async Task A_pod_that_never_got_a_sandbox_leaves_no_log_folder()
+    {
+        Fake.BeforeSandbox = () => throw new RpcException(new(StatusCode.Unavailable, "down"));
+        var logs = Folder[$"logs/default_pod_{(await CreateAsync()).Metadata.Uid}"];
+        Run(Runtime);
+        await Eventually.TrueAsync(() => Directory.Exists(logs), "its log folder");
+
+        await Pods.DeleteAsync("default", "pod", new() { GracePeriodSeconds = 0 }, Cancel);
+
+        await Eventually.TrueAsync(() => !Directory.Exists(logs), "the end of its log folder");
+    }
 }

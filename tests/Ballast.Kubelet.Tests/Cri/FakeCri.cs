@@ -34,6 +34,9 @@ internal sealed class FakeCri : IAsyncDisposable
     /// <summary>What a pull is refused with; null where it succeeds.</summary>
     public string? PullRefusal { get; set; }
 
+    /// <summary>Called before a sandbox is made.</summary>
+    public Action? BeforeSandbox { get; set; }
+
     public Wire.RuntimeCondition Network { get; } = new() { Type = "NetworkReady", Status = true };
 
     public Wire.RunPodSandboxRequest? LastSandbox { get; private set; }
@@ -156,6 +159,7 @@ internal sealed class FakeCri : IAsyncDisposable
 
     private Wire.RunPodSandboxResponse Run(Wire.RunPodSandboxRequest request)
     {
+        BeforeSandbox?.Invoke();
         LastSandbox = request;
         var config = request.Config;
         var id = NextId();

@@ -122,12 +122,8 @@ internal sealed class CriRuntime : IRuntime
         );
         foreach (var container in InSandbox(sandboxId))
             _containers.TryRemove(container.Id, out _);
-        if (!_sandboxes.TryRemove(sandboxId, out var sandbox) || FindPodSandbox(sandbox.Config.Uid) is not null)
-            return;
-        ForgetPod(sandbox.Config.Uid);
-        _settings.LogLinks?.Remove(sandbox.Config.LogDirectory);
-        if (Directory.Exists(sandbox.Config.LogDirectory))
-            Directory.Delete(sandbox.Config.LogDirectory, recursive: true);
+        if (_sandboxes.TryRemove(sandboxId, out var sandbox) && FindPodSandbox(sandbox.Config.Uid) is null)
+            ForgetPod(sandbox.Config.Uid, sandbox.Config.LogDirectory);
     }
 
     public async Task<string> CreateContainerAsync(string sandboxId, ContainerConfig config, CancellationToken cancel)
@@ -169,7 +165,13 @@ internal sealed class CriRuntime : IRuntime
     public Task ResizeAsync(V1Pod pod, IReadOnlyList<(string Id, V1Container Spec)> containers, CancellationToken cancel) =>
         new CriResizer(_connection, _describeContainer, _settings.Cgroups).ResizeAsync(pod, containers, cancel);
 
-    public void ForgetPod(string podUid) => _settings.Cgroups.Remove(podUid);
+    public void ForgetPod(string podUid, string logDirectory)
+    {
+        _settings.LogLinks?.Remove(logDirectory);
+        if (Directory.Exists(logDirectory))
+            Directory.Delete(logDirectory, recursive: true);
+        _settings.Cgroups.Remove(podUid);
+    }
 
     public async Task RemoveContainerAsync(string containerId, CancellationToken cancel)
     {
