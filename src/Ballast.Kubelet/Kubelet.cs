@@ -14,6 +14,7 @@ using Ballast.Kubelet.Serving;
 using Ballast.Kubelet.StaticPods;
 using Ballast.Kubelet.Stats;
 using Ballast.Kubelet.Volumes;
+using k8s.Models;
 
 namespace Ballast.Kubelet;
 
@@ -49,6 +50,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         )
         {
             Objects = objects ?? (IClusterObjects)new NoClusterObjects(),
+            ApiPods = runtimes.Ordinary.Isolates ? api?.Resources<V1Pod>() : null,
             Folders = new PodFolders(options.RootFolder),
             HostPaths = new HostPaths(options.HostRoot),
             Network = options.ManifestPath is null ? null : new(statuses),
