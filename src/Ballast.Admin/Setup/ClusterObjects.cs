@@ -2,7 +2,6 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Client;
-using k8s;
 using k8s.Autorest;
 using k8s.Models;
 

@@ -3,7 +3,6 @@ using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Certificates;
-using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 

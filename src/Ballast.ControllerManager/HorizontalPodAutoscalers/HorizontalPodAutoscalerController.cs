@@ -5,7 +5,6 @@ using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Discovery;
-using k8s;
 using k8s.Autorest;
 using k8s.Models;
 
