@@ -34,6 +34,9 @@ internal sealed class FakeCri : IAsyncDisposable
     /// <summary>What a pull is refused with; null where it succeeds.</summary>
     public string? PullRefusal { get; set; }
 
+    /// <summary>Gives what the creation of a container is refused with; null where it succeeds.</summary>
+    public Func<string?> CreateRefusal { get; set; } = () => null;
+
     public Wire.RuntimeCondition Network { get; } = new() { Type = "NetworkReady", Status = true };
 
     public Wire.RunPodSandboxRequest? LastSandbox { get; private set; }
@@ -190,6 +193,8 @@ internal sealed class FakeCri : IAsyncDisposable
 
     private Wire.CreateContainerResponse Create(Wire.CreateContainerRequest request)
     {
+        if (CreateRefusal() is { } refusal)
+            throw new RpcException(new Status(StatusCode.Unknown, refusal));
         var id = NextId();
         var status = new Wire.ContainerStatus
         {

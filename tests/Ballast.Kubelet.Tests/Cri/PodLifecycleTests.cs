@@ -13,6 +13,22 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     [Fact]
+    public async Task A_refusal_that_reads_differently_each_time_is_not_retried_in_a_loop()
+    {
+        var tries = 0;
+        Fake.CreateRefusal = () => $"failed to generate container {Interlocked.Increment(ref tries)}: no command specified";
+        Run(Runtime);
+        await CreateAsync("pod", "containers: [{name: app, image: image}]");
+        await UntilApp(app => app.State.Waiting?.Reason == "CreateContainerError", "the refusal");
+
+        await Task.Delay(TimeSpan.FromSeconds(1), Cancel);
+
+        Assert.InRange(Volatile.Read(ref tries), 1, 3);
+        Fake.CreateRefusal = () => null;
+        await UntilAsync(IsReady);
+    }
+
+    [Fact]
     public async Task A_restart_rule_restarts_on_its_exit_codes_alone()
     {
         Run(Runtime);
