@@ -15,7 +15,7 @@ internal sealed record Destination(IPAddress Address, string Protocol, int Port)
 /// <summary>If several frontends have the same destination, the kind that comes first here gets it.</summary>
 internal enum FrontendKind
 {
-    /// <summary>A cluster IP in kube-system. This is how a CoreDNS takes over the DNS address, and why a tenant cannot.</summary>
+    /// <summary>A cluster IP in kube-system with endpoints. So a CoreDNS can take over the DNS address, and a tenant cannot.</summary>
     SystemClusterIP,
     NodeDns,
     ClusterIP,

@@ -59,7 +59,9 @@ internal sealed class ServiceFrontends(V1Service service, IReadOnlyList<V1Endpoi
 
     private Frontend Frontend(Entrance entrance, PortEndpoints endpoints, List<IPNetwork>? sources)
     {
-        var frontend = new Frontend(ObjectKey.Of(service), entrance.Kind, entrance.Destination, endpoints.Cluster)
+        // Until a CoreDNS is ready, the node's own server goes on answering.
+        var kind = entrance.Kind == FrontendKind.SystemClusterIP && endpoints.Cluster.Count == 0 ? FrontendKind.ClusterIP : entrance.Kind;
+        var frontend = new Frontend(ObjectKey.Of(service), kind, entrance.Destination, endpoints.Cluster)
         {
             Created = service.CreationTimestamp(),
             Serving = endpoints.Serving,

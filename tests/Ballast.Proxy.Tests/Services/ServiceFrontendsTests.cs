@@ -90,14 +90,17 @@ public sealed class ServiceFrontendsTests
     }
 
     [Theory]
-    [InlineData("kube-system", "dns")]
-    [InlineData("tenant", "")]
-    public void Only_kube_system_can_take_over_the_DNS_address(string ns, string winner)
+    [InlineData("kube-system", "true", "dns")]
+    [InlineData("kube-system", "false", "")]
+    [InlineData("tenant", "true", "")]
+    public void Only_a_ready_server_in_kube_system_takes_over_the_DNS_address(string ns, string ready, string winner)
     {
         var (claims, address) = (new FrontendClaims(), new Destination(IPAddress.Parse("10.96.0.10"), "tcp", 53));
         var service = TestApi.Make<V1Service>("dns", "spec: {clusterIP: 10.96.0.10, ports: [{port: 53}]}", ns);
+        var endpoint = $"addresses: [10.244.0.1], conditions: {{ready: {ready}, serving: {ready}}}";
+        var slice = TestApi.Make<V1EndpointSlice>("dns", $"ports: [{{port: 53}}], endpoints: [{{{endpoint}}}]", ns);
         claims.Replace(new("", ""), [new(new("", ""), FrontendKind.NodeDns, address, [])]);
-        claims.Replace(new(ns, "dns"), new ServiceFrontends(service, [], Node).List());
+        claims.Replace(new(ns, "dns"), new ServiceFrontends(service, [slice], Node).List());
         Assert.Equal(winner, claims.Winner(address)!.Service.Name);
         claims.Replace(new(ns, "dns"), []);
         Assert.Equal(FrontendKind.NodeDns, claims.Winner(address)!.Kind);
