@@ -9,6 +9,9 @@ namespace Ballast.Kubelet.Runtimes.Cri;
 /// <param name="ResolverFile">The machine's own settings.</param>
 internal sealed record PodDns(IReadOnlyList<string> Servers, string Domain, string ResolverFile = "/etc/resolv.conf")
 {
+    /// <summary>Where systemd-resolved lists the servers that it asks.</summary>
+    public string SystemdFile { get; init; } = "/run/systemd/resolve/resolv.conf";
+
     public Wire.DNSConfig For(V1Pod pod)
     {
         var dns = new Wire.DNSConfig();
@@ -40,11 +43,12 @@ internal sealed record PodDns(IReadOnlyList<string> Servers, string Domain, stri
 
     private void AddMachine(Wire.DNSConfig dns, bool searchesOnly)
     {
-        if (!File.Exists(ResolverFile))
-            return;
-        foreach (var line in File.ReadLines(ResolverFile))
+        var lines = Read(ResolverFile);
+        // In a pod, the address of systemd's stub is the pod itself. CoreDNS would find that loop, and exit.
+        if (lines.Any(words => words is ["nameserver", "127.0.0.53", ..]) && File.Exists(SystemdFile))
+            lines = Read(SystemdFile);
+        foreach (var words in lines)
         {
-            var words = line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
             switch (words.FirstOrDefault())
             {
                 case "nameserver" when words.Length > 1 && !searchesOnly:
@@ -60,6 +64,9 @@ internal sealed record PodDns(IReadOnlyList<string> Servers, string Domain, stri
             }
         }
     }
+
+    private static string[][] Read(string file) =>
+        File.Exists(file) ? [.. File.ReadLines(file).Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))] : [];
 
     private static void AddOwn(Wire.DNSConfig dns, V1PodDNSConfig own)
     {
