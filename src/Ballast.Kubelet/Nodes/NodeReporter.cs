@@ -129,6 +129,8 @@ internal sealed class NodeReporter(
         var patch = new JsonObject { ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)) };
         // Addresses are merged by their type, and a dual-stack node has two of one type.
         patch["status"]!["addresses"]!.AsArray().Add(new JsonObject { ["$patch"] = "replace" });
+        foreach (var gone in _node.Status?.Allocatable?.Keys.Except(status.Allocatable.Keys) ?? [])
+            patch["status"]!["allocatable"]![gone] = null;
         _node = await _nodes.StrategicMergePatchAsync(null, options.NodeName, patch.ToJsonString(), cancel, subresource: "status");
         _reported = time.GetTimestamp();
     }
@@ -138,16 +140,17 @@ internal sealed class NodeReporter(
         && after.Conditions.All(c =>
             conditions.Any(b => (b.Type, b.Status, b.Reason, b.Message) == (c.Type, c.Status, c.Reason, c.Message))
         )
-        && Text(before) == Text(after);
+        && Text(before, after.Capacity) == Text(after, after.Capacity);
 
-    private static string Text(V1NodeStatus status) =>
+    /// <summary>Of the capacity, only what the kubelet itself reports.</summary>
+    private static string Text(V1NodeStatus status, IDictionary<string, ResourceQuantity> own) =>
         KubernetesJson.Serialize(
             new object?[]
             {
                 status.Addresses,
                 status.DaemonEndpoints,
                 status.NodeInfo,
-                status.Capacity?.OrderBy(c => c.Key, StringComparer.Ordinal),
+                status.Capacity?.Where(c => own.ContainsKey(c.Key)).OrderBy(c => c.Key, StringComparer.Ordinal),
                 status.Allocatable?.OrderBy(c => c.Key, StringComparer.Ordinal),
             }
         );

@@ -48,10 +48,14 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
         return labels;
     }
 
-    /// <param name="previous">The last status, for the times of what did not change.</param>
+    /// <param name="previous">The last status, for extended resources and the times of what did not change.</param>
     public V1NodeStatus Status(V1NodeStatus? previous)
     {
         var resources = new NodeResources(options);
+        var allocatable = resources.Allocatable;
+        // An administrator advertises an extended resource by adding it to the capacity.
+        foreach (var (name, amount) in previous?.Capacity?.Where(c => c.Key.Contains('/', StringComparison.Ordinal)) ?? [])
+            allocatable.TryAdd(name, amount);
         return new V1NodeStatus
         {
             Addresses =
@@ -61,7 +65,7 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
             ],
             DeclaredFeatures = ["RestartAllContainersOnContainerExits"],
             Capacity = resources.Capacity,
-            Allocatable = resources.Allocatable,
+            Allocatable = allocatable,
             Conditions = Conditions(previous),
             DaemonEndpoints = new V1NodeDaemonEndpoints { KubeletEndpoint = new V1DaemonEndpoint { Port = options.Port } },
             NodeInfo = Machine.Info($"{runtime.Name}://{runtime.Version}"),

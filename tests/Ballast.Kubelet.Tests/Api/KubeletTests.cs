@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Ballast.Testing;
 using k8s.Models;
 
@@ -46,6 +47,27 @@ public sealed class KubeletTests : WholeKubelet
             "the lease"
         );
         Assert.Equal(("node-1", 40), (lease!.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds));
+    }
+
+    [Fact]
+    public async Task An_extended_resource_is_allocatable_as_long_as_it_is_in_the_capacity()
+    {
+        var nodes = Client.Resources<V1Node>();
+        Run(change: o => o with { Node = o.Node with { StatusUpdateFrequency = TimeSpan.FromMilliseconds(100) } });
+        await Eventually.TrueAsync(async () => await nodes.FindAsync(null, "node-1", Cancel) is not null, "the node");
+
+        foreach (var amount in new[] { "4", "2", null })
+        {
+            var capacity = new Dictionary<string, string?> { ["example.com/dongle"] = amount };
+            var patch = JsonSerializer.Serialize(new { status = new { capacity } });
+            await nodes.StrategicMergePatchAsync(null, "node-1", patch, Cancel, subresource: "status");
+            await Eventually.TrueAsync(async () => await AllocatableAsync() == amount, $"{amount ?? "no"} dongles");
+        }
+
+        async Task<string?> AllocatableAsync() =>
+            (await nodes.GetAsync(null, "node-1", Cancel)).Status.Allocatable.TryGetValue("example.com/dongle", out var amount)
+                ? amount.ToString()
+                : null;
     }
 
     [Fact]
