@@ -2,7 +2,10 @@ using System.Text.RegularExpressions;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
+using Ballast.Backups.Proofs;
+using Ballast.Backups.Schedules;
 using Ballast.Testing.Etcd;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Backups.Tests;
 
@@ -26,6 +29,31 @@ public sealed class SnapshotKeysTests : IDisposable
         await new SnapshotSave(etcd, TimeProvider.System).RunAsync(file, Cancel);
 
         Assert.Equal(["new"], SnapshotContents.Read(file, Cancel).EncryptionKeysBelow("/registry"));
+    }
+
+    [Theory]
+    [InlineData("other", "the snapshot has objects that are encrypted with the key \"theirs\"")]
+    [InlineData("theirs", "a kube-apiserver does not become ready")]
+    public async Task Keys_that_may_be_wrong_give_no_verdict(string name, string reason)
+    {
+        await using var cluster = await EtcdCluster.StartAsync();
+        using var etcd = cluster.CreateClient();
+        await etcd.KeyValues.CreateAsync("/registry/secrets/a", "k8s:enc:aescbc:v1:theirs:x"u8.ToArray(), 0, Cancel);
+        var (file, keys) = (Path.Combine(_folder, "snapshot.db"), Path.Combine(_folder, "keys.yaml"));
+        await new SnapshotSave(etcd, TimeProvider.System).RunAsync(file, Cancel);
+        await File.WriteAllTextAsync(keys, $"keys: [{{name: {name}}}]", Cancel);
+
+        var refusal = await Assert.ThrowsAsync<ClusterException>(() => ProveAsync(keysMayBeWrong: true));
+
+        Assert.StartsWith(reason, refusal.Message, StringComparison.Ordinal);
+        Assert.False((await ProveAsync(keysMayBeWrong: false)).Proven);
+
+        Task<Verdict> ProveAsync(bool keysMayBeWrong) =>
+            new SnapshotProof("false", _folder, new LoggedSteps(NullLogger.Instance), TimeProvider.System, Random.Shared)
+            {
+                EncryptionConfig = () => keys,
+                KeysMayBeWrong = keysMayBeWrong,
+            }.RunAsync(file, Cancel);
     }
 
     [Fact]

@@ -43,7 +43,12 @@ public sealed class SnapshotProof(
     /// </summary>
     public Func<string?> EncryptionConfig { get; init; } = () => null;
 
-    /// <exception cref="ClusterException">Verification cannot run on this machine.</exception>
+    /// <summary>
+    /// The keys need not be those of the cluster that took the snapshot. A failure that they can explain is then no verdict on it.
+    /// </summary>
+    public bool KeysMayBeWrong { get; init; }
+
+    /// <exception cref="ClusterException">Verification cannot run on this machine, or with these keys.</exception>
     public async Task<Verdict> RunAsync(string file, CancellationToken cancel)
     {
         if (!File.Exists(file))
@@ -57,6 +62,13 @@ public sealed class SnapshotProof(
         try
         {
             return await ProveAsync(file, cancel);
+        }
+        catch (UndecidedException undecided)
+        {
+            throw new ClusterException(undecided.Message)
+            {
+                Hint = "give --encryption-provider-config the keys of the cluster that took it; a backup has them in its PKI",
+            };
         }
         catch (ClusterException failed)
         {
@@ -85,7 +97,14 @@ public sealed class SnapshotProof(
 
         var sample = Sample(contents);
         var keys = contents.EncryptionKeysBelow(prefix);
-        SnapshotKeys.Require(keys, EncryptionConfig());
+        try
+        {
+            SnapshotKeys.Require(keys, EncryptionConfig());
+        }
+        catch (ClusterException missing) when (KeysMayBeWrong)
+        {
+            throw new UndecidedException(missing.Message);
+        }
         if (sample.Count == 0 && keys.Count == 0)
             return new(false, $"it holds no Kubernetes object below {_registry}", contents.Revision, contents.Count);
 
@@ -108,15 +127,23 @@ public sealed class SnapshotProof(
             "Start a scratch kube-apiserver on it",
             async token =>
             {
-                server = await ScratchApiServer.StartAsync(
-                    program,
-                    restored,
-                    prefix,
-                    keys.Count > 0 ? EncryptionConfig() : null,
-                    scratch,
-                    time,
-                    token
-                );
+                try
+                {
+                    server = await ScratchApiServer.StartAsync(
+                        program,
+                        restored,
+                        prefix,
+                        keys.Count > 0 ? EncryptionConfig() : null,
+                        scratch,
+                        time,
+                        token
+                    );
+                }
+                catch (ClusterException notReady) when (KeysMayBeWrong && keys.Count > 0)
+                {
+                    // A key of the right name can still be another one.
+                    throw new UndecidedException(notReady.Message);
+                }
                 return "";
             },
             cancel
@@ -204,4 +231,7 @@ public sealed class SnapshotProof(
             ? $"{parts[0]}/{parts[1]}"
             : parts[0];
     }
+
+    /// <summary>The keys may be at fault, and not the snapshot.</summary>
+    private sealed class UndecidedException(string message) : Exception(message);
 }

@@ -52,6 +52,7 @@ internal static class SnapshotVerifyCommand
                     )
                     {
                         EncryptionConfig = () => result.GetValue(keys) ?? (host is null ? null : ClusterEtcd.EncryptionConfigOf(host)),
+                        KeysMayBeWrong = true,
                     };
                     return IsName(result.GetValue(what)!)
                         ? await target.WithStoreAsync(result, async store =>
