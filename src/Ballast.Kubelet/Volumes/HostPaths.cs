@@ -28,22 +28,23 @@ internal sealed class HostPaths(string root)
     public MountedVolume SetUp(V1HostPathVolumeSource host)
     {
         var path = ToMachine(host.Path);
-        switch (host.Type)
+        if (string.IsNullOrEmpty(host.Type))
+            return new(path);
+        if (host.Type == "DirectoryOrCreate" && !Path.Exists(path))
+            Directory.CreateDirectory(path);
+        if (host.Type == "FileOrCreate" && !Path.Exists(path))
+            File.Create(path).Dispose();
+        var (kind, name) = host.Type switch
         {
-            case "DirectoryOrCreate":
-                Directory.CreateDirectory(path);
-                break;
-            case "FileOrCreate" when !File.Exists(path):
-                File.Create(path).Dispose();
-                break;
-            case "Directory" when !Directory.Exists(path):
-                throw new RuntimeException($"hostPath type check failed: {path} is not a directory");
-            case "File" when !File.Exists(path):
-                throw new RuntimeException($"hostPath type check failed: {path} is not a file");
-            case "Socket" or "CharDevice" or "BlockDevice" when !File.Exists(path):
-                throw new RuntimeException($"hostPath type check failed: {path} is not a {host.Type}");
-        }
-        return new(path);
+            "Directory" or "DirectoryOrCreate" => (FileKind.Directory, "directory"),
+            "Socket" => (FileKind.Socket, "socket file"),
+            "CharDevice" => (FileKind.CharDevice, "character device"),
+            "BlockDevice" => (FileKind.BlockDevice, "block device"),
+            _ => (FileKind.File, "file"),
+        };
+        return FileStatus.Of(path)?.Kind == kind
+            ? new(path)
+            : throw new RuntimeException($"hostPath type check failed: {path} is not a {name}");
     }
 
     private static string Rebase(string path, string from, string to) =>

@@ -15,7 +15,7 @@ internal static partial class VolumeOwner
     {
         if (pod.Spec.SecurityContext is not { FsGroup: { } group } security)
             return;
-        var rootMatches = GroupOf(folder) == group && File.GetUnixFileMode(folder).HasFlag(Read | Write | Enter);
+        var rootMatches = FileStatus.Of(folder)?.Group == group && File.GetUnixFileMode(folder).HasFlag(Read | Write | Enter);
         if (!rootMatches || security.FsGroupChangePolicy != "OnRootMismatch")
             Give(folder, group, writable: true, cancel);
     }
@@ -54,17 +54,6 @@ internal static partial class VolumeOwner
         }
     }
 
-    private static long? GroupOf(string path)
-    {
-        const int AT_FDCWD = -100;
-        const uint STATX_GID = 0x10;
-        Span<uint> status = stackalloc uint[64]; // struct statx is the same on every architecture.
-        return Statx(AT_FDCWD, path, 0, STATX_GID, status) == 0 ? status[6] : null;
-    }
-
     [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int ChangeOwner(string path, uint user, uint group);
-
-    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Statx(int folder, string path, int flags, uint mask, Span<uint> status);
 }

@@ -23,6 +23,28 @@ public sealed class VolumeFileTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Theory]
+    [InlineData("/dev/null", "CharDevice", true)]
+    [InlineData("/dev/null", "BlockDevice", false)]
+    [InlineData("/dev/null", "File", false)]
+    [InlineData("/etc/passwd", "File", true)]
+    [InlineData("/etc/passwd", "FileOrCreate", true)]
+    [InlineData("/etc/passwd", "Socket", false)]
+    [InlineData("/etc/passwd", "DirectoryOrCreate", false)]
+    [InlineData("/etc", "FileOrCreate", false)]
+    [InlineData("/proc/self", "Directory", true)]
+    [InlineData("/nowhere", "Directory", false)]
+    [InlineData("/nowhere", "", true)]
+    public void A_host_path_must_be_of_its_type(string path, string type, bool fits)
+    {
+        var refusal = Record.Exception(() => HostPaths.OfMachine.SetUp(new() { Path = path, Type = type }));
+
+        if (fits)
+            Assert.Null(refusal);
+        else
+            Assert.StartsWith($"hostPath type check failed: {path} is not a ", refusal?.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_hostile_volume_is_owned_measured_and_deleted_without_reaching_outside()
     {
