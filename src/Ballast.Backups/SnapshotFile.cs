@@ -52,7 +52,7 @@ public sealed record SnapshotFile(string Path, long Bytes, string Sha256)
     /// <param name="write">Writes the content.</param>
     /// <param name="before">Runs once the file is complete, before it is renamed into place; may be null.</param>
     /// <param name="cancel">Cancels the operation.</param>
-    /// <exception cref="ClusterException">The written content is not a snapshot.</exception>
+    /// <exception cref="ClusterException">It cannot be created, or the written content is not a snapshot.</exception>
     public static async Task<SnapshotFile> CreateAsync(
         string path,
         Func<Stream, CancellationToken, Task> write,
@@ -60,21 +60,22 @@ public sealed record SnapshotFile(string Path, long Bytes, string Sha256)
         CancellationToken cancel
     )
     {
-        AtomicFile.Folder(System.IO.Path.GetDirectoryName(path)!);
         var temporary = $"{path}.{Environment.ProcessId}.part";
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.Create,
+            Access = FileAccess.Write,
+            UnixCreateMode = AtomicFile.Secret,
+        };
+        FileStream stream = null!;
+        OutputFile.Create(path, () =>
+        {
+            AtomicFile.Folder(System.IO.Path.GetDirectoryName(path)!);
+            stream = new(temporary, options);
+        });
         try
         {
-            await using (
-                var stream = new FileStream(
-                    temporary,
-                    new FileStreamOptions
-                    {
-                        Mode = FileMode.Create,
-                        Access = FileAccess.Write,
-                        UnixCreateMode = AtomicFile.Secret,
-                    }
-                )
-            )
+            await using (stream)
             {
                 await write(stream, cancel);
                 stream.Flush(flushToDisk: true);

@@ -42,6 +42,21 @@ public sealed class SnapshotTests : IDisposable
         await RefusedAsync(flipped, "its content does not match its hash");
     }
 
+    [Theory]
+    [InlineData("/tmp", "it is a folder")]
+    [InlineData("/proc/backups/", "it is a folder")]
+    [InlineData("/etc/passwd/backups/etcd.db", "/etc/passwd is not a folder")]
+    [InlineData("/proc/backups/etcd.db", "nothing can be created in /proc")]
+    [InlineData("/sys/etcd.db", "(permission denied|read-only file system)")]
+    public async Task A_file_that_cannot_be_written_is_refused_before_the_transfer(string path, string reason)
+    {
+        var refused = await Assert.ThrowsAsync<ClusterException>(() =>
+            SnapshotFile.CreateAsync(path, (_, _) => throw new InvalidOperationException("too late"), null, Cancel)
+        );
+
+        Assert.Matches($"^{path} cannot be written: {reason}$", refused.Message);
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private async Task RefusedAsync(byte[] content, string reason)

@@ -47,9 +47,18 @@ public sealed record DrillReport(string Cluster, string Version, DateTimeOffset 
     /// <summary>Writes <c>report.json</c> and <c>report.html</c>.</summary>
     public void Save(string folder)
     {
-        folder = Directory.CreateDirectory(folder).FullName;
-        AtomicFile.Write(Path.Combine(folder, JsonFile), ToJson(), AtomicFile.Public);
-        AtomicFile.Write(Path.Combine(folder, "report.html"), HtmlReport.Render(this), AtomicFile.Public);
+        Write(JsonFile, ToJson());
+        Write("report.html", HtmlReport.Render(this));
+
+        void Write(string name, string text)
+        {
+            var path = Path.Combine(Path.GetFullPath(folder), name);
+            OutputFile.Create(path, () =>
+            {
+                Directory.CreateDirectory(folder);
+                AtomicFile.Write(path, text, AtomicFile.Public);
+            });
+        }
     }
 
     /// <param name="path">The JSON file, or the folder that has it.</param>

@@ -28,6 +28,20 @@ public sealed class ReportTests
         Assert.Contains("class=fault style='left:20%;width:50%'", page, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_report_that_cannot_be_written_says_why()
+    {
+        using var folder = new TemporaryFolder();
+        var (file, json) = (Path.Combine(folder.Path, "file"), Path.Combine(folder.Path, "report.json"));
+        File.WriteAllText(file, "");
+        Directory.CreateDirectory(json);
+
+        Assert.Equal($"{file}/report.json cannot be written: {file} is not a folder", Refusal(file));
+        Assert.Equal($"{json} cannot be written: it is a folder", Refusal(folder.Path));
+
+        static string Refusal(string to) => Assert.Throws<ClusterException>(() => Report(Result(Verdict.Failed, 9)).Save(to)).Message;
+    }
+
     [Theory]
     [InlineData("{}")]
     [InlineData("null")]
