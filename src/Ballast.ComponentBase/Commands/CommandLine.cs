@@ -67,8 +67,11 @@ public static class CommandLine
         }
         return result.Errors[0].SymbolResult switch
         {
-            OptionResult { Option: var option, Tokens: [var given, ..] } when WrongValue(option, given.Value) is { } problem =>
-                $"{option.Name}: \"{given.Value}\" {problem}",
+            OptionResult { Option: var option, Tokens: [var given, ..] }
+                when WrongValue(option, option.ValueType, given.Value) is { } problem => $"{option.Name}: \"{given.Value}\" {problem}",
+            ArgumentResult { Argument: var argument, Tokens: [var given, ..] }
+                when WrongValue(argument, argument.ValueType, given.Value) is { } problem =>
+                $"{argument.Name}: \"{given.Value}\" {problem}",
             ArgumentResult { Tokens: [], Parent: CommandResult } missing => $"{missing.Argument.Name} is missing",
             CommandResult { Command: { Action: null, Subcommands: [_, ..] commands } } =>
                 $"a command is missing: choose from {string.Join(", ", commands.Where(c => !c.Hidden).Select(c => c.Name))}",
@@ -76,12 +79,12 @@ public static class CommandLine
         };
     }
 
-    private static string? WrongValue(Option option, string value)
+    private static string? WrongValue(Symbol symbol, Type type, string value)
     {
-        if (option.ValueType == typeof(int) || option.ValueType == typeof(int?))
+        if (type == typeof(int) || type == typeof(int?))
             return int.TryParse(value, out _) ? null : "is not a whole number";
-        var choices = option.GetCompletions(CompletionContext.Empty).Select(choice => choice.Label).ToList();
-        return option.ValueType == typeof(string) && choices.Count > 0 && !choices.Contains(value)
+        var choices = symbol.GetCompletions(CompletionContext.Empty).Select(choice => choice.Label).ToList();
+        return type == typeof(string) && choices.Count > 0 && !choices.Contains(value)
             ? $"is not one of {string.Join(", ", choices)}"
             : null;
     }

@@ -107,6 +107,15 @@ public sealed class CommandLineTests
         Assert.Equal((code, sentence), (result.Code, result.Error.Split('\n')[0]));
     }
 
+    [Fact]
+    public async Task An_argument_that_is_none_of_its_choices_is_named_in_one_sentence()
+    {
+        var command = new Command("completion") { new Argument<string>("SHELL").AcceptOnlyFromAmong("bash", "zsh") };
+        command.SetAction(_ => 0);
+        var (code, error) = await CaptureAsync(() => CommandLine.InvokeAsync(new RootCommand { command }, ["completion", "csh"]));
+        Assert.Equal((2, "ballast completion: SHELL: \"csh\" is not one of bash, zsh"), (code, error.Split('\n')[0]));
+    }
+
     [Theory]
     [InlineData("", "Usage:")]
     [InlineData("help", "Usage:")]
