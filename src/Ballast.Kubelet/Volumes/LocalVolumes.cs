@@ -26,23 +26,25 @@ internal sealed class LocalVolumes(string root, HostPaths paths, OwnNode node, I
         return new(path, readOnly) { LocalPathSize = isLocalPath ? PodResources.Amount(volume.Spec.Capacity, "storage") : null };
     }
 
+    /// <summary>The node's annotations that ask for a volume's data to be deleted.</summary>
+    public IEnumerable<string> DeletionRequests =>
+        node.Current?.Annotations()?.Keys.Where(k => k.StartsWith(LocalPath.DeleteAnnotation, StringComparison.Ordinal)) ?? [];
+
     /// <summary>Deletes data only on request. A volume that is merely unknown, say after a restore of etcd, keeps its data.</summary>
-    public async Task DeleteReleasedAsync(CancellationToken cancel)
+    public async Task DeleteAsync(string request, CancellationToken cancel)
     {
-        var requests = node.Current?.Annotations()?.Keys.Where(k => k.StartsWith(LocalPath.DeleteAnnotation, StringComparison.Ordinal));
-        foreach (var request in requests ?? [])
+        if (!DeletionRequests.Contains(request))
+            return;
+        var name = request[LocalPath.DeleteAnnotation.Length..];
+        if (
+            Directory.Exists(_provisioned)
+            && Directory.GetDirectories(_provisioned).FirstOrDefault(f => Path.GetFileName(f) == name) is { } folder
+        )
         {
-            var name = request[LocalPath.DeleteAnnotation.Length..];
-            if (
-                Directory.Exists(_provisioned)
-                && Directory.GetDirectories(_provisioned).FirstOrDefault(f => Path.GetFileName(f) == name) is { } folder
-            )
-            {
-                logger.LogInformation("Deleting the data of a released volume {Volume}", name);
-                PodFolders.Delete(folder);
-            }
-            await node.PatchAsync(new { metadata = new { annotations = new JsonObject { [request] = null } } }, cancel);
+            logger.LogInformation("Deleting the data of a released volume {Volume}", name);
+            PodFolders.Delete(folder);
         }
+        await node.PatchAsync(new { metadata = new { annotations = new JsonObject { [request] = null } } }, cancel);
     }
 
     private string Create(string name)

@@ -71,12 +71,7 @@ internal sealed class VolumeManager
     {
         var csiNode = new CsiNodeReporter(_api, _node, _drivers, _records);
         using var reports = new ControllerLoop<string>("volume_reports", (_, token) => csiNode.ReportAsync(token), _time, _logger);
-        using var deletions = new ControllerLoop<string>(
-            "volume_deletions",
-            (_, token) => _local.DeleteReleasedAsync(token),
-            _time,
-            _logger
-        );
+        using var deletions = new ControllerLoop<string>("volume_deletions", _local.DeleteAsync, _time, _logger);
         using var releases = new ControllerLoop<string>(
             "volume_releases",
             (uid, token) => ReleaseAsync(uid, workers, token),
@@ -86,7 +81,11 @@ internal sealed class VolumeManager
         _drivers.Changed += Report;
         _records.Changed += Report;
         _node.Informer.AddHandler(changed: _ => Report());
-        _node.Informer.AddHandler(changed: _ => deletions.Queue.Add(_node.Name));
+        _node.Informer.AddHandler(changed: _ =>
+        {
+            foreach (var request in _local.DeletionRequests)
+                deletions.Queue.Add(request);
+        });
         _statuses.Changed += uid => releases.Queue.Add(uid);
         foreach (var uid in _folders.Uids)
             releases.Queue.Add(uid);

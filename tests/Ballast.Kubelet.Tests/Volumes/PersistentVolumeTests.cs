@@ -164,6 +164,39 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_volume_that_cannot_be_deleted_does_not_hold_up_the_others()
+    {
+        var (stuck, other) = (Directory.CreateDirectory(Folder["local-path/a"]), Directory.CreateDirectory(Folder["local-path/b"]));
+        Assert.SkipUnless(await ChangeAttributeAsync("+i"), "it takes root, and a file system with immutable files");
+        try
+        {
+            var annotations = new Dictionary<string, string>
+            {
+                [LocalPath.DeleteAnnotation + "a"] = "true",
+                [LocalPath.DeleteAnnotation + "b"] = "true",
+            };
+            await Client.Resources<V1Node>().MergePatchAsync(null, "node-1", new { metadata = new { annotations } }, Cancel);
+            await Eventually.TrueAsync(
+                async () => (await NodeAsync()).GetAnnotation(LocalPath.DeleteAnnotation + "b") is null,
+                "the second deletion"
+            );
+            Assert.False(Directory.Exists(other.FullName));
+            Assert.NotNull((await NodeAsync()).GetAnnotation(LocalPath.DeleteAnnotation + "a"));
+        }
+        finally
+        {
+            await ChangeAttributeAsync("-i");
+        }
+
+        async Task<bool> ChangeAttributeAsync(string change)
+        {
+            using var chattr = System.Diagnostics.Process.Start("chattr", [change, stuck.FullName]);
+            await chattr.WaitForExitAsync(CancellationToken.None);
+            return chattr.ExitCode == 0;
+        }
+    }
+
+    [Fact]
     [Trait("Category", "Long")]
     public async Task A_pod_that_outgrows_its_local_path_claim_is_evicted_first()
     {
