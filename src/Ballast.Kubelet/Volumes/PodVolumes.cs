@@ -33,7 +33,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
     /// <summary>How long a change of a ConfigMap or a Secret may take to be seen; upstream's period.</summary>
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
-    private readonly VolumeContent _content = new(environment.Objects, environment.Time);
+    private readonly VolumeContent _content = new(environment.Objects, environment.Time, environment.Admission?.Allocatable);
     private readonly ConcurrentDictionary<string, MountedVolume> _mounted = [];
     private ImagePuller? _puller;
     private (long At, string? Pod) _refreshed;

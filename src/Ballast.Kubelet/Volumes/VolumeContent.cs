@@ -9,7 +9,7 @@ namespace Ballast.Kubelet.Volumes;
 /// <summary>
 /// Reads the files of volumes that show the API's objects: <c>configMap</c>, <c>secret</c>, <c>downwardAPI</c>, <c>projected</c>.
 /// </summary>
-internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
+internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, IDictionary<string, ResourceQuantity>? allocatable = null)
 {
     private const int DefaultMode = 0b110_100_100;
     private const int PrivateMode = 0b110_000_000;
@@ -108,7 +108,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time)
             {
                 var value = item.FieldRef is { } field
                     ? PodFields.FileOf(pod, field.FieldPath)
-                    : PodFields.Resource(pod, item.ResourceFieldRef);
+                    : PodFields.Resource(pod, item.ResourceFieldRef, allocatable);
                 Add(item.Path, Encoding.UTF8.GetBytes(value), item.Mode ?? mode);
             }
         }
