@@ -7,8 +7,8 @@ public sealed class PrecompileTests : IDisposable
 {
     private const string Compiler = """
         #!/bin/sh
-        for input; do :; done
-        { printf 'compiled '; cat "$input"; } >"$(dirname "$5")/$input"
+        for input; do [ "$last" != --out ] || out=$input; last=$input; done
+        { printf 'compiled '; cat "$input"; } >"$(dirname "$out")/$input"
         echo "$input" >>../compiled
         ! grep -q broken "$input"
         """;
