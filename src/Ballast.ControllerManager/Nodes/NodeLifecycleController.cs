@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Events;
@@ -30,6 +31,7 @@ public sealed class NodeLifecycleController : IController
     private readonly TaintWriter _taints;
     private readonly ControllerLoop<string> _changed;
     private readonly HashSet<string> _known = [];
+    private readonly ConcurrentDictionary<string, HashSet<string>> _marked = []; // pod uids, by node that says it is not ready
     private readonly ILogger _logger;
 
     public NodeLifecycleController(ControllerContext context)
@@ -125,9 +127,16 @@ public sealed class NodeLifecycleController : IController
     private async Task<V1Node> ActAsync(V1Node node, CancellationToken cancel)
     {
         node = await TaintAsync(node, cancel);
+        if (node.Condition("Ready")?.Status is "False")
+        {
+            // Only once: its kubelet is alive and corrects the pods that still serve. They must not leave their Services in every round.
+            await MarkPodsNotReadyAsync(node, _marked.GetOrAdd(node.Metadata.Name, _ => []), cancel);
+            return node;
+        }
+        _marked.TryRemove(node.Metadata.Name, out _);
         // If all nodes are silent, Services are better off with pods that may be running than with none.
-        if (node.Condition("Ready")?.Status is "False" || (!node.IsReady && !_zones.IsOnHold))
-            await MarkPodsNotReadyAsync(node, cancel);
+        if (!node.IsReady && !_zones.IsOnHold)
+            await MarkPodsNotReadyAsync(node, [], cancel);
         return node;
     }
 
@@ -153,6 +162,7 @@ public sealed class NodeLifecycleController : IController
         {
             _known.Remove(gone);
             _health.Forget(gone);
+            _marked.TryRemove(gone, out _);
             Tell(gone, "", "RemovingNode", $"Node {gone} event: Removing Node {gone} from Controller");
         }
     }
@@ -248,9 +258,9 @@ public sealed class NodeLifecycleController : IController
         return key;
     }
 
-    private async Task MarkPodsNotReadyAsync(V1Node node, CancellationToken cancel)
+    private async Task MarkPodsNotReadyAsync(V1Node node, HashSet<string> marked, CancellationToken cancel)
     {
-        foreach (var pod in _podsByNode[node.Metadata.Name].Where(p => p.IsReady))
+        foreach (var pod in _podsByNode[node.Metadata.Name].Where(p => p.IsReady && !marked.Contains(p.Metadata.Uid)))
         {
             var conditions = pod.Status.Conditions.Select(c =>
                 c.Type == "Ready" ? c with { Status = "False", LastTransitionTime = _context.Now } : c
@@ -268,6 +278,7 @@ public sealed class NodeLifecycleController : IController
                     cancel,
                     "status"
                 );
+                marked.Add(pod.Metadata.Uid);
                 _context.Events.Event(pod, EventType.Warning, "NodeNotReady", "Node is not ready");
             }
             catch (HttpOperationException e) when (e.IsNotFound || e.IsConflict)

@@ -59,6 +59,28 @@ public sealed class NodeLifecycleTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_kubelet_whose_node_is_not_ready_has_the_last_word_on_its_pods_until_it_falls_silent()
+    {
+        await AddNodeAsync("node-1");
+        await AddNodeAsync("node-2");
+        await AddPodAsync("serving", "node-1", tolerationSeconds: null);
+        _alive.Remove("node-1");
+        await _cluster.Client.Resources<V1Node>().MergePatchAsync(null, "node-1", Ready("False"), Cluster.Cancel, "status");
+        await _cluster.RunAsync(c => new NodeLifecycleController(c));
+        await _cluster.UntilAsync(async () => !await IsServingAsync(), "the pod to be marked");
+
+        await _cluster.Client.Resources<V1Pod>().MergePatchAsync("default", "serving", Ready("True"), Cluster.Cancel, "status");
+        await PassAsync(TimeSpan.FromSeconds(30));
+        Assert.True(await IsServingAsync());
+
+        await PassAsync(TimeSpan.FromSeconds(60));
+        await _cluster.UntilAsync(async () => !await IsServingAsync(), "the pod of the silent node to be marked");
+
+        static object Ready(string status) => new { status = new { conditions = new[] { new { type = "Ready", status } } } };
+        async Task<bool> IsServingAsync() => (await _cluster.GetAsync<V1Pod>("serving")).Status.Conditions[0].Status == "True";
+    }
+
+    [Fact]
     public async Task When_no_node_is_heard_of_nothing_is_evicted()
     {
         await AddNodeAsync("node-1");
