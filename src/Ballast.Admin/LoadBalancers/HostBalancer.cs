@@ -47,7 +47,7 @@ public sealed class HostBalancer(Host host)
             Tier = "node",
             // Start the replacement quickly: a draining balancer accepts no new connections.
             TerminationGracePeriodSeconds = 1,
-            Liveness = StaticPod.HttpProbe("HTTP", host.Loopback.ToString(), StatusPort, "/livez", 10, 8),
+            Liveness = StaticPod.QuickLiveness(host.Loopback.ToString(), StatusPort),
             Readiness = StaticPod.HttpProbe("HTTP", host.Loopback.ToString(), StatusPort, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTP", host.Loopback.ToString(), StatusPort, "/livez", 1, 240),
             HostPaths = new Dictionary<string, string>

@@ -116,6 +116,14 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
             }
         );
 
+    /// <summary>For a process that has no standby and is cheap to restart. While it hangs, its host has no names or no API.</summary>
+    public static V1Probe QuickLiveness(string host, int port) =>
+        HttpProbe("HTTP", host, port, "/livez", 5, 4) with
+        {
+            TimeoutSeconds = 5,
+            TerminationGracePeriodSeconds = 1,
+        };
+
     /// <summary>A probe by HTTPS or HTTP, every <paramref name="periodSeconds"/>.</summary>
     public static V1Probe HttpProbe(string scheme, string host, int port, string path, int periodSeconds, int failureThreshold) =>
         new()

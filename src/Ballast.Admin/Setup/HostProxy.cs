@@ -52,7 +52,7 @@ public static class HostProxy
             Tier = "node",
             // The kubelet starts no pod before the network policies are in the kernel.
             Annotations = new Dictionary<string, string> { ["ballast.dev/provides-network"] = "true" },
-            Liveness = StaticPod.HttpProbe("HTTP", address, HealthPort, "/livez", 10, 8),
+            Liveness = StaticPod.QuickLiveness(address, HealthPort),
             Readiness = StaticPod.HttpProbe("HTTP", address, HealthPort, "/readyz", 1, 3),
             Startup = StaticPod.HttpProbe("HTTP", address, HealthPort, "/livez", 1, 240),
             HostPaths = new Dictionary<string, string> { ["kubeconfig"] = kubeconfig, ["kubelet-certs"] = host.Paths.KubeletCertificates },

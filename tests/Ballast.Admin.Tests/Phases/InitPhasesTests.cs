@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Phases;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Tokens;
@@ -109,6 +110,12 @@ public sealed class InitPhasesTests : IDisposable
         Assert.Equal((noDns, noProxy), (stored.DnsDisabled, stored.ProxyDisabled));
         Assert.Equal(!noDns, HostProxy.Pod(stored, Host).Command.Contains("--cluster-dns=10.96.0.10"));
     }
+
+    [Fact]
+    public void A_kube_proxy_or_a_hosts_balancer_that_hangs_is_killed_within_45_seconds() =>
+        Assert.All([HostProxy.Pod(Init.Cluster, Host).Liveness!, new HostBalancer(Host).Pod([]).Liveness!], p =>
+            Assert.True((p.FailureThreshold * (p.PeriodSeconds + p.TimeoutSeconds)) + p.TerminationGracePeriodSeconds <= 45)
+        );
 
     [Fact]
     public void A_cluster_without_the_default_network_leaves_routes_to_its_plugin()
