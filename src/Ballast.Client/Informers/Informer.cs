@@ -31,6 +31,7 @@ public sealed class Informer<T> : IInformer
     private readonly Dictionary<ObjectKey, string> _leftOut = []; // with the resourceVersion that was logged
     private readonly List<Handler> _handlers = [];
     private readonly Queue<(Action<Handler, T?, T?> Tell, T? Was, T? Now)> _news = []; // in the store, but handlers not yet notified
+    private readonly Queue<T> _added = []; // the same for new objects
     private readonly TaskCompletionSource _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _version; // written by the loop alone
     private bool _started;
@@ -128,6 +129,9 @@ public sealed class Informer<T> : IInformer
         Volatile.Write(ref _version, Math.Max(_version, ResourceVersions.Parse(resourceVersion)));
         while (_news.TryDequeue(out var news))
             Tell(news.Tell, news.Was, news.Now);
+        // A list does not show the order of its changes. What is new may need the room of what has ended, as a pod on its node does.
+        while (_added.TryDequeue(out var item))
+            Tell(static (h, _, now) => h.Added?.Invoke(now!), null, item);
     }
 
     private void Set(Received<T> received)
@@ -150,12 +154,12 @@ public sealed class Informer<T> : IInformer
         }
         _leftOut.Remove(received.Key);
         if (old is null)
-            _news.Enqueue((static (h, _, now) => h.Added?.Invoke(now!), null, item));
+            _added.Enqueue(item);
         else if (old.Metadata.Uid != item.Metadata.Uid)
         {
             // Deleted and recreated while we were not watching: two different objects with the same name.
             _news.Enqueue((static (h, was, _) => h.Deleted?.Invoke(was!), old, null));
-            _news.Enqueue((static (h, _, now) => h.Added?.Invoke(now!), null, item));
+            _added.Enqueue(item);
         }
         else if (old.Metadata.ResourceVersion != item.Metadata.ResourceVersion)
             _news.Enqueue((static (h, was, now) => h.Updated?.Invoke(was!, now!), old, item));

@@ -97,7 +97,7 @@ public sealed class InformerTests : IAsyncDisposable
         await Create("new", "1");
         _server.Compact();
         hold.SetResult();
-        await SeenAsync("+gone", "+kept", "~kept=2", "+new", "-gone=1");
+        await SeenAsync("+gone", "+kept", "~kept=2", "-gone=1", "+new");
     }
 
     [Fact]
