@@ -96,7 +96,7 @@ internal sealed class PodStatusReporter : IDisposable
             _written.TryRemove(uid, out _);
             return;
         }
-        if (PodStatusPatch.Between(seen, entry.Status) is { } patch)
+        if (PodStatusPatch.Between(seen, seen.WithFinalPhase(entry.Status)) is { } patch)
         {
             seen = await _client.StrategicMergePatchAsync(
                 seen.Metadata.NamespaceProperty,
