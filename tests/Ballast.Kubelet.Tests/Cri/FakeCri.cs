@@ -15,7 +15,11 @@ internal sealed class FakeCri : IAsyncDisposable
     private FakeCri(string socket)
     {
         Socket = socket;
-        _app = GrpcSocket.Serve(socket, Answer);
+        _app = GrpcSocket.Serve(socket, (method, request) =>
+        {
+            BeforeCall?.Invoke(method);
+            return Answer(method, request);
+        });
     }
 
     public string Socket { get; }
@@ -45,6 +49,9 @@ internal sealed class FakeCri : IAsyncDisposable
 
     /// <summary>Gives the exit code of a command in a container.</summary>
     public Func<int> Exec { get; set; } = () => 0;
+
+    /// <summary>Called with the method's name before each call. It may throw.</summary>
+    public Action<string>? BeforeCall { get; set; }
 
     public static async Task<FakeCri> StartAsync(string socket)
     {
