@@ -1,0 +1,25 @@
+using Ballast.Testing;
+using Grpc.Core;
+
+namespace Ballast.Kubelet.Tests.Cri;
+
+public sealed class InterruptedCleanUpTests : KubeletOnFakeCri
+{
+    [Fact]
+    public async Task A_pod_that_is_deleted_while_the_runtime_restarts_is_removed_afterwards()
+    {
+        var attempts = 0;
+        Fake.BeforeCall = method =>
+        {
+            if (method == "RemovePodSandbox" && Interlocked.Increment(ref attempts) == 1)
+                throw new RpcException(new(StatusCode.Unavailable, "down"));
+        };
+        await CreateAsync();
+        Run(Runtime);
+        await UntilApp(app => app.Ready, "its start");
+
+        await Pods.DeleteAsync("default", "pod", new() { GracePeriodSeconds = 0 }, Cancel);
+
+        await Eventually.TrueAsync(() => Fake.Sandboxes.IsEmpty, "the removal of its sandbox");
+    }
+}
