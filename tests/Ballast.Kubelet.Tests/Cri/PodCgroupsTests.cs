@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes.Cri;
 using k8s;
@@ -37,6 +38,21 @@ public sealed class PodCgroupsTests
         );
         new PodCgroups(new("/node", mount.Path), new(4000, Memory: 1 << 30)) { PodPids = 100 }.Limit(pod, PodResources.Cgroup(pod));
         Assert.Equal(value, File.ReadAllText(mount[file]));
+    }
+
+    [Fact]
+    public void A_process_that_the_runtime_lost_is_killed_with_its_pods_cgroup()
+    {
+        using var mount = new TempFolder();
+        using var lost = Process.Start("sleep", "60");
+        Directory.CreateDirectory(mount["kubepods/poduid-1/c0"]);
+        File.WriteAllText(mount["cgroup.controllers"], "cpu memory");
+        File.WriteAllText(mount["kubepods/poduid-1/c0/cgroup.procs"], $"{lost.Id}\n");
+
+        // Unlike a real group, this folder cannot be removed with its files.
+        Assert.Throws<IOException>(() => new PodCgroups(new("/", mount.Path)).Remove("uid-1"));
+
+        Assert.True(lost.WaitForExit(TimeSpan.FromSeconds(10)));
     }
 
     [Fact]

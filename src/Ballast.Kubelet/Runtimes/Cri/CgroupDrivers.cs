@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Ballast.ComponentBase.Linux;
+using Ballast.Kubelet.Runtimes.Processes;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
 
@@ -27,7 +28,13 @@ internal sealed class CgroupfsDriver : ICgroupDriver
 
     public void Limit(Cgroup group, CgroupLimits limits) => group.Limit(limits);
 
-    public void Remove(Cgroup group) => group.Remove();
+    /// <summary>A runtime that dies while it starts a container can lose track of the process. systemd kills those too.</summary>
+    public void Remove(Cgroup group)
+    {
+        foreach (var lost in group.Processes())
+            _ = Libc.Kill(lost, Libc.SIGKILL);
+        group.Remove();
+    }
 }
 
 /// <summary>Has systemd keep a transient slice for each group. It would undo limits that were written behind its back.</summary>
