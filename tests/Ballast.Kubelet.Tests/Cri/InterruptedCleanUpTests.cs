@@ -22,4 +22,20 @@ public sealed class InterruptedCleanUpTests : KubeletOnFakeCri
 
         await Eventually.TrueAsync(() => Fake.Sandboxes.IsEmpty, "the removal of its sandbox");
     }
+
+    [Fact]
+    public async Task A_sandbox_that_turns_up_after_its_pod_is_gone_is_removed()
+    {
+        await CreateAsync();
+        Run(Runtime);
+        await UntilApp(app => app.Ready, "its start");
+        var late = Fake.Sandboxes.Values.Single().Clone();
+        (late.Id, late.Metadata.Uid) = ("late", $"{Guid.NewGuid()}");
+        late.Labels["io.kubernetes.pod.uid"] = late.Metadata.Uid;
+
+        Fake.Sandboxes[late.Id] = late;
+
+        await Eventually.TrueAsync(() => !Fake.Sandboxes.ContainsKey(late.Id), "its removal");
+        Assert.Single(Fake.Sandboxes);
+    }
 }
