@@ -30,7 +30,11 @@ public sealed class RuntimeOutageTests : KubeletOnFakeCri
     [Fact]
     public async Task A_pod_that_never_got_a_sandbox_leaves_no_log_folder()
     {
-        Fake.BeforeSandbox = () => throw new RpcException(new(StatusCode.Unavailable, "down"));
+        Fake.BeforeCall = method =>
+        {
+            if (method == "RunPodSandbox")
+                throw new RpcException(new(StatusCode.Unavailable, "down"));
+        };
         var logs = Folder[$"logs/default_pod_{(await CreateAsync()).Metadata.Uid}"];
         Run(Runtime);
         await Eventually.TrueAsync(() => Directory.Exists(logs), "its log folder");

@@ -38,9 +38,6 @@ internal sealed class FakeCri : IAsyncDisposable
     /// <summary>What a pull is refused with; null where it succeeds.</summary>
     public string? PullRefusal { get; set; }
 
-    /// <summary>Called before a sandbox is made.</summary>
-    public Action? BeforeSandbox { get; set; }
-
     /// <summary>Gives what the creation of a container is refused with; null where it succeeds.</summary>
     public Func<string?> CreateRefusal { get; set; } = () => null;
 
@@ -169,7 +166,6 @@ internal sealed class FakeCri : IAsyncDisposable
 
     private Wire.RunPodSandboxResponse Run(Wire.RunPodSandboxRequest request)
     {
-        BeforeSandbox?.Invoke();
         LastSandbox = request;
         var config = request.Config;
         var id = NextId();
