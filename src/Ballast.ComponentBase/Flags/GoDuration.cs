@@ -8,6 +8,9 @@ namespace Ballast.ComponentBase.Flags;
 /// </summary>
 public static class GoDuration
 {
+    /// <summary>Go counts nanoseconds in 64 bits, which is 292 years.</summary>
+    private const long MostTicks = long.MaxValue / TimeSpan.NanosecondsPerTick;
+
     private static readonly (string Unit, double Ticks)[] Units =
     [
         ("ns", 0.01),
@@ -52,7 +55,7 @@ public static class GoDuration
                 found = true;
                 break;
             }
-            if (!found || ticks > TimeSpan.MaxValue.Ticks)
+            if (!found || ticks > MostTicks)
                 return false;
             rest = rest[unit.Length..];
         }

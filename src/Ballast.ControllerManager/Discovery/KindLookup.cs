@@ -15,6 +15,8 @@ public sealed class KindLookup(ApiClient client)
     public async Task<GroupVersionResource?> FindAsync(string apiVersion, string kind, CancellationToken cancel)
     {
         var version = GroupVersion.Parse(apiVersion);
+        if (version.Version.Length == 0)
+            return null;
         if (_known.TryGetValue(version.WithKind(kind), out var known))
             return known;
         try

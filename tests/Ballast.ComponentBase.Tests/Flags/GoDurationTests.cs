@@ -24,6 +24,7 @@ public sealed class GoDurationTests
     [InlineData("1x")]
     [InlineData("1h 30m")]
     [InlineData("-")]
+    [InlineData("2562048h")]
     public void Refuses_what_Go_refuses(string text) => Assert.False(GoDuration.TryParse(text, out _));
 
     [Theory]
