@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Certificates.Rotation;
@@ -13,6 +14,7 @@ public sealed class HostRotationTests : IDisposable
 {
     private static readonly string[] Names = ["cp1", "cp2", "worker1"];
 
+    private readonly ConcurrentDictionary<(string Ca, string Certificate), bool> _signed = new();
     private readonly TemporaryFolder _folder = new();
     private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 5, 1, 12, 0, 0, TimeSpan.Zero));
 
@@ -140,17 +142,18 @@ public sealed class HostRotationTests : IDisposable
         };
     }
 
-    private static void AssertAccepted(IReadOnlyCollection<HostPaths> hosts)
+    private void AssertAccepted(IReadOnlyCollection<HostPaths> hosts)
     {
+        var shown = hosts.SelectMany(Shown).ToList();
         foreach (var host in hosts)
         {
-            foreach (var (authority, certificate) in hosts.SelectMany(Shown).Where(s => File.Exists(host.Pki(s.Authority + ".crt"))))
+            foreach (var (authority, certificate) in shown.Where(s => File.Exists(host.Pki(s.Authority + ".crt"))))
                 Assert.True(
                     Accepts(File.ReadAllText(host.Pki(authority + ".crt")), certificate),
                     $"{certificate.Subject} is not accepted by {host.Root}"
                 );
             foreach (var certificate in HostCertificate.All.Where(c => c.IsKubeconfig && c.IsOn(host)))
-                Assert.All(hosts.SelectMany(Shown).Where(s => s.Certificate.Subject == "CN=kube-apiserver"), s =>
+                Assert.All(shown.Where(s => s.Certificate.Subject == "CN=kube-apiserver"), s =>
                     Assert.True(Accepts(EmbeddedCredentials.Read(host.Kubeconfig(certificate.File))!.CaPem, s.Certificate))
                 );
             foreach (var other in hosts.Where(h => File.Exists(h.Pki("sa.key")) && File.Exists(host.Pki("sa.pub"))))
@@ -170,8 +173,11 @@ public sealed class HostRotationTests : IDisposable
             .All.Where(c => c.IsOn(host))
             .Select(c => (c.Authority, HostCertificate.Parse(c.Read(host)!.CertificatePem, c.Name)));
 
-    private static bool Accepts(string bundle, X509Certificate2 certificate) =>
-        PemText.Blocks(bundle).Any(ca => CertificateAuthority.HasSigned(ca, certificate));
+    /// <summary>A step changes few files, so most signatures have been checked before.</summary>
+    private bool Accepts(string bundle, X509Certificate2 certificate) =>
+        PemText
+            .Blocks(bundle)
+            .Any(ca => _signed.GetOrAdd((ca, certificate.Thumbprint), _ => CertificateAuthority.HasSigned(ca, certificate)));
 
     private static string PublicOf(string keyPem)
     {
