@@ -58,8 +58,6 @@ public sealed class TestPki : IDisposable
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], false));
         using var certificate = request.Create(_ca, _now.AddMinutes(-5), _now.AddDays(1), RandomNumberGenerator.GetBytes(8));
-        using var withKey = certificate.CopyWithPrivateKey(key);
-        // Through PKCS #12: TLS on Linux takes no key that lives only in memory.
-        return X509CertificateLoader.LoadPkcs12(withKey.Export(X509ContentType.Pfx), null, X509KeyStorageFlags.Exportable);
+        return certificate.CopyWithPrivateKey(key);
     }
 }
