@@ -25,9 +25,11 @@ public sealed class QuorumLossTests
         await Task.Delay(TimeSpan.FromSeconds(2.5), Cancel); // etcd's own election timeout: until then the leader still believes in itself
         Assert.NotNull(await store.GetAsync("a/one", ReadConsistency.Any, Cancel));
         Assert.Single((await store.ListAsync(new ListQuery("") { Consistency = ReadConsistency.Any }, Cancel)).Objects);
-        await FailsSoonAsync(() => store.CreateAsync("a/two", Json("two"), null, Cancel));
-        await FailsSoonAsync(() => store.GetAsync("a/one", ReadConsistency.Linearizable, Cancel));
-        await FailsSoonAsync(() => store.ListAsync(new ListQuery(""), Cancel));
+        await Task.WhenAll(
+            FailsSoonAsync(() => store.CreateAsync("a/two", Json("two"), null, Cancel)),
+            FailsSoonAsync(() => store.GetAsync("a/one", ReadConsistency.Linearizable, Cancel)),
+            FailsSoonAsync(() => store.ListAsync(new ListQuery(""), Cancel))
+        );
         Assert.NotNull(await storage.ProbeAsync(Cancel));
 
         cluster.Members[0].Start();
