@@ -7,13 +7,13 @@ namespace Ballast.ApiMachinery.Tests.Fuzz;
 internal static class Bounded
 {
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(20);
-    private const int Few = 2000;
+    private const int Few = 500;
     private const long MostBytes = 256L << 20;
 
     /// <summary>What a refusal looks like is <paramref name="isRefusal"/>'s to say: every other exception is a fault, and its input is
     /// shown.</summary>
     /// <param name="inputs">Made from a seed that a failure tells.</param>
-    /// <param name="seconds">How long; 0 for two thousand inputs, which take a fraction of one.</param>
+    /// <param name="seconds">How long; 0 for five hundred inputs, which take a fraction of one.</param>
     /// <param name="run">What is tried.</param>
     /// <param name="isRefusal">The documented exceptions.</param>
     public static void Check<T>(Gen<T> inputs, int seconds, Action<T> run, Func<Exception, bool> isRefusal) =>

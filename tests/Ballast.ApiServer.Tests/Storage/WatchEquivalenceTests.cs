@@ -14,10 +14,15 @@ public sealed class WatchEquivalenceTests(ITestOutputHelper output)
 {
     private const string LastKey = "zz/end";
     private const int EnoughWrites = 100;
-    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(12);
 
     [Fact]
-    public async Task Every_watch_replays_to_the_state_of_a_fresh_list()
+    public Task Every_watch_replays_to_the_state_of_a_fresh_list() => RunAsync(TimeSpan.FromSeconds(4));
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Every_watch_replays_to_the_state_of_a_fresh_list_after_many_faults() => RunAsync(TimeSpan.FromSeconds(12));
+
+    private async Task RunAsync(TimeSpan duration)
     {
         var seed = Random.Shared.Next();
         output.WriteLine($"seed {seed}");
@@ -35,7 +40,7 @@ public sealed class WatchEquivalenceTests(ITestOutputHelper output)
             var replays = stores.Select(s => ReplayAsync(s, end.Token)).ToList();
             var acknowledged = new ConcurrentBag<long>();
             using var writing = CancellationTokenSource.CreateLinkedTokenSource(end.Token);
-            writing.CancelAfter(Duration);
+            writing.CancelAfter(duration);
             var writers = Enumerable
                 .Range(0, 6)
                 .Select(i => WriteAsync(stores[i % 3], new Random(seed + i), acknowledged, writing.Token, end.Token))

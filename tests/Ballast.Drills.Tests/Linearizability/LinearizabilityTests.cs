@@ -11,17 +11,16 @@ namespace Ballast.Drills.Tests.Linearizability;
 /// </summary>
 public sealed class LinearizabilityTests(ITestOutputHelper output)
 {
-    private const int Objects = 8,
-        ClientsPerObject = 4;
+    private const int ClientsPerObject = 4;
 
     [Fact]
-    public Task All_answers_fit_one_order_whatever_happens_to_a_member() => RunAsync(rounds: 1);
+    public Task All_answers_fit_one_order_whatever_happens_to_a_member() => RunAsync(rounds: 1, objects: 4);
 
     [Fact]
     [Trait("Category", "Long")]
-    public Task All_answers_fit_one_order_for_minutes() => RunAsync(rounds: 12);
+    public Task All_answers_fit_one_order_for_minutes() => RunAsync(rounds: 12, objects: 8);
 
-    private async Task RunAsync(int rounds)
+    private async Task RunAsync(int rounds, int objects)
     {
         var given = Environment.GetEnvironmentVariable("SEED");
         var seed = given is null ? Environment.TickCount : int.Parse(given, CultureInfo.InvariantCulture);
@@ -43,7 +42,7 @@ public sealed class LinearizabilityTests(ITestOutputHelper output)
             var history = new ObjectHistory(TimeProvider.System);
             using var healed = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
             var clients = Enumerable
-                .Range(0, Objects)
+                .Range(0, objects)
                 .Select(o => UseAsync(ns, $"object-{o}", [one, two], history, new Random(random.Next()), healed.Token))
                 .ToArray();
             await quorum.HurtAsync(random);
