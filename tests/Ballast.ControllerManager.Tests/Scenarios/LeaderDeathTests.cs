@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.CertificateSigning;
 using Ballast.ControllerManager.Options;
@@ -70,7 +71,9 @@ public sealed class LeaderDeathTests : IDisposable
         Assert.True(GoDuration.TryParse((string?)scenario["tick"] ?? "10ms", out var tick));
         await using var cluster = await NewClusterAsync(scenario, time);
         var (controllers, leaders) = (Texts(scenario["controllers"]), new List<Leader>());
-        var player = new ScenarioPlayer(cluster.Client, (string?)scenario["namespace"] ?? "default") { Meanwhile = TickAsync };
+        var ns = (string?)scenario["namespace"] ?? "default";
+        var others = new ScenarioPlayer(cluster.Client, ns);
+        var player = new ScenarioPlayer(cluster.Client, ns) { Meanwhile = TickAsync };
         player.Variables["CSR"] = Convert.ToBase64String(Requests.KubeletClient("a", "a").Spec.Request);
         await player.PlayAsync(scenario["given"]);
         leaders.Add(new(cluster, controllers, diesAtWrite));
@@ -104,6 +107,8 @@ public sealed class LeaderDeathTests : IDisposable
             }
             await leaders[^1].Synced;
             time.Advance(tick);
+            others.Variables["NOW"] = KubernetesTime.Format(time.GetUtcNow());
+            await others.PlayAsync(scenario["everyTick"]);
             await Task.Delay(5, Cluster.Cancel);
         }
     }

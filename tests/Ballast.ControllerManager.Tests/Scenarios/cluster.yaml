@@ -1,6 +1,8 @@
 Pods leave a node that is not ready:
   controllers: [nodelifecycle, taint-eviction-controller, ttl]
-  tick: 20ms
+  tick: 500ms
+  everyTick:
+  - patch nodes/well/status: {status: {conditions: [{type: Ready, status: "True", lastHeartbeatTime: $NOW}]}}
   given:
   - create nodes/well: {spec: {}, status: {conditions: [{type: Ready, status: "True"}]}}
   - create nodes/ill: {spec: {}, status: {conditions: [{type: Ready, status: "False"}]}}
