@@ -48,6 +48,11 @@ public sealed class CertificateDownloadTests(ApiServerFixture fixture) : IDispos
             $$$"""{"metadata":{"name":"luring"},"status":{"addresses":[{"type":"InternalIP","address":"127.0.0.1"}],"daemonEndpoints":{"kubeletEndpoint":{"Port":{{{port}}} } } } }"""
         );
         Assert.True(code == HttpStatusCode.Created, node.ToJsonString());
+        await Testing.Eventually.TrueAsync(
+            async () =>
+                (await fixture.Server.SendAsync(HttpMethod.Get, "/api/v1/nodes/luring?resourceVersion=0")).Code == HttpStatusCode.OK,
+            "the cache, which the proxy reads, has the node"
+        );
         using var answer = await fixture.Server.Admin.GetAsync("/api/v1/nodes/luring/proxy/healthz", Cancel);
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
         Assert.Equal(0, _lure.Visits);

@@ -35,8 +35,8 @@ public sealed class ProxyTargetTests(ApiServerFixture fixture) : IAsyncLifetime
             $"/api/v1/namespaces/{_ns}/pods",
             $$$"""{"metadata":{"name":"a"},"spec":{"containers":[{"name":"c","image":"i","ports":[{"name":"web","containerPort":{{{Port}}}}]}]}}"""
         );
-        await MoveAsync("127.0.0.1");
         _proxy = $"/api/v1/namespaces/{_ns}/pods/a";
+        await MoveAsync("127.0.0.1", Server);
     }
 
     public ValueTask DisposeAsync()
@@ -109,10 +109,7 @@ public sealed class ProxyTargetTests(ApiServerFixture fixture) : IAsyncLifetime
         );
         foreach (var ip in (string[])["127.0.0.1", "::1", "::ffff:127.0.0.1", "169.254.169.254", "0.0.0.0", "224.0.0.1"])
         {
-            await MoveAsync(ip);
-            await Testing.Eventually.TrueAsync(async () =>
-                (await server.SendAsync(HttpMethod.Get, _proxy)).Body["status"]!["podIP"]!.GetValue<string>() == ip
-            );
+            await MoveAsync(ip, server);
             var (code, status) = await server.SendAsync(HttpMethod.Get, _proxy + "/proxy/");
             Assert.Equal((HttpStatusCode.BadRequest, "address not allowed"), (code, status.StringAt("message")));
         }
@@ -148,12 +145,18 @@ public sealed class ProxyTargetTests(ApiServerFixture fixture) : IAsyncLifetime
         return seen.ToString();
     }
 
-    private Task MoveAsync(string ip) =>
-        MustAsync(
+    /// <summary>Waits for the cache of <paramref name="server"/>, which its proxy reads.</summary>
+    private async Task MoveAsync(string ip, TestApiServer server)
+    {
+        await MustAsync(
             HttpMethod.Patch,
             $"/api/v1/namespaces/{_ns}/pods/a/status",
             $$$"""{"status":{"podIP":"{{{ip}}}","podIPs":[{"ip":"{{{ip}}}"}]}}"""
         );
+        await Testing.Eventually.TrueAsync(async () =>
+            ((await server.SendAsync(HttpMethod.Get, _proxy + "?resourceVersion=0")).Body["status"] as JsonObject)?.StringAt("podIP") == ip
+        );
+    }
 
     private async Task MustAsync(HttpMethod method, string path, string body)
     {
