@@ -7,12 +7,14 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Tests.Handlers;
+using Ballast.ApiServer.Tests.Performance;
 using Ballast.ApiServer.Tests.Server;
 using Ballast.Testing.ApiServer;
 
 namespace Ballast.ApiServer.Tests.Robustness;
 
 /// <summary>Bodies that are no good and clients that do not behave: each gets a clear answer, and the others notice nothing.</summary>
+[Collection(nameof(Alone))]
 public sealed class HostileClientTests(ApiServerFixture fixture)
 {
     private const int Limit = 3 * 1024 * 1024;
