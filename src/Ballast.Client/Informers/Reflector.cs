@@ -52,6 +52,7 @@ internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, Ti
     {
         string? version = null; // null: list first
         CatchUp? catchUp = null;
+        var wasForbidden = false;
         while (true)
         {
             cancel.ThrowIfCancellationRequested();
@@ -101,6 +102,11 @@ internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, Ti
             {
                 // A JSON error is a line cut short by a dying server; the version reached so far is good.
                 logger.LogInformation("List or watch of {Resource} was interrupted, retrying: {Message}", client.Resource, e.ApiMessage);
+                // A server that has just appeared may get its roles any moment. The wait for the server must not count against that.
+                var isForbidden = e is HttpOperationException { IsForbidden: true };
+                if (isForbidden && !wasForbidden)
+                    _backoff.Reset();
+                wasForbidden = isForbidden;
                 await Task.Delay(_backoff.Next(), time, cancel);
             }
             catch (Exception e) when (!cancel.IsCancellationRequested)
