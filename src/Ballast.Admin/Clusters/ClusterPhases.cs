@@ -1,6 +1,7 @@
 using Ballast.Admin.Phases;
 using Ballast.Admin.Phases.Preflight;
 using Ballast.Client;
+using k8s.Autorest;
 
 namespace Ballast.Admin.Clusters;
 
@@ -12,6 +13,7 @@ namespace Ballast.Admin.Clusters;
 public sealed class ClusterPhases : IDisposable
 {
     private readonly IReadOnlyList<(IReadOnlyList<IPhase> Phases, PhaseContext Context)> _hosts;
+    private readonly TimeProvider _time;
 
     /// <param name="spec">The cluster.</param>
     /// <param name="hosts">The hosts to provision, excluding front load balancers.</param>
@@ -32,6 +34,7 @@ public sealed class ClusterPhases : IDisposable
         WriteFence? fence = null
     )
     {
+        _time = time;
         var (first, settled) = (spec.ControlPlaneHosts.First(), spec.Settled);
         var neighbours = new Neighbours(directory.Paths(first), [.. settled.EtcdHosts.Select(directory.HostOf)], settled.ApiServers);
         _hosts = [.. hosts.Where(h => h.Role != HostRole.LoadBalancer).Select(h => (PhasesOf(h, h == first), ContextOf(h)))];
@@ -85,16 +88,46 @@ public sealed class ClusterPhases : IDisposable
         );
 
     /// <summary>Waits until every control plane responds.</summary>
-    public Task ReadyAsync(CancellationToken cancel) => RunAsync(_hosts, phases => phases.OfType<WaitControlPlanePhase>(), cancel);
+    public async Task ReadyAsync(CancellationToken cancel)
+    {
+        var waits = _hosts
+            .Where(h => h.Context.IsControlPlane)
+            .Select(h => HostPhases.RunAsync(h.Phases.OfType<WaitControlPlanePhase>(), h.Context, cancel))
+            .ToList();
+        await Task.WhenAny(waits);
+        var all = Task.WhenAll(waits);
+        while (!await TryAddonsAsync(cancel) && !all.IsCompleted)
+            await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancel);
+        await all;
+    }
 
-    /// <summary>Runs the phases that need the API. Add-ons come first, because every kube-proxy is waiting for its role.</summary>
+    /// <summary>Runs the phases that need the API.</summary>
     public Task FinishAsync(CancellationToken cancel) =>
-        RunAsync(_hosts, phases => phases.SkipWhile(p => p is not WaitControlPlanePhase).Skip(1).OrderBy(p => p is not AddonPhase), cancel);
+        RunAsync(_hosts, phases => phases.SkipWhile(p => p is not WaitControlPlanePhase).Skip(1), cancel);
 
     public void Dispose()
     {
         foreach (var (_, context) in _hosts)
             context.Dispose();
+    }
+
+    /// <summary>Every kube-proxy is waiting for its role, and backs off further with each refusal.</summary>
+    private async Task<bool> TryAddonsAsync(CancellationToken cancel)
+    {
+        try
+        {
+            foreach (var (phases, context) in _hosts)
+            {
+                if (phases.OfType<AddonPhase>().SingleOrDefault() is { } addons)
+                    await addons.RunAsync(context, cancel);
+            }
+            return true;
+        }
+        catch (Exception tooEarly) when (tooEarly is HttpOperationException or HttpRequestException)
+        {
+            // The balancer may not have found the server that is ready. The phase runs again in its turn, and then reports what fails.
+            return false;
+        }
     }
 
     /// <summary>All hosts share one machine, which has already been checked.</summary>

@@ -20,9 +20,10 @@ public sealed class AddonPhase : IPhase
 
     public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
+        var result = await KubeProxy.RunAsync(context, cancel);
         foreach (var addon in BuiltInAddons.All)
             await addon.RunAsync(context, cancel);
-        return await KubeProxy.RunAsync(context, cancel);
+        return result;
     }
 
     /// <summary>As with kubeadm, an add-on that <c>init</c> skips is disabled for the hosts that join, too.</summary>
