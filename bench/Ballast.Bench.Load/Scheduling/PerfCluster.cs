@@ -64,9 +64,10 @@ internal sealed class PerfCluster(StandaloneServer server, ApiTarget target, Ben
         var processes = server.Processes.Append((Name: "load tool", Process: new ServerProcesses([Environment.ProcessId])));
         var before = processes.Select(p => (p.Name, p.Process, p.Process.Cpu)).ToList();
         var started = Stopwatch.GetTimestamp();
-        await ScheduleAsync(Measured, pods, create);
+        var bound = await ScheduleAsync(Measured, pods, create);
         var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
         var details = before.ToDictionary(p => $"{p.Name}, CPU ms a pod", p => (p.Process.Cpu - p.Cpu)?.TotalMilliseconds / Scaled(pods));
+        details["pods/s, as scheduler_perf samples it"] = SampledRate(bound);
         details["events stored by then"] = await CountEventsAsync(Measured);
         return new()
         {
@@ -114,7 +115,14 @@ internal sealed class PerfCluster(StandaloneServer server, ApiTarget target, Ben
 
     public void Dispose() => _api.Dispose();
 
-    private Task ScheduleAsync(string ns, int pods, Func<int, Task> create) =>
+    /// <summary>The mean of whole seconds, after the first in which a pod was bound. Null if there was no such second.</summary>
+    private static double? SampledRate(List<double> bound)
+    {
+        var (from, to) = (Math.Ceiling(bound[0]), Math.Floor(bound[^1]));
+        return to > from ? bound.Count(at => at > from && at <= to) / (to - from) : null;
+    }
+
+    private Task<List<double>> ScheduleAsync(string ns, int pods, Func<int, Task> create) =>
         BoundPods.WaitAsync(target, ns, Scaled(pods), () => EachAsync(pods, create), cancel);
 
     private async Task<int> CountEventsAsync(string ns)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 using Ballast.Bench.Load.Api;
@@ -10,13 +11,15 @@ internal static partial class BoundPods
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     /// <summary>Watches while <paramref name="act"/> runs, and returns when as many pods are bound.</summary>
+    /// <returns>When each was seen, in seconds from the start, in order.</returns>
     /// <exception cref="WorkloadException">They were not in time.</exception>
-    public static async Task WaitAsync(ApiTarget target, string ns, int count, Func<Task> act, CancellationToken cancel)
+    public static async Task<List<double>> WaitAsync(ApiTarget target, string ns, int count, Func<Task> act, CancellationToken cancel)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var patient = Patience + TimeSpan.FromMilliseconds(50) * count;
         patience.CancelAfter(patient);
         var bound = new HashSet<string>(StringComparer.Ordinal);
+        var (started, seen) = (Stopwatch.GetTimestamp(), new List<double>(count));
         // A connection of its own: its events must not wait behind others' answers.
         using var api = target.Connect();
         var watching = WatchAsync();
@@ -24,6 +27,7 @@ internal static partial class BoundPods
         {
             await act();
             await watching;
+            return seen;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -38,8 +42,8 @@ internal static partial class BoundPods
                 var events = await api.OpenAsync($"/api/v1/namespaces/{ns}/pods?watch=true", patience.Token);
                 using var lines = new StreamReader(events, Encoding.UTF8, bufferSize: 64 * 1024);
                 while (bound.Count < count && await lines.ReadLineAsync(patience.Token) is { } line)
-                    if (line.Contains("\"nodeName\":", StringComparison.Ordinal))
-                        bound.Add(FirstUid().Match(line).Value);
+                    if (line.Contains("\"nodeName\":", StringComparison.Ordinal) && bound.Add(FirstUid().Match(line).Value))
+                        seen.Add(Stopwatch.GetElapsedTime(started).TotalSeconds);
             }
         }
     }
