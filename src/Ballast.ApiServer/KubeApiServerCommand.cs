@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ballast.ApiServer.Server;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.ApiServer;
 
@@ -16,6 +17,7 @@ public static class KubeApiServerCommand
                 var settings = new ApiServerFlags(flags);
                 return async (context, stop) =>
                 {
+                    CpuPolicy.UseBatch();
                     await using var server = new Server.ApiServer(settings.ToOptions(), context);
                     await server.StartAsync(stop);
                     await Task.WhenAny(server.Failed, Task.Delay(Timeout.InfiniteTimeSpan, context.Time, stop));

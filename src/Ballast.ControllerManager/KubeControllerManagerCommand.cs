@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.ControllerManager;
 
@@ -13,7 +14,11 @@ public static class KubeControllerManagerCommand
             flags =>
             {
                 var declared = new ControllerManagerFlags(flags);
-                return (context, cancel) => new ControllerManager(declared, context).RunAsync(cancel);
+                return (context, cancel) =>
+                {
+                    CpuPolicy.UseBatch();
+                    return new ControllerManager(declared, context).RunAsync(cancel);
+                };
             }
         );
 }

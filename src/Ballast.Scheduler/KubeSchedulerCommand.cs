@@ -6,6 +6,7 @@ using Ballast.Client.Events;
 using Ballast.Client.LeaderElection;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
+using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Serving;
 using Ballast.Scheduler.Configuration;
 using Microsoft.Extensions.Logging;
@@ -36,6 +37,7 @@ public static class KubeSchedulerCommand
             flags.Accepted("profiling", "no profiling endpoint is served.");
             return async (context, cancel) =>
             {
+                CpuPolicy.UseBatch();
                 var configuration = config.Value.Length > 0 ? ConfigurationFile.Load(config.Value) : new SchedulerConfiguration();
                 var path =
                     kubeconfig.Value.Length > 0 ? kubeconfig.Value

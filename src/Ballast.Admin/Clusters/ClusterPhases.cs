@@ -1,5 +1,6 @@
 using Ballast.Admin.Phases;
 using Ballast.Admin.Phases.Preflight;
+using Ballast.Admin.Setup;
 using Ballast.Client;
 using k8s.Autorest;
 
@@ -71,12 +72,10 @@ public sealed class ClusterPhases : IDisposable
     /// <summary>Runs the phases that precede kubelet startup. The other hosts depend on the first, which has the CAs.</summary>
     public async Task WriteAsync(CancellationToken cancel)
     {
-        await RunAsync(_hosts.Where(IsFirst), BeforeStart, cancel);
-        await RunAsync(_hosts.Where(h => !IsFirst(h)), BeforeStart, cancel);
+        await RunAsync(_hosts.Where(h => IsFirst(h.Context)), BeforeStart, cancel);
+        await RunAsync(_hosts.Where(h => !IsFirst(h.Context)), BeforeStart, cancel);
 
         static IEnumerable<IPhase> BeforeStart(IEnumerable<IPhase> phases) => phases.TakeWhile(p => p is not KubeletStartPhase);
-        static bool IsFirst((IReadOnlyList<IPhase> Phases, PhaseContext Context) host) =>
-            host.Context.Paths == host.Context.Neighbours!.First;
     }
 
     /// <summary>Starts the kubelets and gives them their manifests.</summary>
@@ -90,15 +89,10 @@ public sealed class ClusterPhases : IDisposable
     /// <summary>Waits until every control plane responds.</summary>
     public async Task ReadyAsync(CancellationToken cancel)
     {
-        var waits = _hosts
-            .Where(h => h.Context.IsControlPlane)
-            .Select(h => HostPhases.RunAsync(h.Phases.OfType<WaitControlPlanePhase>(), h.Context, cancel))
-            .ToList();
-        await Task.WhenAny(waits);
-        var all = Task.WhenAll(waits);
-        while (!await TryAddonsAsync(cancel) && !all.IsCompleted)
+        var ready = RunAsync(_hosts, phases => phases.OfType<WaitControlPlanePhase>(), cancel);
+        while (!ready.IsCompleted && !await TryAllowProxiesAsync(cancel))
             await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancel);
-        await all;
+        await ready;
     }
 
     /// <summary>Runs the phases that need the API.</summary>
@@ -111,24 +105,23 @@ public sealed class ClusterPhases : IDisposable
             context.Dispose();
     }
 
-    /// <summary>Every kube-proxy is waiting for its role, and backs off further with each refusal.</summary>
-    private async Task<bool> TryAddonsAsync(CancellationToken cancel)
+    /// <summary>An API server answers before it is ready, and each refusal makes a kube-proxy back off further.</summary>
+    private async Task<bool> TryAllowProxiesAsync(CancellationToken cancel)
     {
         try
         {
-            foreach (var (phases, context) in _hosts)
-            {
-                if (phases.OfType<AddonPhase>().SingleOrDefault() is { } addons)
-                    await addons.RunAsync(context, cancel);
-            }
+            foreach (var (_, context) in _hosts.Where(h => IsFirst(h.Context) && KubeProxyPhase.IsFor(h.Context)))
+                await HostProxy.AllowNodesAsync(context.Admin, cancel);
             return true;
         }
         catch (Exception tooEarly) when (tooEarly is HttpOperationException or HttpRequestException)
         {
-            // The balancer may not have found the server that is ready. The phase runs again in its turn, and then reports what fails.
+            // The add-on phase does the same in its turn, and reports what fails.
             return false;
         }
     }
+
+    private static bool IsFirst(PhaseContext context) => context.Paths == context.Neighbours!.First;
 
     /// <summary>All hosts share one machine, which has already been checked.</summary>
     private static IReadOnlyList<IPhase> PhasesOf(ClusterHost host, bool isFirst) =>

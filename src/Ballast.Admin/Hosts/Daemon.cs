@@ -96,6 +96,7 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
             exec </dev/null >>{Quote(log)} 2>&1
             trap 'stop=1; [ -z "$child" ] || kill -TERM "$child" 2>/dev/null' TERM INT
             trap '' HUP
+            {CpuPolicy(paths)}
             {Renewal(paths)}
             while [ -z "$stop" ]; do
               # A daemon writes little; what it wrote before the last start is kept once.
@@ -110,6 +111,9 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
 
             """;
     }
+
+    /// <summary>Processes that interrupt each other less start sooner. Containers would inherit the policy from containerd.</summary>
+    private string CpuPolicy(HostPaths paths) => paths.Root == "/" || Name == "containerd" ? "" : "chrt --batch --pid 0 $$ 2>/dev/null";
 
     /// <summary>Only the kubelet's hosts have CAs' keys.</summary>
     private string Renewal(HostPaths paths) =>

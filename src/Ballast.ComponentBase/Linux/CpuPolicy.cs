@@ -1,0 +1,32 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+
+namespace Ballast.ComponentBase.Linux;
+
+/// <summary>How the kernel schedules this process. See sched(7) and docs/decisions/0042-batch-scheduling.md.</summary>
+public static partial class CpuPolicy
+{
+    private const int Other = 0;
+    private const int Batch = 3;
+
+    /// <summary>
+    /// From now on a thread that wakes up takes an idle processor or waits for its turn, and interrupts nobody. The process keeps its share
+    /// of processor time. Does nothing if an administrator has chosen a policy, or if the kernel refuses.
+    /// </summary>
+    public static void UseBatch()
+    {
+        // The policy belongs to each thread, and a new one inherits its creator's.
+        foreach (var folder in Directory.GetDirectories("/proc/self/task"))
+        {
+            var thread = int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture);
+            if (GetPolicy(thread) == Other)
+                _ = SetPolicy(thread, Batch, priority: 0);
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "sched_getscheduler")]
+    private static partial int GetPolicy(int thread);
+
+    [LibraryImport("libc", EntryPoint = "sched_setscheduler")]
+    private static partial int SetPolicy(int thread, int policy, in int priority);
+}
