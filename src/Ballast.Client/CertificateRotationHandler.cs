@@ -6,19 +6,16 @@ namespace Ballast.Client;
 /// Sends new requests over new connections once the kubeconfig's client certificate has changed: a server authenticates a connection by its
 /// handshake certificate. In-flight requests, watches in particular, finish on the old connections, which close after a minute of idleness.
 /// </summary>
-internal sealed class CertificateRotationHandler(
-    KubeconfigFile file,
-    Func<X509Certificate2?, HttpMessageHandler> connect,
-    TimeProvider time
-) : HttpMessageHandler
+public sealed class CertificateRotationHandler(KubeconfigFile file, Func<X509Certificate2?, HttpMessageHandler> connect, TimeProvider time)
+    : HttpMessageHandler
 {
     private static readonly TimeSpan CheckEvery = TimeSpan.FromSeconds(1);
 
     private readonly List<Connections> _made = []; // guarded by itself; all but the last are left behind
     private long _checked;
 
-    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel) =>
-        Current().Invoker.SendAsync(request, cancel);
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        Current().Invoker.SendAsync(request, cancellationToken);
 
     protected override void Dispose(bool disposing)
     {

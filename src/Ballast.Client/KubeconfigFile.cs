@@ -7,12 +7,14 @@ using k8s.Exceptions;
 namespace Ballast.Client;
 
 /// <summary>A kubeconfig and the files it names, read again when one of them has changed. Thread-safe.</summary>
-internal sealed class KubeconfigFile
+public sealed class KubeconfigFile
 {
     private readonly string _path;
     private readonly Lock _lock = new(); // guards _current
     private Loaded _current;
 
+    /// <exception cref="KubeConfigException">The file is wrong.</exception>
+    /// <exception cref="IOException">It cannot be read, or a file that it names.</exception>
     public KubeconfigFile(string path)
     {
         _path = path;
@@ -109,7 +111,7 @@ internal sealed class KubeconfigFile
     /// <param name="Text">The kubeconfig's contents.</param>
     /// <param name="Files">The files that the kubeconfig references.</param>
     /// <param name="FilesText">Their concatenated contents.</param>
-    internal sealed record Loaded(
+    public sealed record Loaded(
         KubernetesClientConfiguration Config,
         X509Certificate2? ClientCertificate,
         string Text,

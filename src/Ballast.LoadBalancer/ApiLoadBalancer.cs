@@ -35,7 +35,7 @@ public sealed class ApiLoadBalancer : IDisposable
         var remembered = state.Load();
         if (options.Backends.Count == 0 && remembered.Count == 0)
             throw new UsageException("no backend: name at least one API server with --backends=HOST:PORT");
-        var trust = LoadTrust(options);
+        var trust = LoadTrust(options, time);
 
         _pool = new BackendPool(time);
         _pool.Start(options.Backends, remembered);
@@ -103,13 +103,13 @@ public sealed class ApiLoadBalancer : IDisposable
             await _status.StopAsync();
     }
 
-    private static ClusterTrust LoadTrust(LoadBalancerOptions options)
+    private static ClusterTrust LoadTrust(LoadBalancerOptions options, TimeProvider time)
     {
         if (options is { CertificateAuthority: "", Kubeconfig: "" })
             throw new UsageException("servers cannot be checked without the cluster's CA: give --certificate-authority or --kubeconfig");
         try
         {
-            return ClusterTrust.Load(options.CertificateAuthority, options.Kubeconfig);
+            return new(options.CertificateAuthority, options.Kubeconfig, time);
         }
         catch (Exception e)
             when (e
@@ -117,7 +117,6 @@ public sealed class ApiLoadBalancer : IDisposable
                         or UnauthorizedAccessException
                         or System.Security.Cryptography.CryptographicException
                         or k8s.Exceptions.KubeConfigException
-                        or YamlDotNet.Core.YamlException
             )
         {
             throw new UsageException($"cannot read the cluster's credentials: {e.Message}");

@@ -1,143 +1,77 @@
-using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
-using System.Text.RegularExpressions;
 using Ballast.Client;
 using Ballast.ComponentBase.Serving;
-using k8s;
 
 namespace Ballast.LoadBalancer;
 
 /// <summary>
-/// The cluster's CA, which every server is checked against, and the credentials the balancer reads its server list with. Follows its files:
-/// they are read again for every new connection, and what was read last stays in use while they cannot be. Safe for concurrent use.
+/// The cluster's CA, which every server is checked against, and the balancer's own credentials. Follows their files, and keeps using what
+/// it read last while they cannot be read. Safe for concurrent use.
 /// </summary>
-internal sealed partial class ClusterTrust
+internal sealed class ClusterTrust
 {
-    private readonly string _certificateAuthority;
-    private readonly string _kubeconfig;
-    private readonly Lock _gate = new(); // guards _current
-    private Files _current;
+    private readonly KubeconfigFile? _kubeconfig;
+    private readonly TimeProvider _time;
+    private volatile AuthorityFile? _authority;
 
-    private ClusterTrust(string certificateAuthority, string kubeconfig)
+    /// <summary>From a CA file, a kubeconfig, or both; the file's CA is used when both name one. An empty path is none.</summary>
+    public ClusterTrust(string certificateAuthority, string kubeconfig, TimeProvider time)
     {
-        (_certificateAuthority, _kubeconfig) = (certificateAuthority, kubeconfig);
-        _current = Read();
+        _authority = certificateAuthority.Length > 0 ? AuthorityFile.Read(certificateAuthority) : null;
+        _kubeconfig = kubeconfig.Length > 0 ? new(kubeconfig) : null;
+        _time = time;
     }
 
-    public string? Token => Current().Token;
+    public string? Token => _kubeconfig?.Current.Config.AccessToken;
 
-    /// <summary>From a CA file, a kubeconfig, or both; the file's CA is used when both name one.</summary>
-    public static ClusterTrust Load(string certificateAuthority, string kubeconfig) => new(certificateAuthority, kubeconfig);
-
-    public SocketsHttpHandler CreateHandler(TimeSpan connectionLifetime)
+    /// <summary>Opens new connections when the client certificate changes, because a server refuses the old one once it expires.</summary>
+    /// <param name="connectionLifetime">How long a connection takes new requests.</param>
+    /// <param name="connect">Opens a connection; null to connect to the request's host.</param>
+    public HttpMessageHandler CreateHandler(TimeSpan connectionLifetime, Func<CancellationToken, ValueTask<Stream>>? connect = null)
     {
-        var handler = new SocketsHttpHandler
+        return _kubeconfig is null ? Sockets(null) : new CertificateRotationHandler(_kubeconfig, Sockets, _time);
+
+        SocketsHttpHandler Sockets(X509Certificate2? own) =>
+            new()
+            {
+                PooledConnectionLifetime = connectionLifetime,
+                UseProxy = false,
+                AllowAutoRedirect = false,
+                ConnectCallback = connect is null ? null : (_, cancel) => connect(cancel),
+                SslOptions =
+                {
+                    CertificateChainPolicy = OfflineTrust.Policy(),
+                    LocalCertificateSelectionCallback = own is null ? null : (_, _, _, _, _) => own,
+                    RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                        ServerTrust.ChainsTo(Authorities(), certificate, chain, errors),
+                },
+            };
+    }
+
+    private X509Certificate2Collection Authorities()
+    {
+        if (_authority is not { } known)
+            return _kubeconfig?.Current.Config.SslCaCerts ?? [];
+        try
         {
-            PooledConnectionLifetime = connectionLifetime,
-            UseProxy = false,
-            AllowAutoRedirect = false,
-            SslOptions = new SslClientAuthenticationOptions
-            {
-                CertificateChainPolicy = OfflineTrust.Policy(),
-                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Trusts(certificate, chain, errors),
-            },
-        };
-        if (Current().ClientCertificate is not null)
-            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => Current().ClientCertificate!;
-        return handler;
-    }
-
-    private bool Trusts(X509Certificate? certificate, X509Chain? presented, SslPolicyErrors errors)
-    {
-        if (certificate is null || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != 0)
-            return false;
-        using var chain = new X509Chain { ChainPolicy = OfflineTrust.Policy(Current().Authorities) };
-        foreach (var sent in presented?.ChainElements.Skip(1) ?? [])
-            chain.ChainPolicy.ExtraStore.Add(sent.Certificate);
-        return chain.Build((X509Certificate2)certificate);
-    }
-
-    private Files Current()
-    {
-        lock (_gate)
+            if (File.ReadAllText(known.Path) != known.Text)
+                _authority = known = AuthorityFile.Read(known.Path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            try
-            {
-                if (TextOf(_certificateAuthority) != _current.AuthorityText || KubeconfigText() != _current.KubeconfigText)
-                    _current = Read();
-            }
-            catch (Exception e)
-                when (e
-                        is IOException
-                            or UnauthorizedAccessException
-                            or CryptographicException
-                            or ArgumentException
-                            or FormatException
-                            or k8s.Exceptions.KubeConfigException
-                            or YamlDotNet.Core.YamlException
-                )
-            {
-                // They are being replaced; the next connection looks again.
-            }
-            return _current;
+            // It is being replaced; the next connection looks again.
+        }
+        return known.Certificates;
+    }
+
+    private sealed record AuthorityFile(string Path, string Text, X509Certificate2Collection Certificates)
+    {
+        public static AuthorityFile Read(string path)
+        {
+            var file = new AuthorityFile(path, File.ReadAllText(path), []);
+            file.Certificates.ImportFromPem(file.Text);
+            return file.Certificates.Count > 0 ? file : throw new CryptographicException($"{path} contains no certificate");
         }
     }
-
-    private Files Read()
-    {
-        var (authorityText, kubeconfigText) = (TextOf(_certificateAuthority), KubeconfigText());
-        var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(authorityText);
-        if (_certificateAuthority.Length > 0 && authorities.Count == 0)
-            throw new CryptographicException($"{_certificateAuthority} contains no certificate");
-        if (_kubeconfig.Length == 0)
-            return new(authorities, null, null, authorityText, kubeconfigText);
-        var config = KubeconfigReader.Load(_kubeconfig);
-        return new(
-            authorities.Count > 0 ? authorities : config.SslCaCerts ?? [],
-            ClientCertificate(config),
-            config.AccessToken,
-            authorityText,
-            kubeconfigText
-        );
-    }
-
-    /// <summary>Includes the files it references: a kubelet's certificate is a separate file that is rotated independently.</summary>
-    private string KubeconfigText()
-    {
-        var text = TextOf(_kubeconfig);
-        var certificate = NamedCertificate().Match(text);
-        return certificate.Success
-            ? text
-                + TextOf(
-                    Path.Combine(Path.GetDirectoryName(Path.GetFullPath(_kubeconfig))!, certificate.Groups["file"].Value.Trim('"', '\''))
-                )
-            : text;
-    }
-
-    [GeneratedRegex(@"^[ -]*client-certificate:\s*(?<file>\S+)\s*$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
-    private static partial Regex NamedCertificate();
-
-    private static string TextOf(string file) => file.Length == 0 ? "" : File.ReadAllText(file);
-
-    private static X509Certificate2? ClientCertificate(KubernetesClientConfiguration config)
-    {
-        if (config.ClientCertificateFilePath is { } certificate && config.ClientKeyFilePath is { } key)
-            return X509Certificate2.CreateFromPemFile(certificate, key);
-        if (config.ClientCertificateData is { } data && config.ClientCertificateKeyData is { } keyData)
-            return X509Certificate2.CreateFromPem(Pem(data), Pem(keyData));
-        return null;
-    }
-
-    private static string Pem(string base64) => Encoding.UTF8.GetString(Convert.FromBase64String(base64));
-
-    private sealed record Files(
-        X509Certificate2Collection Authorities,
-        X509Certificate2? ClientCertificate,
-        string? Token,
-        string AuthorityText,
-        string KubeconfigText
-    );
 }

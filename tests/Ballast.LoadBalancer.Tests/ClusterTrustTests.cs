@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Ballast.LoadBalancer.Backends;
+using Ballast.LoadBalancer.Tests.Fixtures;
 
 namespace Ballast.LoadBalancer.Tests;
 
@@ -9,12 +11,12 @@ public sealed class ClusterTrustTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    /// <summary>As a kubelet's is, which replaces what its kubeconfig names and leaves the kubeconfig as it is.</summary>
+    /// <summary>Otherwise every server answers 401 when the old one expires. A kubelet renews without touching its kubeconfig.</summary>
     [Fact]
-    public void A_certificate_that_is_replaced_beneath_its_kubeconfig_is_shown_next()
+    public async Task Health_checks_leave_their_connection_when_the_client_certificate_is_renewed()
     {
         var pair = Path.Combine(_folder, "kubelet-client-current.pem");
-        var first = WritePair(pair, "system:node:first");
+        WritePair(pair, "system:node:first");
         var kubeconfig = Path.Combine(_folder, "kubelet.conf");
         File.WriteAllText(
             kubeconfig,
@@ -35,20 +37,39 @@ public sealed class ClusterTrustTests : IDisposable
             current-context: u@c
             """
         );
-        using var handler = ClusterTrust.Load("", kubeconfig).CreateHandler(TimeSpan.FromMinutes(1));
-        Assert.Equal(first, Shown(handler));
-        var second = WritePair(pair, "system:node:second");
-        Assert.Equal(second, Shown(handler));
+        await using var cluster = new BalancerFixture();
+        var server = cluster.AddServer("a");
+        cluster.Start(o => o with { Kubeconfig = kubeconfig });
+        Assert.Equal("CN=system:node:first", await SoonCheckedByAsync(server));
+        WritePair(pair, "system:node:second");
+        Assert.Equal("CN=system:node:second", await SoonCheckedByAsync(server));
 
         // Half a replacement: what was read last stays in use.
         File.Delete(pair);
-        Assert.Equal(second, Shown(handler));
+        Assert.Equal("CN=system:node:second", await SoonCheckedByAsync(server));
     }
 
-    private static string Shown(SocketsHttpHandler handler) =>
-        ((X509Certificate2)handler.SslOptions.LocalCertificateSelectionCallback!(new object(), "kubernetes", [], null, [])!).Thumbprint;
+    [Fact]
+    public async Task A_replaced_CA_file_decides_about_the_next_connection()
+    {
+        using var other = new TestAuthority();
+        await using var cluster = new BalancerFixture();
+        var server = cluster.AddServer("a");
+        cluster.Start(o => o with { CertificateAuthority = other.CaFile });
+        await cluster.BecomesAsync(server, BackendState.Down);
 
-    private static string WritePair(string path, string name)
+        File.Copy(cluster.Authority.CaFile, other.CaFile, overwrite: true);
+        await cluster.BecomesAsync(server, BackendState.Ready);
+    }
+
+    private static async Task<string?> SoonCheckedByAsync(FakeApiServer server)
+    {
+        server.CheckedBy.Clear();
+        await BalancerFixture.EventuallyAsync(() => server.CheckedBy.Count >= 5, "five health checks");
+        return server.CheckedBy.Last();
+    }
+
+    private static void WritePair(string path, string name)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var certificate = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256).CreateSelfSigned(
@@ -56,6 +77,5 @@ public sealed class ClusterTrustTests : IDisposable
             DateTimeOffset.UtcNow.AddHours(1)
         );
         File.WriteAllText(path, certificate.ExportCertificatePem() + "\n" + key.ExportECPrivateKeyPem() + "\n");
-        return certificate.Thumbprint;
     }
 }

@@ -17,8 +17,6 @@ internal sealed class EndpointsFollower : IDisposable
     private const string Slices =
         "https://kubernetes/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?fieldSelector=metadata.name%3Dkubernetes";
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
-    // A watch keeps its connection. Periodic lists ensure that a renewed certificate is presented before the old one expires.
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
 
@@ -38,8 +36,7 @@ internal sealed class EndpointsFollower : IDisposable
     )
     {
         (_pool, _state, _time, _log) = (pool, state, time, log);
-        var handler = trust.CreateHandler(ConnectionLifetime);
-        handler.ConnectCallback = async (_, cancel) =>
+        var handler = trust.CreateHandler(ConnectionLifetime, async cancel =>
         {
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
@@ -52,7 +49,7 @@ internal sealed class EndpointsFollower : IDisposable
                 socket.Dispose();
                 throw;
             }
-        };
+        });
         _http = new(handler) { Timeout = Timeout.InfiniteTimeSpan };
         _http.DefaultRequestHeaders.UserAgent.ParseAdd("ballast-load-balancer");
         if (trust.Token is { } token)

@@ -39,6 +39,9 @@ internal sealed class FakeApiServer : IAsyncDisposable
     /// <summary>Requests answered, health checks apart.</summary>
     public int Served => Volatile.Read(ref _served);
 
+    /// <summary>The subject of the client certificate of each health check.</summary>
+    public ConcurrentQueue<string?> CheckedBy { get; } = [];
+
     /// <summary>Answers other paths; the HTTP body, or null for a watch that <see cref="Watchers"/> feed.</summary>
     public Func<string, string?>? Api { get; set; }
 
@@ -92,7 +95,16 @@ internal sealed class FakeApiServer : IAsyncDisposable
             using var _ = socket;
             await using var tls = new SslStream(new NetworkStream(socket));
             await _running.Task.WaitAsync(cancel);
-            await tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = _authority.Server }, cancel);
+            await tls.AuthenticateAsServerAsync(
+                new SslServerAuthenticationOptions
+                {
+                    ServerCertificate = _authority.Server,
+                    ClientCertificateRequired = true,
+                    RemoteCertificateValidationCallback = (_, _, _, errors) =>
+                        !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch),
+                },
+                cancel
+            );
             using var reader = new StreamReader(tls, Encoding.ASCII, leaveOpen: true);
             while (await reader.ReadLineAsync(cancel) is { Length: > 0 } request)
             {
@@ -108,10 +120,11 @@ internal sealed class FakeApiServer : IAsyncDisposable
         }
     }
 
-    private async Task AnswerAsync(string path, Stream stream, StreamReader reader, CancellationToken cancel)
+    private async Task AnswerAsync(string path, SslStream stream, StreamReader reader, CancellationToken cancel)
     {
         if (path == "/readyz")
         {
+            CheckedBy.Enqueue(stream.RemoteCertificate?.Subject);
             await WriteAsync(stream, Ready ? "200 OK" : "500 Internal Server Error", "ok", cancel);
             return;
         }
