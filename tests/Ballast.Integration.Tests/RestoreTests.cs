@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 using Ballast.Client;
 using Ballast.Integration.Tests.Clusters;
 using k8s;
@@ -174,6 +175,12 @@ public sealed class RestoreTests(RestoreTests.Fixture fixture, ITestOutputHelper
         Assert.Contains("k8s:enc:secretbox:", saved, StringComparison.Ordinal);
         Assert.DoesNotMatch($"swordfish|{password}", saved);
         (await _cluster.BallastAsync("etcd", "snapshot", "verify", snapshot)).MustSucceed();
+
+        var keys = await File.ReadAllTextAsync($"{_cluster.HostFolder("control-plane-1")}/etc/kubernetes/pki/encryption.yaml", Cancel);
+        var wrong = snapshot + ".keys";
+        await File.WriteAllTextAsync(wrong, Regex.Replace(keys, "secret: .*", $"secret: {Convert.ToBase64String(new byte[32])}"), Cancel);
+        var refused = await _cluster.BallastAsync("etcd", "snapshot", "verify", snapshot, "--encryption-provider-config", wrong);
+        Assert.Contains("verify: the value stored at /registry/secrets/", refused.Error, StringComparison.Ordinal);
     }
 
     private async Task OldWatchesAreToldAsync(long resourceVersion)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Text.RegularExpressions;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Files;
@@ -15,8 +16,11 @@ namespace Ballast.Backups.Proofs;
 /// A private kube-apiserver on a <see cref="ScratchEtcd"/>: this program as a child, on loopback alone, with a PKI of its own and the flags
 /// that a control plane's has. Disposing of it ends the process and removes its folder; if this process dies first, both go as well.
 /// </summary>
-internal sealed class ScratchApiServer : IAsyncDisposable
+internal sealed partial class ScratchApiServer : IAsyncDisposable
 {
+    /// <summary>How many polls pass between two looks at the server's log.</summary>
+    private const int PollsPerLook = 50;
+
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(15);
@@ -159,8 +163,11 @@ internal sealed class ScratchApiServer : IAsyncDisposable
     private async Task ReadyAsync(int port, CancellationToken cancel)
     {
         using var http = Readyz.TrustingClient(Paths.Pki("ca.crt"));
-        for (var start = _time.GetTimestamp(); !_process!.HasExited && _time.GetElapsedTime(start) < StartPatience; )
+        var start = _time.GetTimestamp();
+        for (var polls = 1; !_process!.HasExited && _time.GetElapsedTime(start) < StartPatience; polls++)
         {
+            if (polls % PollsPerLook == 0 && UnreadableObject() is { } why)
+                throw new ClusterException(why);
             try
             {
                 using var answer = await http.GetAsync(new Uri($"https://127.0.0.1:{port}/readyz"), cancel);
@@ -173,11 +180,17 @@ internal sealed class ScratchApiServer : IAsyncDisposable
             }
             await Task.Delay(PollEvery, _time, cancel);
         }
-        throw new ClusterException($"a kube-apiserver does not become ready with the restored data: {LogTail()}");
+        var tail = string.Join(' ', LastLines(3).DefaultIfEmpty("it logged nothing"));
+        throw new ClusterException($"a kube-apiserver does not become ready with the restored data: {tail}");
     }
 
-    private string LogTail() =>
-        File.Exists(Path.Combine(_folder, "server.log"))
-            ? string.Join(' ', File.ReadLines(Path.Combine(_folder, "server.log")).TakeLast(3))
-            : "it logged nothing";
+    /// <summary>The server retries such an object forever. Only recent lines count, because a KMS plugin may have recovered.</summary>
+    private string? UnreadableObject() =>
+        LastLines(20).Select(line => Unreadable().Match(line)).LastOrDefault(found => found.Success)?.Value;
+
+    private IEnumerable<string> LastLines(int count) =>
+        File.Exists(Path.Combine(_folder, "server.log")) ? File.ReadLines(Path.Combine(_folder, "server.log")).TakeLast(count) : [];
+
+    [GeneratedRegex(@"the value stored at \S+ cannot be read: .*")]
+    private static partial Regex Unreadable();
 }
