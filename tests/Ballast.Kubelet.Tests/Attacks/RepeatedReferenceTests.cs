@@ -81,7 +81,7 @@ public sealed class RepeatedReferenceTests : KubeletOnFakeCri
         foreach (var (source, variables) in volume.Projected.Sources.Zip(container.EnvFrom).TakeLast(2))
             (source.ConfigMap, variables.ConfigMapRef) = (new() { Name = "m", Optional = true }, new() { Name = "m", Optional = true });
         await new VolumeContent(objects, TimeProvider.System).ReadAsync(Build.Pod(), volume, Cancel);
-        await ContainerInputs.ReadAsync(objects, Build.Pod(), container, Cancel);
+        await ContainerInputs.ReadAsync(objects, Build.Pod(), container, allocatable: null, Cancel);
         Assert.Equal(["s", "m", "s", "m"], objects.Names);
     }
 
