@@ -18,7 +18,7 @@ public static class ServerTrust
         return ChainsTo(config.SslCaCerts, certificate, chain, errors);
     }
 
-    /// <summary>True if the certificate has the requested name and chains to one of these CAs.</summary>
+    /// <summary>True if the certificate is for a server with the requested name, and chains to one of these CAs.</summary>
     public static bool ChainsTo(
         X509Certificate2Collection authorities,
         X509Certificate? certificate,
@@ -28,7 +28,7 @@ public static class ServerTrust
     {
         if (certificate is null || chain is null || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != 0)
             return false;
-        using var ours = new X509Chain { ChainPolicy = OfflineTrust.Policy(authorities) };
+        using var ours = new X509Chain { ChainPolicy = OfflineTrust.ServerPolicy(authorities) };
         foreach (var sent in chain.ChainElements.Skip(1))
             ours.ChainPolicy.ExtraStore.Add(sent.Certificate);
         return ours.Build((X509Certificate2)certificate);

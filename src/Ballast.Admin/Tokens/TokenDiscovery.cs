@@ -121,7 +121,7 @@ public sealed class TokenDiscovery(string endpoint, BootstrapToken token, IReadO
     {
         if (certificate is null || chain is null || errors is not (SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors))
             return false;
-        using var ours = new X509Chain { ChainPolicy = OfflineTrust.Policy(authorities) };
+        using var ours = new X509Chain { ChainPolicy = OfflineTrust.ServerPolicy(authorities) };
         return ours.Build((X509Certificate2)certificate);
     }
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Ballast.ComponentBase.Serving;
@@ -17,6 +18,14 @@ public static class OfflineTrust
         var policy = Policy();
         policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         policy.CustomTrustStore.AddRange(authorities);
+        return policy;
+    }
+
+    /// <summary>As above, for a server. The same CAs sign client certificates, and those may carry any name.</summary>
+    public static X509ChainPolicy ServerPolicy(X509Certificate2Collection authorities)
+    {
+        var policy = Policy(authorities);
+        _ = policy.ApplicationPolicy.Add(new Oid("1.3.6.1.5.5.7.3.1")); // server authentication
         return policy;
     }
 }

@@ -119,7 +119,7 @@ public sealed class KubeletConnection : IDisposable
     {
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
             return false;
-        using var chain = new X509Chain { ChainPolicy = OfflineTrust.Policy(authorities) };
+        using var chain = new X509Chain { ChainPolicy = OfflineTrust.ServerPolicy(authorities) };
         return chain.Build(presented);
     }
 }
