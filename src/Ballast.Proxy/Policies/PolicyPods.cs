@@ -12,6 +12,7 @@ internal sealed class PolicyPods
     private readonly ILookup<string, V1Pod> _byNamespace;
     private readonly ILookup<V1Pod, IPAddress> _addresses;
     private readonly IReadOnlyList<V1Namespace> _namespaces;
+    private readonly Dictionary<V1Pod, ILookup<(string Name, string Protocol), int>> _ports = new(ReferenceEqualityComparer.Instance);
 
     public PolicyPods(IEnumerable<V1Pod> pods, IReadOnlyList<V1Namespace> namespaces, string node)
     {
@@ -37,6 +38,19 @@ internal sealed class PolicyPods
     public IEnumerable<V1Pod> Remote { get; }
 
     public IEnumerable<IPAddress> AddressesOf(V1Pod pod) => _addresses[pod];
+
+    /// <summary>The numbers of a pod's ports by their names. Worked out once, because thousands of rules may ask.</summary>
+    public ILookup<(string Name, string Protocol), int> NamedPortsOf(V1Pod pod)
+    {
+        if (_ports.TryGetValue(pod, out var known))
+            return known;
+        var ports =
+            from container in (pod.Spec.Containers ?? []).Concat(pod.Spec.InitContainers?.Where(c => c.RestartPolicy == "Always") ?? [])
+            from port in container.Ports ?? []
+            where port.Name is not null && Parsed.Port(port.ContainerPort) is not null
+            select (Key: (port.Name, Parsed.Protocol(port.Protocol)), port.ContainerPort);
+        return _ports[pod] = ports.Distinct().ToLookup(port => port.Key, port => port.ContainerPort);
+    }
 
     /// <summary>The pods of this node that the policy applies to.</summary>
     public IEnumerable<V1Pod> Subjects(V1NetworkPolicy policy) => Matching(Local[policy.Namespace()], policy.Spec.PodSelector);

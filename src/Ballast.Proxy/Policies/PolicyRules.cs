@@ -158,15 +158,14 @@ internal sealed class PolicyRules(Direction direction, IPFamily ip, PolicyPods p
             return [""];
         var names = ports
             .Where(port => NumbersOf(port) is null)
-            .Select(port => (port.Port.Value, Parsed.Protocol(port.Protocol)))
+            .Select(port => (Name: port.Port.Value, Protocol: Parsed.Protocol(port.Protocol)))
             .ToHashSet();
         var named =
             from pod in names.Count == 0 ? [] : servers
-            from container in (pod.Spec.Containers ?? []).Concat(pod.Spec.InitContainers?.Where(c => c.RestartPolicy == "Always") ?? [])
-            from port in container.Ports ?? []
-            where names.Contains((port.Name, Parsed.Protocol(port.Protocol))) && Parsed.Port(port.ContainerPort) is not null
             from address in pods.AddressesOf(pod).Where(ip.Has)
-            select $"{address.InRule} . {Parsed.Protocol(port.Protocol)} . {port.ContainerPort}";
+            from name in names
+            from number in pods.NamedPortsOf(pod)[name]
+            select $"{address.InRule} . {name.Protocol} . {number}";
         return
         [
             .. InSet(
