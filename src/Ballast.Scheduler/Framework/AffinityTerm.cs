@@ -1,6 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using System.Text;
 using Ballast.ApiMachinery.Selectors;
 using k8s.Models;
 
@@ -15,7 +12,6 @@ public sealed class AffinityTerm : IEquatable<AffinityTerm>
     private readonly LabelSelector _selector;
     private readonly HashSet<string> _namespaces;
     private readonly LabelSelector _namespaceSelector;
-    private readonly UInt128 _identity; // content hash: one term may occur a hundred thousand times
 
     private AffinityTerm(V1Pod owner, V1PodAffinityTerm term, int weight)
     {
@@ -27,8 +23,11 @@ public sealed class AffinityTerm : IEquatable<AffinityTerm>
             term.NamespaceSelector is null && term.Namespaces is null or { Count: 0 }
                 ? [owner.Metadata.NamespaceProperty ?? ""]
                 : [.. term.Namespaces ?? []];
-        _identity = BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(ToString())));
+        Identity = Digest.Of(ToString());
     }
+
+    /// <summary>A hash of its content: one term may be large, and occur a hundred thousand times.</summary>
+    public UInt128 Identity { get; }
 
     public string TopologyKey { get; }
 
@@ -50,11 +49,11 @@ public sealed class AffinityTerm : IEquatable<AffinityTerm>
             ? []
             : [.. terms.Where(t => t.Weight != 0).Select(t => new AffinityTerm(owner, t.PodAffinityTerm, t.Weight))];
 
-    public bool Equals(AffinityTerm? other) => other is not null && _identity == other._identity;
+    public bool Equals(AffinityTerm? other) => other is not null && Identity == other.Identity;
 
     public override bool Equals(object? obj) => Equals(obj as AffinityTerm);
 
-    public override int GetHashCode() => _identity.GetHashCode();
+    public override int GetHashCode() => Identity.GetHashCode();
 
     public override string ToString()
     {

@@ -12,7 +12,7 @@ internal static class PodCounts
 
     /// <summary>The placed pods that match all of the terms.</summary>
     public static DomainCounts Matching(Snapshot snapshot, string topologyKey, IReadOnlyList<AffinityTerm> terms) =>
-        snapshot.CountByDomain(topologyKey, string.Join(" and ", terms), node => Count(snapshot, node, terms));
+        snapshot.CountByDomain(topologyKey, string.Join(' ', terms.Select(t => t.Identity)), node => Count(snapshot, node, terms));
 
     /// <summary>For each term that placed pods have and that matches <paramref name="pod"/>, those pods.</summary>
     public static IEnumerable<(AffinityTerm Term, DomainCounts Counts)> Having(Snapshot snapshot, AffinityTerms terms, PodInfo pod)

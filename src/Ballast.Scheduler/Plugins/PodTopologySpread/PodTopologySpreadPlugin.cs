@@ -39,7 +39,8 @@ internal sealed class PodTopologySpreadPlugin(DefaultSpread defaults)
         if (constraints.Length == 0)
             return Status.Skip;
         var keys = Keys(constraints);
-        state.Write(new Spread(pod, keys, constraints, [.. constraints.Select(c => new AdjustedCounts(c.Count(snapshot, pod, keys)))]));
+        var counts = SpreadConstraint.Count(constraints, snapshot, pod, keys);
+        state.Write(new Spread(pod, keys, constraints, [.. counts.Select(c => new AdjustedCounts(c))]));
         return null;
     }
 
@@ -68,7 +69,7 @@ internal sealed class PodTopologySpreadPlugin(DefaultSpread defaults)
         if (constraints.Length == 0)
             return Status.Skip;
         var required = own || !defaults.IsBuiltIn ? Keys(constraints) : [];
-        var counts = constraints.Select(c => c.Count(snapshot, pod, required)).ToArray();
+        var counts = SpreadConstraint.Count(constraints, snapshot, pod, required);
         var inside = required.Length == 0 ? nodes.Count : nodes.Count(n => SpreadConstraint.HasAll(n, required));
         var weights = new double[constraints.Length];
         for (var i = 0; i < constraints.Length; i++)

@@ -41,16 +41,31 @@ internal sealed class SpreadConstraint
             || node.Taints.All(t => t.Effect is not ("NoSchedule" or "NoExecute") || Tolerations.Tolerate(pod.Pod.Spec.Tolerations, t));
     }
 
-    /// <summary>The pods that it spreads, as seen from <paramref name="owner"/>, by domain.</summary>
+    /// <summary>For each constraint, the pods that it spreads, as seen from <paramref name="owner"/>, by domain.</summary>
+    /// <param name="constraints">The pod's constraints.</param>
     /// <param name="snapshot">The nodes.</param>
     /// <param name="owner">The pod to be placed.</param>
     /// <param name="required">A node without one of these labels weighs in no domain, since it cannot take the pod.</param>
-    public DomainCounts Count(Snapshot snapshot, PodInfo owner, IReadOnlyList<string> required) =>
-        snapshot.CountByDomain(
-            TopologyKey,
-            $"spread {owner.Namespace} {(_selector.IsNothing ? "<nothing>" : _selector)} {string.Join(',', required)}{Eligibility(owner)}",
-            node => HasAll(node, required) && Includes(owner, node) ? CountOn(node, owner) : -1
+    public static DomainCounts[] Count(SpreadConstraint[] constraints, Snapshot snapshot, PodInfo owner, IReadOnlyList<string> required)
+    {
+        // What determines which nodes are included. It can be as large as the pod, so all constraints share it.
+        var (spec, labels) = (owner.Pod.Spec, string.Join(',', required));
+        var nodes = Digest.Of(NodesOf(spec));
+        var tolerations = Digest.Of(Array.Exists(constraints, c => c.HonorsTaints) ? KubernetesJson.Serialize(spec.Tolerations ?? []) : "");
+        return Array.ConvertAll(constraints, c =>
+            snapshot.CountByDomain(
+                c.TopologyKey,
+                new Kind(
+                    owner.Namespace,
+                    c._selector.IsNothing ? null : c._selector.ToString(),
+                    labels,
+                    c._honorAffinity ? nodes : 0,
+                    c.HonorsTaints ? tolerations : 0
+                ),
+                node => HasAll(node, required) && c.Includes(owner, node) ? c.CountOn(node, owner) : -1
+            )
         );
+    }
 
     /// <summary>As upstream, an empty selector counts no pods.</summary>
     public bool Counts(PodInfo pod, PodInfo owner) =>
@@ -80,20 +95,14 @@ internal sealed class SpreadConstraint
         return count;
     }
 
-    /// <summary>The pod's properties that determine which nodes are included; usually empty.</summary>
-    private string Eligibility(PodInfo pod)
-    {
-        var spec = pod.Pod.Spec;
-        var nodes = _honorAffinity
-            ? string.Join(',', (spec.NodeSelector ?? new Dictionary<string, string>()).Select(l => $" {l.Key}={l.Value}"))
-                + (
-                    spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is { } required
-                        ? KubernetesJson.Serialize(required)
-                        : ""
-                )
-            : " any";
-        return HonorsTaints ? $"{nodes} {KubernetesJson.Serialize(spec.Tolerations ?? [])}" : nodes;
-    }
+    /// <summary>Which nodes the pod asks for; usually empty.</summary>
+    private static string NodesOf(V1PodSpec spec) =>
+        string.Join(',', (spec.NodeSelector ?? new Dictionary<string, string>()).Select(l => $"{l.Key}={l.Value}"))
+        + (
+            spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is { } required
+                ? KubernetesJson.Serialize(required)
+                : ""
+        );
 
     private static V1LabelSelector? WithLabelKeys(V1TopologySpreadConstraint constraint, PodInfo owner)
     {
@@ -109,4 +118,6 @@ internal sealed class SpreadConstraint
             });
         return constraint.LabelSelector with { MatchExpressions = [.. constraint.LabelSelector.MatchExpressions ?? [], .. own] };
     }
+
+    private sealed record Kind(string Namespace, string? Selector, string RequiredLabels, UInt128 Nodes, UInt128 Tolerations);
 }
