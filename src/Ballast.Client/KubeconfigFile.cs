@@ -43,17 +43,10 @@ public sealed class KubeconfigFile
             if (File.ReadAllText(_path) != _current.Text || TextOf(_current.Files) != _current.FilesText)
                 _current = Load();
         }
-        catch (Exception e)
-            when (e
-                    is IOException
-                        or UnauthorizedAccessException
-                        or KubeConfigException
-                        or System.Security.Cryptography.CryptographicException
-                        or ArgumentException
-                        or FormatException
-            )
+        catch (Exception)
         {
             // Rotation writes several files; the next handshake retries. A file that stays wrong shows as a refused connection.
+            // Any exception counts: the package dereferences whatever half an entry lacks.
         }
         return _current;
     }

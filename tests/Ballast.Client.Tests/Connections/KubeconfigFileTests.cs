@@ -28,6 +28,22 @@ public sealed class KubeconfigFileTests : IDisposable
         Assert.Equal("CN=first", file.Current.ClientCertificate!.Subject);
     }
 
+    /// <summary>An exception here would end the load balancer's health checks for good.</summary>
+    [Theory]
+    [InlineData("users:", "users:\n-")]
+    [InlineData("users:", "users:\n- user: {}")]
+    [InlineData("clusters:", "clusters:\n-")]
+    [InlineData("contexts:", "contexts:\n-")]
+    public void A_kubeconfig_with_half_an_entry_leaves_the_last_good_one_in_use(string whole, string half)
+    {
+        WriteCertificate("first");
+        WriteKubeconfig();
+        var file = new KubeconfigFile(Path("config"));
+        var good = file.Current;
+        File.WriteAllText(Path("config"), good.Text.Replace(whole, half, StringComparison.Ordinal));
+        Assert.Same(good, file.Current);
+    }
+
     [Fact]
     public void A_link_that_is_pointed_elsewhere_is_a_rotation_too()
     {
