@@ -82,6 +82,12 @@ public sealed class NetworkTests
             (await cluster.BallastAsync("node", verb, host)).MustSucceed();
             await WritesGoOnAsync(cluster, $"without-{host}");
             Assert.Equal(0, (int)Part(await cluster.StatusAsync())["mayFail"]!);
+            if (verb == "pause")
+            {
+                // The kernel still accepts its connections.
+                var up = await cluster.BallastAsync("up", "--wait", "5s");
+                Assert.Matches($"not ready after 5 s: .*{host}", up.Error);
+            }
             (await cluster.BallastAsync("node", back, host)).MustSucceed();
             await WholeAsync(cluster);
         }

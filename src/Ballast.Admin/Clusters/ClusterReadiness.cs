@@ -1,5 +1,5 @@
-using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Setup;
 using Ballast.Client;
 using k8s.Autorest;
@@ -17,6 +17,7 @@ public sealed class ClusterReadiness : IDisposable
 
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
+    private readonly HttpClient _fronts;
     private readonly Lazy<ApiClient> _client;
     private ClusterPhases? _hosts;
     private string _missing = "";
@@ -24,7 +25,10 @@ public sealed class ClusterReadiness : IDisposable
     public ClusterReadiness(ClusterSpec spec, ClusterDirectory directory, TimeProvider time)
     {
         (Spec, _time) = (spec, time);
-        _http = Readyz.TrustingClient(directory.Paths(spec.ControlPlaneHosts.First()).Pki("ca.crt"));
+        var authority = directory.Paths(spec.ControlPlaneHosts.First()).Pki("ca.crt");
+        (_http, _fronts) = (Readyz.TrustingClient(authority), Readyz.TrustingClient(authority));
+        // The API servers' certificates lack the balancers' own addresses.
+        _fronts.DefaultRequestHeaders.Host = HostBalancer.ServerName;
         _client = new(() => ClientFactory.Create(directory.OperatorKubeconfig(spec), "ballast"));
     }
 
@@ -36,7 +40,7 @@ public sealed class ClusterReadiness : IDisposable
 
     /// <summary>
     /// Every API server answers /readyz, and so does the endpoint if its load balancers are hosts of the cluster; each of
-    /// those takes connections.
+    /// those forwards a request, which a frozen one does not.
     /// </summary>
     /// <param name="hosts">The control planes, and maybe others.</param>
     /// <param name="cancel">Cancels the operation.</param>
@@ -48,17 +52,12 @@ public sealed class ClusterReadiness : IDisposable
 
         async Task<string> SilentFrontsAsync()
         {
+            if (Spec.Front is not null && !await EndpointAnswersAsync(cancel))
+                return $"the endpoint {Spec.Endpoint}";
             var answers = await Task.WhenAll(
-                Spec.Fronts.Select(async front =>
-                    await ListeningPort.AnswersAsync(front.IPAddress, ClusterConfiguration.DefaultPort, cancel) ? "" : front.Name
-                )
+                Spec.Fronts.Select(async front => await Readyz.AnswersAsync(_fronts, front.Address, cancel) ? "" : front.Name)
             );
-            return string.Join(
-                ", ",
-                answers
-                    .Append(Spec.Front is null || await EndpointAnswersAsync(cancel) ? "" : $"the endpoint {Spec.Endpoint}")
-                    .Where(silent => silent.Length > 0)
-            );
+            return string.Join(", ", answers.Where(silent => silent.Length > 0));
         }
     }
 
@@ -106,6 +105,7 @@ public sealed class ClusterReadiness : IDisposable
     public void Dispose()
     {
         _http.Dispose();
+        _fronts.Dispose();
         if (_client.IsValueCreated)
             _client.Value.Dispose();
     }

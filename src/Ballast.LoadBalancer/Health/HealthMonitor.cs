@@ -114,8 +114,9 @@ internal sealed class HealthMonitor(
         {
             changed = backend.Failed($"no answer to /readyz within {options.Timeout.TotalMilliseconds:0} ms", time.GetUtcNow());
         }
-        catch (HttpRequestException e)
+        catch (Exception e) when (e is not OperationCanceledException)
         {
+            // Of any kind: a check that threw would be this server's last.
             backend.IsShuttingDown = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
             changed = backend.Failed((e.InnerException ?? e).Message, time.GetUtcNow());
         }

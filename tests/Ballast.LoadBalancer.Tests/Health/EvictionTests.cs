@@ -122,6 +122,14 @@ public class EvictionTests
     }
 
     [Fact]
+    public async Task An_unexpected_failure_of_the_probe_is_a_failed_check()
+    {
+        _probe.Answer = _ => throw new InvalidOperationException("no credentials");
+        await _monitor.CheckAsync(_first, TestContext.Current.CancellationToken);
+        Assert.Equal((BackendState.Down, "no credentials"), (_first.Health.State, _first.Health.Reason));
+    }
+
+    [Fact]
     public async Task An_answer_tells_ready_from_not_ready()
     {
         _probe.Answer = _ => Task.FromResult<string?>("/readyz answers 500");
