@@ -62,14 +62,7 @@ public sealed class KubeconfigFile
     {
         var text = File.ReadAllText(_path);
         var named = Read();
-        string[] files =
-        [
-            .. named
-                .Users.SelectMany(u => new[] { u.UserCredentials?.ClientCertificate, u.UserCredentials?.ClientKey })
-                .Concat(named.Clusters.Select(c => c.ClusterEndpoint?.CertificateAuthority))
-                .Where(file => !string.IsNullOrEmpty(file))
-                .Select(file => Path.Combine(Path.GetDirectoryName(Path.GetFullPath(_path))!, file!)),
-        ];
+        var files = FilesOf(named);
         var filesText = TextOf(files);
         var config = KubernetesClientConfiguration.BuildConfigFromConfigObject(named);
         if (!Uri.TryCreate(config.Host, UriKind.Absolute, out var server) || server.Scheme is not ("https" or "http"))
@@ -91,6 +84,23 @@ public sealed class KubeconfigFile
         }
     }
 
+    /// <summary>Only those of the current context: a person's kubeconfig often names files of clusters that are long gone.</summary>
+    private string[] FilesOf(k8s.KubeConfigModels.K8SConfiguration named)
+    {
+        var context = named.Contexts.FirstOrDefault(c => Same(c.Name, named.CurrentContext))?.ContextDetails;
+        var user = named.Users.FirstOrDefault(u => Same(u.Name, context?.User))?.UserCredentials;
+        var cluster = named.Clusters.FirstOrDefault(c => Same(c.Name, context?.Cluster))?.ClusterEndpoint;
+        return
+        [
+            .. new[] { user?.ClientCertificate, user?.ClientKey, cluster?.CertificateAuthority }
+                .Where(file => !string.IsNullOrEmpty(file))
+                .Select(file => Path.Combine(Path.GetDirectoryName(Path.GetFullPath(_path))!, file!)),
+        ];
+
+        // As the package compares them.
+        static bool Same(string? name, string? wanted) => string.Equals(name, wanted, StringComparison.OrdinalIgnoreCase);
+    }
+
     private static string TextOf(IEnumerable<string> files) => string.Concat(files.Select(File.ReadAllText));
 
     /// <summary>The certificate with its key, from files or from base64 in the kubeconfig itself; null if it names none.</summary>
@@ -109,7 +119,7 @@ public sealed class KubeconfigFile
     /// <param name="Config">As the package reads it.</param>
     /// <param name="ClientCertificate">Null if it names none.</param>
     /// <param name="Text">The kubeconfig's contents.</param>
-    /// <param name="Files">The files that the kubeconfig references.</param>
+    /// <param name="Files">The files that its current context references.</param>
     /// <param name="FilesText">Their concatenated contents.</param>
     public sealed record Loaded(
         KubernetesClientConfiguration Config,

@@ -27,10 +27,10 @@ public static class KubeconfigReader
     public static K8SConfiguration Parse(string text)
     {
         var config = Yaml.Deserialize<K8SConfiguration?>(text) ?? new();
-        // kubectl writes an empty list as null.
-        config.Clusters ??= [];
-        config.Contexts ??= [];
-        config.Users ??= [];
+        // kubectl writes an empty list as null, and a stray dash is a null entry.
+        config.Clusters = [.. config.Clusters?.OfType<Cluster>() ?? []];
+        config.Contexts = [.. config.Contexts?.OfType<Context>() ?? []];
+        config.Users = [.. config.Users?.OfType<User>() ?? []];
         return config;
     }
 

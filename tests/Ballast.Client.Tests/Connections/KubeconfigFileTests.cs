@@ -46,6 +46,20 @@ public sealed class KubeconfigFileTests : IDisposable
         Assert.Equal("CN=second", config.Current.ClientCertificate!.Subject);
     }
 
+    [Theory]
+    [InlineData("users:", "- { name: old, user: { client-certificate: gone.crt, client-key: gone.key } }")]
+    [InlineData("clusters:", "- { name: old, cluster: { server: 'https://old', certificate-authority: gone.crt } }")]
+    [InlineData("users:", "-")]
+    public void Entries_that_the_current_context_does_not_use_are_ignored(string list, string entry)
+    {
+        WriteCertificate("first");
+        WriteKubeconfig();
+        EditKubeconfig(list, $"{list}\n{entry}");
+        var file = new KubeconfigFile(Path("config"));
+        WriteCertificate("second");
+        Assert.Equal("CN=second", file.Current.ClientCertificate!.Subject);
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private string Path(string name) => System.IO.Path.Combine(_folder, name);
@@ -60,6 +74,9 @@ public sealed class KubeconfigFileTests : IDisposable
         if (!File.Exists(Path("ca.crt")))
             File.WriteAllText(Path("ca.crt"), certificate.ExportCertificatePem());
     }
+
+    private void EditKubeconfig(string from, string to) =>
+        File.WriteAllText(Path("config"), File.ReadAllText(Path("config")).Replace(from, to, StringComparison.Ordinal));
 
     private void WriteKubeconfig() =>
         File.WriteAllText(
