@@ -43,15 +43,7 @@ public sealed class KubeconfigFile
             if (File.ReadAllText(_path) != _current.Text || TextOf(_current.Files) != _current.FilesText)
                 _current = Load();
         }
-        catch (Exception e)
-            when (e
-                    is IOException
-                        or UnauthorizedAccessException
-                        or KubeConfigException
-                        or System.Security.Cryptography.CryptographicException
-                        or ArgumentException
-                        or FormatException
-            )
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or KubeConfigException)
         {
             // Rotation writes several files; the next handshake retries. A file that stays wrong shows as a refused connection.
         }
@@ -64,10 +56,21 @@ public sealed class KubeconfigFile
         var named = Read();
         var files = FilesOf(named);
         var filesText = TextOf(files);
-        var config = KubernetesClientConfiguration.BuildConfigFromConfigObject(named);
-        if (!Uri.TryCreate(config.Host, UriKind.Absolute, out var server) || server.Scheme is not ("https" or "http"))
-            throw new KubeConfigException($"the server \"{config.Host}\" does not begin with https://");
-        return new(config, ClientCertificate(config), text, files, filesText);
+        try
+        {
+            var config = KubernetesClientConfiguration.BuildConfigFromConfigObject(named);
+            if (!Uri.TryCreate(config.Host, UriKind.Absolute, out var server) || server.Scheme is not ("https" or "http"))
+                throw new KubeConfigException($"the server \"{config.Host}\" does not begin with https://");
+            return new(config, ClientCertificate(config), text, files, filesText);
+        }
+        catch (FormatException wrong)
+        {
+            throw new KubeConfigException("a certificate or key in the file is not valid base64", wrong);
+        }
+        catch (Exception wrong) when (wrong is System.Security.Cryptography.CryptographicException or ArgumentException)
+        {
+            throw new KubeConfigException(wrong.Message, wrong);
+        }
     }
 
     private k8s.KubeConfigModels.K8SConfiguration Read()

@@ -60,6 +60,23 @@ public sealed class KubeconfigFileTests : IDisposable
         Assert.Equal("CN=second", file.Current.ClientCertificate!.Subject);
     }
 
+    [Theory]
+    [InlineData("certificate-authority: ca.crt", "certificate-authority-data: DATA+OMITTED!", "not valid base64")]
+    [InlineData(
+        "client-certificate: client.crt, client-key: client.key",
+        "client-certificate-data: a, client-key-data: b",
+        "not valid base64"
+    )]
+    [InlineData("client-key: client.key", "client-key: ca.crt", "key")]
+    public void Damaged_credentials_are_a_wrong_kubeconfig(string from, string to, string reason)
+    {
+        WriteCertificate("first");
+        WriteKubeconfig();
+        EditKubeconfig(from, to);
+        var refusal = Assert.Throws<k8s.Exceptions.KubeConfigException>(() => new KubeconfigFile(Path("config")));
+        Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private string Path(string name) => System.IO.Path.Combine(_folder, name);
