@@ -21,6 +21,8 @@ internal sealed class ClusterTrust
         _authority = certificateAuthority.Length > 0 ? AuthorityFile.Read(certificateAuthority) : null;
         _kubeconfig = kubeconfig.Length > 0 ? new(kubeconfig) : null;
         _time = time;
+        if (Authorities().Count == 0)
+            throw new CryptographicException($"{kubeconfig} names no CA certificate: give --certificate-authority");
     }
 
     public string? Token => _kubeconfig?.Current.Config.AccessToken;

@@ -62,6 +62,27 @@ public sealed class ClusterTrustTests : IDisposable
         await cluster.BecomesAsync(server, BackendState.Ready);
     }
 
+    /// <summary>It would run, and find every server down.</summary>
+    [Fact]
+    public void A_kubeconfig_without_a_CA_is_refused_unless_a_CA_file_is_given()
+    {
+        var kubeconfig = Path.Combine(_folder, "config");
+        File.WriteAllText(
+            kubeconfig,
+            """
+            current-context: a
+            contexts: [{name: a, context: {cluster: a, user: a}}]
+            clusters: [{name: a, cluster: {server: "https://127.0.0.1:1", insecure-skip-tls-verify: true}}]
+            users: [{name: a, user: {token: a}}]
+            """
+        );
+        var refusal = Assert.Throws<CryptographicException>(() => new ClusterTrust("", kubeconfig, TimeProvider.System));
+        Assert.Contains("give --certificate-authority", refusal.Message, StringComparison.Ordinal);
+
+        using var authority = new TestAuthority();
+        Assert.Equal("a", new ClusterTrust(authority.CaFile, kubeconfig, TimeProvider.System).Token);
+    }
+
     private static async Task<string?> SoonCheckedByAsync(FakeApiServer server)
     {
         server.CheckedBy.Clear();
