@@ -27,10 +27,10 @@ public static class KubeconfigReader
     public static K8SConfiguration Parse(string text)
     {
         var config = Yaml.Deserialize<K8SConfiguration?>(text) ?? new();
-        // kubectl writes an empty list as null.
-        config.Clusters ??= [];
-        config.Contexts ??= [];
-        config.Users ??= [];
+        // kubectl writes an empty list as null, and the package trips over an entry without a name.
+        config.Clusters = [.. config.Clusters?.Where(c => c?.Name is not null) ?? []];
+        config.Contexts = [.. config.Contexts?.Where(c => c?.Name is not null) ?? []];
+        config.Users = [.. config.Users?.Where(u => u?.Name is not null) ?? []];
         return config;
     }
 

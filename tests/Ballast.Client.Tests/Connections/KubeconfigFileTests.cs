@@ -34,14 +34,13 @@ public sealed class KubeconfigFileTests : IDisposable
     [InlineData("users:", "users:\n- user: {}")]
     [InlineData("clusters:", "clusters:\n-")]
     [InlineData("contexts:", "contexts:\n-")]
-    public void A_kubeconfig_with_half_an_entry_leaves_the_last_good_one_in_use(string whole, string half)
+    public void A_kubeconfig_with_half_an_entry_stays_usable(string whole, string half)
     {
         WriteCertificate("first");
         WriteKubeconfig();
         var file = new KubeconfigFile(Path("config"));
-        var good = file.Current;
-        File.WriteAllText(Path("config"), good.Text.Replace(whole, half, StringComparison.Ordinal));
-        Assert.Same(good, file.Current);
+        EditKubeconfig(whole, half);
+        Assert.Equal("CN=first", file.Current.ClientCertificate!.Subject);
     }
 
     [Fact]
@@ -62,6 +61,38 @@ public sealed class KubeconfigFileTests : IDisposable
         Assert.Equal("CN=second", config.Current.ClientCertificate!.Subject);
     }
 
+    [Theory]
+    [InlineData("users:", "- { name: old, user: { client-certificate: gone.crt, client-key: gone.key } }")]
+    [InlineData("clusters:", "- { name: old, cluster: { server: 'https://old', certificate-authority: gone.crt } }")]
+    [InlineData("users:", "-")]
+    [InlineData("users:", "- user: {}")]
+    public void Entries_that_the_current_context_does_not_use_are_ignored(string list, string entry)
+    {
+        WriteCertificate("first");
+        WriteKubeconfig();
+        EditKubeconfig(list, $"{list}\n{entry}");
+        var file = new KubeconfigFile(Path("config"));
+        WriteCertificate("second");
+        Assert.Equal("CN=second", file.Current.ClientCertificate!.Subject);
+    }
+
+    [Theory]
+    [InlineData("certificate-authority: ca.crt", "certificate-authority-data: DATA+OMITTED!", "not valid base64")]
+    [InlineData(
+        "client-certificate: client.crt, client-key: client.key",
+        "client-certificate-data: a, client-key-data: b",
+        "not valid base64"
+    )]
+    [InlineData("client-key: client.key", "client-key: ca.crt", "key")]
+    public void Damaged_credentials_are_a_wrong_kubeconfig(string from, string to, string reason)
+    {
+        WriteCertificate("first");
+        WriteKubeconfig();
+        EditKubeconfig(from, to);
+        var refusal = Assert.Throws<k8s.Exceptions.KubeConfigException>(() => new KubeconfigFile(Path("config")));
+        Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private string Path(string name) => System.IO.Path.Combine(_folder, name);
@@ -76,6 +107,9 @@ public sealed class KubeconfigFileTests : IDisposable
         if (!File.Exists(Path("ca.crt")))
             File.WriteAllText(Path("ca.crt"), certificate.ExportCertificatePem());
     }
+
+    private void EditKubeconfig(string from, string to) =>
+        File.WriteAllText(Path("config"), File.ReadAllText(Path("config")).Replace(from, to, StringComparison.Ordinal));
 
     private void WriteKubeconfig() =>
         File.WriteAllText(
