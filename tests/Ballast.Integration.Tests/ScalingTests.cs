@@ -71,6 +71,31 @@ public sealed class ScalingTests
         Assert.DoesNotContain(load.Acknowledged, name => !there.Contains(name));
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_worker_that_cannot_be_drained_is_not_left_cordoned()
+    {
+        await using var cluster = await TestCluster.UpAsync("--control-planes", "1", "--workers", "1");
+        await TestCluster.EventuallyAsync(
+            async () =>
+                (
+                    await cluster.TryKubectlAsync(
+                        "run",
+                        "bare",
+                        "--image=localhost/none",
+                        """--overrides={"spec":{"nodeName":"worker-1"}}"""
+                    )
+                ).Code == 0,
+            TimeSpan.FromMinutes(1),
+            "a pod without a controller"
+        );
+
+        var refused = await cluster.BallastAsync("up", "--workers", "0");
+
+        Assert.Contains("default/bare on worker-1 has no controller", refused.Error, StringComparison.Ordinal);
+        Assert.Equal("", await cluster.KubectlAsync("get", "node", "worker-1", "-o", "jsonpath={.spec.unschedulable}"));
+    }
+
     private static async Task<string[]> VotersAsync(TestCluster cluster) =>
         [
             .. (await cluster.EtcdctlAsync("member", "list"))

@@ -218,6 +218,9 @@ public sealed class ClusterNetwork(ClusterSpec spec)
     /// <param name="subnet">The cluster's subnet.</param>
     public static void Remove(int subnet)
     {
+        // Other users have no network, and number their subnets themselves: the one with this number would be root's.
+        if (!Environment.IsPrivilegedProcess)
+            return;
         if (Directory.Exists(Names))
             Must(Removal(subnet));
         SlowDisk.Remove(subnet);

@@ -48,7 +48,7 @@ public sealed class ClusterReadiness : IDisposable
     {
         _hosts = hosts;
         await Task.WhenAll(hosts.ReadyAsync(cancel), PollAsync(SilentFrontsAsync, cancel));
-        return $"{Spec.ControlPlanes} behind {Spec.Endpoint}";
+        return $"{Spec.ApiServers.Count} behind {Spec.Endpoint}";
 
         async Task<string> SilentFrontsAsync()
         {

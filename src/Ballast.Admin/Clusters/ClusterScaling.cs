@@ -1,6 +1,7 @@
 using Ballast.Admin.Phases;
 using Ballast.Admin.Rollouts;
 using Ballast.Client;
+using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Admin.Clusters;
@@ -17,6 +18,7 @@ internal sealed class ClusterScaling(ClusterDirectory directory, string program,
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan DrainPatience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan UncordonPatience = TimeSpan.FromSeconds(10);
 
     /// <returns>The spec afterwards.</returns>
     public Task<ClusterSpec> RunAsync(ClusterSpec spec, CancellationToken cancel) =>
@@ -62,11 +64,34 @@ internal sealed class ClusterScaling(ClusterDirectory directory, string program,
     {
         using var api = ClientFactory.Create(Kubeconfig(spec), "ballast", fence);
         if (await api.Resources<V1Node>().FindAsync(null, host.Name, cancel) is not null)
-            await steps.RunAsync($"Drain {host.Name}", token => new NodeDrain(api, host.Name, time).RunAsync(DrainPatience, token), cancel);
+            await steps.RunAsync($"Drain {host.Name}", token => DrainAsync(api, host, token), cancel);
         await new HostReset(directory.Paths(host), steps, time) { Kubeconfig = Kubeconfig(spec), Fence = fence }.TakeOutAsync(
             force: false,
             cancel
         );
+    }
+
+    /// <summary>After a drain that fails or is interrupted, the user may well decide to keep the host.</summary>
+    private async Task<string> DrainAsync(ApiClient api, ClusterHost host, CancellationToken cancel)
+    {
+        var drain = new NodeDrain(api, host.Name, time);
+        try
+        {
+            return await drain.RunAsync(DrainPatience, cancel);
+        }
+        catch
+        {
+            using var patience = new CancellationTokenSource(UncordonPatience, time);
+            try
+            {
+                await drain.UncordonAsync(patience.Token);
+            }
+            catch (Exception silent) when (silent is HttpRequestException or HttpOperationException or OperationCanceledException)
+            {
+                steps.Warn($"{host.Name} may stay cordoned; to keep using it: kubectl uncordon {host.Name}");
+            }
+            throw;
+        }
     }
 
     private string Kubeconfig(ClusterSpec spec) => directory.OperatorKubeconfig(spec.Settled);
