@@ -73,11 +73,11 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
 
     public async ValueTask DisposeAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         foreach (var name in _namespaces)
         {
-            await ForgetAsync($"/api/v1/namespaces/{name}/configmaps", patience.Token);
-            await ForgetAsync($"/api/v1/namespaces/{name}", patience.Token);
+            await ForgetAsync($"/api/v1/namespaces/{name}/configmaps", deadline.Token);
+            await ForgetAsync($"/api/v1/namespaces/{name}", deadline.Token);
         }
         foreach (var connection in Connections)
             connection.Dispose();

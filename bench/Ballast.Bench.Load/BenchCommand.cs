@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
 using Ballast.Admin;
-using Ballast.Admin.Clusters;
 using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Measuring;
 using Ballast.Bench.Load.Reporting;
 using Ballast.Bench.Load.Scheduling;
 using Ballast.Bench.Load.Workloads;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Faults;
 
 namespace Ballast.Bench.Load;
 

@@ -1,7 +1,7 @@
 namespace Ballast.Admin;
 
 /// <summary>One host's steps within a cluster step that is reported elsewhere. Only warnings are passed on.</summary>
-internal sealed class Substeps(ISteps cluster) : ISteps
+public sealed class Substeps(ISteps cluster) : ISteps
 {
     public Task RunAsync(string title, Func<CancellationToken, Task<string>> work, CancellationToken cancel) => work(cancel);
 

@@ -11,7 +11,6 @@ namespace Ballast.Backups;
 /// <param name="host">The control plane whose PKI is taken.</param>
 /// <param name="key">The operator's key.</param>
 /// <param name="scratch">A folder with room for a snapshot.</param>
-/// <param name="time">The clock.</param>
 public sealed class BackupTaking(BackupStore store, EtcdClient etcd, HostPaths host, BackupKey key, string scratch, TimeProvider time)
 {
     /// <exception cref="ClusterException">

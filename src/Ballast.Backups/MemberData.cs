@@ -8,7 +8,6 @@ namespace Ballast.Backups;
 /// </summary>
 public static class MemberData
 {
-    /// <param name="snapshot">The file.</param>
     /// <param name="data">The folder to make; must not be there yet.</param>
     /// <param name="name">The member's name.</param>
     /// <param name="peerUrl">Where its peers will reach it.</param>

@@ -25,8 +25,8 @@ public sealed class ScratchEtcd : IAsyncDisposable
     private const string PeerUrl = "unix://peer:1";
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>
     /// Runs etcd until it exits, receives TERM on standard input, or standard input closes, as it does when the other side dies.
@@ -67,7 +67,6 @@ public sealed class ScratchEtcd : IAsyncDisposable
     /// <summary>Restores the snapshot into a new etcd and starts that. Completes when it answers.</summary>
     /// <param name="snapshot">The file; <see cref="SnapshotFile.CheckAsync"/> gives better diagnostics.</param>
     /// <param name="parent">The folder to make its own folder in.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="cancel">Cancels the operation and cleans up.</param>
     /// <exception cref="ClusterException">
     /// etcd's tool refuses the file, or etcd does not start from it. The message includes their output.
@@ -86,7 +85,6 @@ public sealed class ScratchEtcd : IAsyncDisposable
     /// </summary>
     /// <param name="data">The member's data folder.</param>
     /// <param name="parent">The folder to make its own folder in.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="cancel">Cancels the operation and cleans up.</param>
     /// <exception cref="ClusterException">etcd does not start from it. The message includes its output.</exception>
     public static Task<ScratchEtcd> FromDataAsync(string data, string parent, TimeProvider time, CancellationToken cancel) =>
@@ -181,7 +179,7 @@ public sealed class ScratchEtcd : IAsyncDisposable
         {
             // It has already exited.
         }
-        await EndAsync(process, StopPatience);
+        await EndAsync(process, StopTimeout);
     }
 
     public async ValueTask DisposeAsync()
@@ -192,16 +190,16 @@ public sealed class ScratchEtcd : IAsyncDisposable
         {
             _process = null;
             process.StandardInput.Close();
-            await EndAsync(process, StopPatience);
+            await EndAsync(process, StopTimeout);
             process.Dispose();
         }
         if (Directory.Exists(_folder))
             Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task EndAsync(Process process, TimeSpan patience)
+    private async Task EndAsync(Process process, TimeSpan timeout)
     {
-        using var limit = new CancellationTokenSource(patience, _time);
+        using var limit = new CancellationTokenSource(timeout, _time);
         try
         {
             await process.WaitForExitAsync(limit.Token);
@@ -244,7 +242,7 @@ public sealed class ScratchEtcd : IAsyncDisposable
 
     private async Task<bool> AnswersAsync(CancellationToken cancel)
     {
-        for (var poll = new Poll(PollEvery, StartPatience, _time); !_process!.HasExited && !poll.IsOver; await poll.NextAsync(cancel))
+        for (var poll = new Poll(PollEvery, StartTimeout, _time); !_process!.HasExited && !poll.IsOver; await poll.NextAsync(cancel))
         {
             try
             {

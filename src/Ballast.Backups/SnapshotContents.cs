@@ -34,7 +34,6 @@ public sealed class SnapshotContents
     public IReadOnlyCollection<string> Names => _revisions.Keys;
 
     /// <param name="path">A file that <see cref="SnapshotFile.CheckAsync"/> takes.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">It is not an etcd database.</exception>
     public static SnapshotContents Read(string path, CancellationToken cancel)
     {

@@ -51,7 +51,6 @@ public sealed record SnapshotFile(string Path, long Bytes, string Sha256)
     /// <param name="path">Must not exist.</param>
     /// <param name="write">Writes the content.</param>
     /// <param name="before">Runs once the file is complete, before it is renamed into place; may be null.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">It cannot be created, or the written content is not a snapshot.</exception>
     public static async Task<SnapshotFile> CreateAsync(
         string path,

@@ -8,7 +8,6 @@ namespace Ballast.Client;
 public interface IBearerTokenSource
 {
     /// <param name="refused">The token that the server has just refused, if any, so that a new one is returned.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     ValueTask<string> GetAsync(string? refused, CancellationToken cancel);
 }
 

@@ -12,7 +12,6 @@ namespace Ballast.ControllerManager;
 /// <param name="Client">Acts under the controller's own identity.</param>
 /// <param name="Informers">Shared by all controllers.</param>
 /// <param name="Events">Events show the controller's name as their source.</param>
-/// <param name="Time">The clock.</param>
 /// <param name="Logs">Where it logs.</param>
 /// <param name="Options">The flags.</param>
 public sealed record ControllerContext(

@@ -17,7 +17,6 @@ public abstract class ObjectController<T> : IController
     private readonly int _workers;
     private readonly ControllerLoop<ObjectKey> _loop;
 
-    /// <param name="context">The controller's dependencies.</param>
     /// <param name="name">As upstream names its queue in metrics.</param>
     /// <param name="workers">How many objects it syncs at once.</param>
     /// <param name="isOptional">The API may not serve the kind: the other controllers start without it.</param>
@@ -49,7 +48,6 @@ public abstract class ObjectController<T> : IController
 
     /// <summary>False for a change that leaves nothing to do: it triggers no sync.</summary>
     /// <param name="old">Null for a new object.</param>
-    /// <param name="now">The object.</param>
     private protected virtual bool Concerns(T? old, T now) => true;
 
     /// <summary>The object is gone, and with it whatever was remembered of it.</summary>

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Ballast.Admin;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Rollouts;
-using Ballast.Admin.Sites;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Client.Events;
@@ -15,12 +15,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Ballast.Drills;
 
 /// <summary>Plays scenarios one after the other, each on a healthy cluster, and leaves the results in the cluster.</summary>
-public sealed class DrillRun(ISite site, DrillPlan plan, IDrillProgress progress, ISteps steps, TimeProvider time)
+public sealed class DrillRun(IHostSet hostSet, DrillPlan plan, IDrillProgress progress, ISteps steps, TimeProvider time)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan CleanupPatience = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(45);
     private readonly string _namespace = $"ballast-drill-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
-    private readonly string _owner = site.Hosts[0].Host.Name;
+    private readonly string _owner = hostSet.Hosts[0].Host.Name;
 
     /// <summary>Tells the cluster's Prometheus, if it has one, that a scenario has added or removed a component.</summary>
     public required Func<ISteps, CancellationToken, Task> UpdateMonitoringAsync { get; init; }
@@ -31,13 +31,13 @@ public sealed class DrillRun(ISite site, DrillPlan plan, IDrillProgress progress
     {
         using var alone = Lock();
         var started = time.GetUtcNow();
-        var layout = await new StatusReader(site.StatusSource, time).ReadAsync(cancel);
+        var layout = await new StatusReader(hostSet.StatusSource, time).ReadAsync(cancel);
         RefuseUnhealthy(layout.Problems is [var problem, ..] ? problem : null);
 
         using var api = ClientFactory.Create(layout.Kubeconfig, Sandbox.UserAgent);
-        using var etcd = await site.ConnectEtcdAsync(cancel);
+        using var etcd = await hostSet.ConnectEtcdAsync(cancel);
         using var application = ApplicationOn(api, layout);
-        var target = new Target(site, layout, api, etcd, application, time) { UpdateMonitoringAsync = UpdateMonitoringAsync };
+        var target = new Target(hostSet, layout, api, etcd, application, time) { UpdateMonitoringAsync = UpdateMonitoringAsync };
         var report = new DrillReport(layout.Name, BallastVersion.Text, started, plan.Seed, [])
         {
             Hosts = string.Join(", ", layout.Hosts.CountBy(h => h.Role).Select(role => $"{role.Value} × {role.Key}")),
@@ -53,7 +53,7 @@ public sealed class DrillRun(ISite site, DrillPlan plan, IDrillProgress progress
                 progress.Reported(report = report with { Scenarios = [.. report.Scenarios, result] });
                 if (result.Verdict != Verdict.Skipped)
                     await TryAsync("record the result", token => PublishAsync(api, report.OutcomeOf(scenario.Name), token));
-                RefuseUnhealthy(await Outage.WaitOutAsync(target.TroubleAsync, Patience, time, cancel));
+                RefuseUnhealthy(await Outage.WaitOutAsync(target.ProblemAsync, Timeout, time, cancel));
             }
 
             return report;
@@ -66,7 +66,7 @@ public sealed class DrillRun(ISite site, DrillPlan plan, IDrillProgress progress
     }
 
     private Application? ApplicationOn(ApiClient api, ClusterStatus layout) =>
-        layout.Hosts.Where(h => h.Role == "worker").ToList() is { Count: > 0 } workers && (site.IsWhole || plan.Image is not null)
+        layout.Hosts.Where(h => h.Role == "worker").ToList() is { Count: > 0 } workers && (hostSet.IsWhole || plan.Image is not null)
             ? new(api, _namespace, plan.Image, workers)
             : null;
 
@@ -82,7 +82,7 @@ public sealed class DrillRun(ISite site, DrillPlan plan, IDrillProgress progress
         await target.Api.Resources<V1Namespace>().CreateAsync(new() { Metadata = metadata }, cancel);
         if (target.Application is { } application)
             await application.DeployAsync(cancel);
-        RefuseUnhealthy(await Outage.WaitOutAsync(target.TroubleAsync, Patience, time, cancel));
+        RefuseUnhealthy(await Outage.WaitOutAsync(target.ProblemAsync, Timeout, time, cancel));
     }
 
     /// <summary>Under the change lock: a fault on top of an upgrade, or of another machine's drill, could cost the quorum.</summary>
@@ -134,23 +134,23 @@ public sealed class DrillRun(ISite site, DrillPlan plan, IDrillProgress progress
 
     private async Task TryAsync(string what, Func<CancellationToken, Task> work)
     {
-        if (await Outage.WaitOutAsync(AttemptAsync, CleanupPatience, time, CancellationToken.None) is { } failure)
+        if (await Outage.WaitOutAsync(AttemptAsync, CleanupTimeout, time, CancellationToken.None) is { } failure)
             steps.Warn($"could not {what}: {failure}");
 
-        Task<string?> AttemptAsync(CancellationToken cancel) => Outage.OfAsync(work, CleanupPatience, time, cancel);
+        Task<string?> AttemptAsync(CancellationToken cancel) => Outage.OfAsync(work, CleanupTimeout, time, cancel);
     }
 
-    private void RefuseUnhealthy(string? trouble)
+    private void RefuseUnhealthy(string? problem)
     {
-        if (trouble is not null)
-            throw new ClusterException($"a drill needs a healthy cluster, but {trouble}") { Hint = $"ballast status{site.Flags}" };
+        if (problem is not null)
+            throw new ClusterException($"a drill needs a healthy cluster, but {problem}") { Hint = $"ballast status{hostSet.Flags}" };
     }
 
     private FileStream Lock()
     {
         try
         {
-            return new(Path.Combine(site.First.Kubernetes, ".drill.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return new(Path.Combine(hostSet.First.Kubernetes, ".drill.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException)
         {

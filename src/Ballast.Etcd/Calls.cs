@@ -120,7 +120,7 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
                     pool.ReportFailure(endpoint);
                 if (!repeatable && WasSent(e))
                     throw Translate(e, endpoint.Address, EtcdError.Unknown);
-                if (time.GetElapsedTime(started) > options.Patience)
+                if (time.GetElapsedTime(started) > options.Timeout)
                     throw Translate(e, endpoint.Address, EtcdError.Unavailable);
             }
             finally

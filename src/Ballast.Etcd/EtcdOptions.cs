@@ -30,7 +30,7 @@ public sealed record EtcdOptions(IReadOnlyList<Uri> Endpoints)
     /// How long a call keeps looking for a member that can serve it: long enough for an election, short enough that a lost
     /// quorum is reported soon.
     /// </summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a watch may be silent before it probes its member. It fails over after the same interval again.</summary>
     public TimeSpan WatchHeartbeat { get; init; } = TimeSpan.FromSeconds(1);

@@ -72,7 +72,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             own.OnChange(_node.Announce);
             environment = environment with { Node = own, Volumes = new VolumeManager(api!, own, runtimes, statuses, environment) };
         }
-        runtimes.Ordinary.TroubleChanged += _node.Announce;
+        runtimes.Ordinary.ErrorChanged += _node.Announce;
         var workers = new PodWorkers(runtimes, prober, environment, statuses, supervisor.Stopping);
         KubeletMetrics.Expose(options.NodeName, runtimes);
 

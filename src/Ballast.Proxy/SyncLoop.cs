@@ -12,7 +12,6 @@ namespace Ballast.Proxy;
 /// <param name="what">For the log: "Service rules".</param>
 /// <param name="pause">The least time from the end of one sync to the start of the next.</param>
 /// <param name="period">How often to verify, and the longest wait before a failed sync is retried.</param>
-/// <param name="context">The clock and the log.</param>
 internal sealed class SyncLoop(string what, TimeSpan pause, TimeSpan period, ComponentContext context)
 {
     private readonly Channel<bool> _requests = Channel.CreateBounded<bool>(1);

@@ -196,8 +196,8 @@ internal sealed class SchedulingLoop(
         var pod = queued.Info;
         try
         {
-            using var patience = new CancellationTokenSource(BindTimeout, time);
-            using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, patience.Token);
+            using var deadline = new CancellationTokenSource(BindTimeout, time);
+            using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
             if (!await IsBoundByExtenderAsync(pod, node, both.Token))
                 await profile.RunBindAsync(pod, node, both.Token);
         }

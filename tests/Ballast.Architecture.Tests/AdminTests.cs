@@ -24,10 +24,9 @@ public sealed class AdminTests
         "Certificates",
         // Making hosts, and clusters of them.
         "Phases",
-        "Clusters",
         "Status",
         // The hosts that can be reached, and what is done to them.
-        "Sites",
+        "HostSets",
         "Upgrades",
         "Rotations",
     ];

@@ -9,7 +9,7 @@ public sealed class LayerTests
     private const string Backups = "Ballast.Backups";
 
     /// <summary>These work on hosts, so they build on Ballast.Admin.</summary>
-    private static readonly string[] Operations = ["Ballast.Drills", "Ballast.Monitoring", Backups];
+    private static readonly string[] Operations = ["Ballast.Drills", "Ballast.Laboratory", "Ballast.Apply", "Ballast.Monitoring", Backups];
 
     private static readonly string[] Components =
     [
@@ -106,9 +106,8 @@ public sealed class LayerTests
     /// <summary>Components share a row, so that none may reference another.</summary>
     private static int Row(string project) =>
         project == Executable ? 0
-        : project == Backups ? 2
-        : Operations.Contains(project) ? 1
-        : Components.Contains(project) ? 3
-        : Array.IndexOf(Shared, project) is >= 0 and var at ? 4 + at
+        : Array.IndexOf(Operations, project) is >= 0 and var operation ? 1 + operation
+        : Components.Contains(project) ? 1 + Operations.Length
+        : Array.IndexOf(Shared, project) is >= 0 and var at ? 2 + Operations.Length + at
         : throw new ArgumentException($"{project} has no place in the list of layers");
 }

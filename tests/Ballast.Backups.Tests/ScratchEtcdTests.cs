@@ -31,7 +31,7 @@ public sealed class ScratchEtcdTests : IDisposable
             Assert.Equal("127.0.0.1", endpoint.Host);
 
             using var stranger = new EtcdClient(
-                new EtcdOptions([new Uri($"http://{endpoint.Authority}")]) { Patience = TimeSpan.Zero },
+                new EtcdOptions([new Uri($"http://{endpoint.Authority}")]) { Timeout = TimeSpan.Zero },
                 TimeProvider.System
             );
             await Assert.ThrowsAsync<EtcdException>(() => stranger.KeyValues.CurrentRevisionAsync(Cancel));

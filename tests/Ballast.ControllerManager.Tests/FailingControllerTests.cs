@@ -9,7 +9,7 @@ namespace Ballast.ControllerManager.Tests;
 /// <summary>A controller that ends by a fault ends all of them, so that a standby takes over.</summary>
 public sealed class FailingControllerTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private readonly Cluster _cluster = new();
 
@@ -27,7 +27,7 @@ public sealed class FailingControllerTests : IAsyncDisposable
         );
         Assert.Equal(
             "a fault",
-            (await Assert.ThrowsAsync<InvalidOperationException>(() => run.WaitAsync(Patience, Cluster.Cancel))).Message
+            (await Assert.ThrowsAsync<InvalidOperationException>(() => run.WaitAsync(MaxWait, Cluster.Cancel))).Message
         );
         Assert.True(ended);
         Assert.True(informers.Completion.IsCompletedSuccessfully);
@@ -60,7 +60,7 @@ public sealed class FailingControllerTests : IAsyncDisposable
             NullLogger.Instance,
             Cluster.Cancel
         );
-        await Assert.ThrowsAsync<InvalidOperationException>(() => run.WaitAsync(Patience, Cluster.Cancel));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => run.WaitAsync(MaxWait, Cluster.Cancel));
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();

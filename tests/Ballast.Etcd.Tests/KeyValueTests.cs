@@ -118,7 +118,7 @@ public sealed class KeyValueTests(SingleMember etcd) : IClassFixture<SingleMembe
     [Fact]
     public async Task A_client_without_a_certificate_is_told_that_etcd_cannot_be_used()
     {
-        var options = etcd.Cluster.Options with { Tls = null, Patience = TimeSpan.FromMilliseconds(300) };
+        var options = etcd.Cluster.Options with { Tls = null, Timeout = TimeSpan.FromMilliseconds(300) };
         using var client = new EtcdClient(options, TimeProvider.System);
         var failure = await Assert.ThrowsAsync<EtcdException>(() => client.KeyValues.GetAsync("a", Cancel));
         Assert.Equal(EtcdError.Unavailable, failure.Error);

@@ -8,7 +8,7 @@ namespace Ballast.Integration.Tests;
 [Collection(OneCluster.Name)]
 public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(40);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("ballast-backups-").FullName;
 
@@ -33,7 +33,7 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
                     "backup-controller",
                     StringComparison.Ordinal
                 ),
-            Patience,
+            Timeout,
             "the controllers end"
         );
         Directory.Delete(_folder, recursive: true);
@@ -47,14 +47,14 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
         Assert.Contains("The first one starts now.", scheduled.MustSucceed().Output, StringComparison.Ordinal);
         await TestCluster.EventuallyAsync(
             () => Task.FromResult(Directory.Exists(Target) && Directory.EnumerateFiles(Target).Any()),
-            Patience,
+            Timeout,
             "a leader begins to write"
         );
         await Cluster.BallastAsync("component", "kill", $"backup-controller@{await Cluster.LeaderHostAsync("backup-controller")}");
 
         var backup = await TestCluster.EventuallyAsync(
             async () => (await ListAsync()).SingleOrDefault(b => (string)b!["verdict"]! != "unproven"),
-            Patience,
+            Timeout,
             "the backup is proven"
         );
         Assert.Equal($"snapshot-{DateTime.UtcNow.Year}0101T023000Z", (string)backup["name"]!);
@@ -72,12 +72,12 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
                         "involvedObject.kind=Lease,involvedObject.name=backup-controller"
                     )
                 ).Contains("BackupProven", StringComparison.Ordinal),
-            Patience,
+            Timeout,
             "the verdict is told by an event"
         );
         await TestCluster.EventuallyAsync(
             async () => (await MetricsAsync()).Any(m => m.Contains("\nballast_backup_last_verdict 1\n", StringComparison.Ordinal)),
-            Patience,
+            Timeout,
             "the verdict is a metric"
         );
 

@@ -7,7 +7,7 @@ namespace Ballast.Integration.Tests;
 [Collection(OneCluster.Name)]
 public sealed class ControllerTests(ClusterFixture fixture) : ClusterTest(fixture)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_token_in_a_Secret_lets_its_account_in_until_the_Secret_is_deleted()
@@ -33,7 +33,7 @@ public sealed class ControllerTests(ClusterFixture fixture) : ClusterTest(fixtur
         );
 
         await Cluster.KubectlAsync("delete", "namespace", "tokens", "--timeout=60s");
-        await TestCluster.EventuallyAsync(async () => await UserOfAsync(token) == "", Patience, "the token to be refused");
+        await TestCluster.EventuallyAsync(async () => await UserOfAsync(token) == "", Timeout, "the token to be refused");
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class ControllerTests(ClusterFixture fixture) : ClusterTest(fixtur
 
         await TestCluster.EventuallyAsync(
             async () => await Cluster.KubectlAsync("-n", "claims", "get", "pvc", "-o", "jsonpath={.items[*].metadata.name}") == "data-db-0",
-            Patience,
+            Timeout,
             "the claim of db-1 to go"
         );
         await Cluster.KubectlAsync("delete", "namespace", "claims", "--timeout=60s");

@@ -8,7 +8,7 @@ namespace Ballast.Integration.Tests;
 [Trait("Category", "Long")]
 public sealed class DeadWebhookTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     [Fact]
     public async Task A_cluster_starts_cold_behind_a_dead_catch_all_webhook()
@@ -31,7 +31,7 @@ public sealed class DeadWebhookTests
             async () =>
                 await RenewedAsync("kube-node-lease", hosts)
                 && await RenewedAsync("kube-system", "kube-scheduler", "kube-controller-manager"),
-            Patience,
+            Timeout,
             "nodes and leaders renew their leases"
         );
         await cluster.KubectlAsync("wait", "--for=condition=Ready", "nodes", "--all");
@@ -40,7 +40,7 @@ public sealed class DeadWebhookTests
         await TestCluster.EventuallyAsync(
             async () =>
                 await cluster.KubectlAsync("-n", "policy", "get", "deployment", "guard", "-o", "jsonpath={.status.readyReplicas}") == "1",
-            Patience,
+            Timeout,
             "the webhook's own pod runs"
         );
         await BlockedAsync();
@@ -58,7 +58,7 @@ public sealed class DeadWebhookTests
                         "failed calling webhook",
                         StringComparison.Ordinal
                     ),
-                Patience,
+                Timeout,
                 "other writes are refused"
             );
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Ballast.Admin.Clusters;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Integration.Tests;
 

@@ -14,7 +14,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
 {
     private const string Password = "correct-horse-battery-staple";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -41,10 +41,10 @@ public sealed class OnCallTests(ITestOutputHelper output)
                         await Shell.RunAsync(
                             TestCluster.Program,
                             ["doctor", "-o", "json", "--kubeconfig", cluster.Kubeconfig],
-                            limit: Patience
+                            limit: Timeout
                         )
                     ) == 0,
-                Patience,
+                Timeout,
                 "doctor reports 0 through the API alone"
             );
             await AllReportAsync(0, doctorExits: 3);
@@ -63,22 +63,22 @@ public sealed class OnCallTests(ITestOutputHelper output)
             await ShowsAsync(http, budget);
             await TestCluster.EventuallyAsync(
                 async () => BudgetIn(await cluster.BallastAsync("status", "-o", "json")) == budget,
-                Patience,
+                Timeout,
                 $"status reports {budget}"
             );
             await TestCluster.EventuallyAsync(
                 async () =>
                     BudgetIn(
-                        await Shell.RunAsync(TestCluster.Program, ["status", "-o", "json", "--root-dir", survivor.Root], limit: Patience)
+                        await Shell.RunAsync(TestCluster.Program, ["status", "-o", "json", "--root-dir", survivor.Root], limit: Timeout)
                     ) == budget,
-                Patience,
+                Timeout,
                 $"status reports {budget} as it would on a machine"
             );
             await TestCluster.EventuallyAsync(
                 async () =>
                     await cluster.BallastAsync("doctor", "-o", "json") is var doctor
                     && (BudgetIn(doctor), doctor.Code) == (budget, doctorExits),
-                Patience,
+                Timeout,
                 $"doctor reports {budget}"
             );
         }
@@ -95,7 +95,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
         await Task.WhenAll(machines.JoinAsync("cp2", join, key), machines.JoinAsync("cp3", join, key));
         await TestCluster.EventuallyAsync(
             async () => BudgetIn(await machines.BallastAsync("cp1", "status", "-o", "json")) == 1,
-            Patience,
+            Timeout,
             "all have joined"
         );
         var (own, address) = (new HostPaths(network.Root("cp1")), IPEndPoint.Parse($"{network.Address(11)}:8443"));
@@ -108,7 +108,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
         await ShowsAsync(http, -1);
         await TestCluster.EventuallyAsync(
             async () => (string?)(await ShownAsync(http))["endpoint"]![0]!["health"] != "down",
-            Patience,
+            Timeout,
             "the probes run"
         );
         SignalEtcd(ComponentSignal.Resume, "cp1", "cp2", "cp3");
@@ -157,15 +157,15 @@ public sealed class OnCallTests(ITestOutputHelper output)
 
     private static async Task SignInAsync(HttpClient http, IPEndPoint address)
     {
-        (http.BaseAddress, http.Timeout) = (new($"https://{address}"), Patience);
-        await TestCluster.EventuallyAsync(() => ListeningPort.AnswersAsync(address.Address, address.Port, Cancel), Patience, "it listens");
+        (http.BaseAddress, http.Timeout) = (new($"https://{address}"), Timeout);
+        await TestCluster.EventuallyAsync(() => ListeningPort.AnswersAsync(address.Address, address.Port, Cancel), Timeout, "it listens");
         (await http.PostAsync("/login", new FormUrlEncodedContent([new("password", Password)]), Cancel)).EnsureSuccessStatusCode();
     }
 
     private static Task ShowsAsync(HttpClient http, int budget) =>
         TestCluster.EventuallyAsync(
             async () => (string?)(await ShownAsync(http))["budget"]![0]!["text"] == $"{budget}",
-            Patience,
+            Timeout,
             $"the dashboard shows {budget}"
         );
 
@@ -194,7 +194,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
                         .AsArray()
                         .SelectMany(h => h!["children"]!.AsArray())
                         .Any(c => (string?)c!["id"] == id && (string?)c["health"] == health),
-                Patience,
+                Timeout,
                 $"{id} is {health}"
             );
     }
@@ -215,7 +215,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
             JsonObject status = [];
             await TestCluster.EventuallyAsync(
                 async () => (status = await cluster.StatusAsync())["problems"]!.ToJsonString().Contains(summary, StringComparison.Ordinal),
-                Patience,
+                Timeout,
                 summary
             );
             return (string)status["damage"]!["command"]!;

@@ -6,21 +6,21 @@ namespace Ballast.Testing;
 /// <summary>Polls for a condition, with a deadline.</summary>
 public static class Eventually
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Completes when <paramref name="holds"/> gives true; fails the test if it does not within 20 s, or <paramref name="patience"/>.
+    /// Completes when <paramref name="holds"/> gives true; fails the test if it does not within 20 s, or <paramref name="timeout"/>.
     /// </summary>
-    public static Task TrueAsync(Func<bool> holds, string what = "the condition", TimeSpan? patience = null) =>
-        TrueAsync(() => Task.FromResult(holds()), what, patience);
+    public static Task TrueAsync(Func<bool> holds, string what = "the condition", TimeSpan? timeout = null) =>
+        TrueAsync(() => Task.FromResult(holds()), what, timeout);
 
     /// <inheritdoc cref="TrueAsync(Func{bool}, string, TimeSpan?)"/>
-    public static async Task TrueAsync(Func<Task<bool>> holds, string what = "the condition", TimeSpan? patience = null)
+    public static async Task TrueAsync(Func<Task<bool>> holds, string what = "the condition", TimeSpan? timeout = null)
     {
         var watch = Stopwatch.StartNew();
         while (!await holds())
         {
-            if (watch.Elapsed > (patience ?? Patience))
+            if (watch.Elapsed > (timeout ?? Timeout))
                 Assert.Fail($"{what} did not come true within {watch.Elapsed.TotalSeconds:0} s");
             await Task.Delay(5);
         }

@@ -1,7 +1,8 @@
-using Ballast.Admin.Clusters;
 using Ballast.Admin.Hosts;
 using Ballast.Bench.Load.Reporting;
 using Ballast.Bench.Load.Workloads;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Faults;
 
 namespace Ballast.Bench.Load.Measuring;
 

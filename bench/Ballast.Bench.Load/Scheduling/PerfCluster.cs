@@ -17,7 +17,7 @@ internal sealed class PerfCluster(StandaloneServer server, ApiTarget target, Ben
 
     public const string Measured = "measured";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     // One for all clients, as client-go has it.
     private readonly ApiConnection _api = target.Connect();
@@ -107,8 +107,8 @@ internal sealed class PerfCluster(StandaloneServer server, ApiTarget target, Ben
         var started = Stopwatch.GetTimestamp();
         while (!await isDone())
         {
-            if (Stopwatch.GetElapsedTime(started) > Patience)
-                throw new WorkloadException($"waited {Patience.TotalSeconds} s for {what}");
+            if (Stopwatch.GetElapsedTime(started) > Timeout)
+                throw new WorkloadException($"waited {Timeout.TotalSeconds} s for {what}");
             await Task.Delay(200, cancel);
         }
     }

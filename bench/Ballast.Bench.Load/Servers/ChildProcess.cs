@@ -48,10 +48,10 @@ internal sealed partial class ChildProcess
     {
         if (!_process.HasExited)
             _ = Kill(_process.Id, Sigterm);
-        using var patience = new CancellationTokenSource(grace);
+        using var deadline = new CancellationTokenSource(grace);
         try
         {
-            await _process.WaitForExitAsync(patience.Token);
+            await _process.WaitForExitAsync(deadline.Token);
         }
         catch (OperationCanceledException)
         {

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using Ballast.Admin;
-using Ballast.Admin.Clusters;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
@@ -10,6 +9,7 @@ using Ballast.Admin.Setup;
 using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Measuring;
 using Ballast.Bench.Load.Workloads;
+using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Bench.Load.Servers;
 

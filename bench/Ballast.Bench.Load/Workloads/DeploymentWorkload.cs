@@ -35,10 +35,10 @@ internal sealed class DeploymentWorkload : IWorkload
         }
         finally
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            await bench.ForgetAsync($"{deployments}/spread", patience.Token);
-            await bench.ForgetAsync($"/apis/apps/v1/namespaces/{bench.Namespace}/replicasets", patience.Token);
-            await bench.ForgetAsync($"/api/v1/namespaces/{bench.Namespace}/pods", patience.Token);
+            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+            await bench.ForgetAsync($"{deployments}/spread", deadline.Token);
+            await bench.ForgetAsync($"/apis/apps/v1/namespaces/{bench.Namespace}/replicasets", deadline.Token);
+            await bench.ForgetAsync($"/api/v1/namespaces/{bench.Namespace}/pods", deadline.Token);
         }
     }
 

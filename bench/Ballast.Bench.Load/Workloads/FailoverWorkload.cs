@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
-using Ballast.Admin.Clusters;
 using Ballast.Admin.Hosts;
 using Ballast.Bench.Load.Api;
+using Ballast.Laboratory.Faults;
 
 namespace Ballast.Bench.Load.Workloads;
 
@@ -13,7 +13,7 @@ namespace Ballast.Bench.Load.Workloads;
 internal sealed class FailoverWorkload(ClusterHosts hosts, bool wholeHost) : IWorkload
 {
     private const string Lease = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     public Work Work => wholeHost ? Works.HostFailover : Works.Failover;
 
@@ -36,8 +36,8 @@ internal sealed class FailoverWorkload(ClusterHosts hosts, bool wholeHost) : IWo
                 hosts.Signal($"kube-scheduler@{host}", ComponentSignal.Kill);
             while (!await IsBoundAsync(bench, pods, cancel))
             {
-                if (killed.Elapsed > Patience)
-                    throw new WorkloadException($"the pod was not bound within {Patience.TotalSeconds} s");
+                if (killed.Elapsed > Timeout)
+                    throw new WorkloadException($"the pod was not bound within {Timeout.TotalSeconds} s");
                 await Task.Delay(20, cancel);
             }
             return new Figures { Seconds = killed.Elapsed.TotalSeconds };
@@ -46,8 +46,8 @@ internal sealed class FailoverWorkload(ClusterHosts hosts, bool wholeHost) : IWo
         {
             if (wholeHost)
                 hosts.Start(host);
-            using var patience = new CancellationTokenSource(Patience);
-            await bench.ForgetAsync($"{pods}/{Work.Key}", patience.Token);
+            using var deadline = new CancellationTokenSource(Timeout);
+            await bench.ForgetAsync($"{pods}/{Work.Key}", deadline.Token);
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class HollowNodes : IAsyncDisposable
     private const string Leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 
     private static readonly TimeSpan Renewal = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>They are in three of them.</summary>
     public const string Zone = "topology.kubernetes.io/zone";
@@ -51,14 +51,14 @@ internal sealed class HollowNodes : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _renewing;
-        using var patience = new CancellationTokenSource(PatienceFor(_count));
+        using var deadline = new CancellationTokenSource(TimeoutFor(_count));
         await EachAsync(
             async (name, api) =>
             {
-                await _bench.ForgetAsync($"/api/v1/nodes/{name}", patience.Token);
-                await _bench.ForgetAsync($"{Leases}/{name}", patience.Token);
+                await _bench.ForgetAsync($"/api/v1/nodes/{name}", deadline.Token);
+                await _bench.ForgetAsync($"{Leases}/{name}", deadline.Token);
             },
-            patience.Token
+            deadline.Token
         );
         _stop.Dispose();
     }
@@ -143,24 +143,24 @@ internal sealed class HollowNodes : IAsyncDisposable
     /// <summary>The node lifecycle controller takes the not-ready taint away when it has seen the conditions.</summary>
     private async Task UntilUntaintedAsync(CancellationToken cancel)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(PatienceFor(_count));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(TimeoutFor(_count));
         try
         {
             while (true)
             {
                 var list = await _bench
                     .Connections[0]
-                    .GetObjectAsync($"/api/v1/nodes?labelSelector=ballast.dev/bench%3D{_bench.Namespace}", patience.Token);
+                    .GetObjectAsync($"/api/v1/nodes?labelSelector=ballast.dev/bench%3D{_bench.Namespace}", deadline.Token);
                 if (list["items"]!.AsArray().Count(n => n!["spec"]?["taints"] is not JsonArray { Count: > 0 }) == _count)
                     return;
-                await Task.Delay(100 + _count / 10, patience.Token); // a long list costs the server more than a short one
+                await Task.Delay(100 + _count / 10, deadline.Token); // a long list costs the server more than a short one
             }
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             throw new WorkloadException(
-                $"the nodes were still tainted after {PatienceFor(_count).TotalSeconds} s: is a controller manager running?"
+                $"the nodes were still tainted after {TimeoutFor(_count).TotalSeconds} s: is a controller manager running?"
             );
         }
     }
@@ -196,7 +196,7 @@ internal sealed class HollowNodes : IAsyncDisposable
             async (i, _) => await act($"{_bench.Namespace}-{i:D3}", _bench.Connections[i % _bench.Connections.Count])
         );
 
-    private static TimeSpan PatienceFor(int nodes) => Patience + TimeSpan.FromMilliseconds(50) * nodes;
+    private static TimeSpan TimeoutFor(int nodes) => Timeout + TimeSpan.FromMilliseconds(50) * nodes;
 
     private static string Now() => DateTimeOffset.UtcNow.ToString("yyyy-MM-ddTHH:mm:ss.ffffffZ", CultureInfo.InvariantCulture);
 }

@@ -8,7 +8,7 @@ namespace Ballast.Bench.Load.Workloads;
 /// <summary>From the creation of a pod until a watch shows it Ready, on nodes that run containers and have the image.</summary>
 internal sealed class PodStartWorkload(Work work, int atOnce, int rounds) : IWorkload
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     public static IReadOnlyList<IWorkload> All { get; } =
     [
@@ -22,19 +22,19 @@ internal sealed class PodStartWorkload(Work work, int atOnce, int rounds) : IWor
     public async Task<Figures> RunAsync(Bench bench, CancellationToken cancel)
     {
         await bench.NamespaceAsync(bench.Namespace, cancel);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(Patience);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(Timeout);
         var latencies = new Latencies();
         try
         {
-            await AwaitServiceAccountAsync(bench, patience.Token);
-            await RoundAsync(bench, 2, new(), patience.Token); // Warms up.
+            await AwaitServiceAccountAsync(bench, deadline.Token);
+            await RoundAsync(bench, 2, new(), deadline.Token); // Warms up.
             for (var round = 0; round < rounds; round++)
-                await RoundAsync(bench, atOnce, latencies, patience.Token);
+                await RoundAsync(bench, atOnce, latencies, deadline.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new WorkloadException($"{latencies.Count} of {atOnce * rounds} pods were Ready after {Patience.TotalMinutes} minutes");
+            throw new WorkloadException($"{latencies.Count} of {atOnce * rounds} pods were Ready after {Timeout.TotalMinutes} minutes");
         }
         return new()
         {

@@ -6,7 +6,7 @@ namespace Ballast.Bench.Load.Workloads;
 /// <param name="program">The built program.</param>
 internal sealed class UpWorkload(string program) : IWorkload
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     public Work Work => Works.Up;
 
@@ -32,13 +32,13 @@ internal sealed class UpWorkload(string program) : IWorkload
         using var process = Process.Start(
             new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
         )!;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(Patience);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(Timeout);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(patience.Token);
-            var error = process.StandardError.ReadToEndAsync(patience.Token);
-            await process.WaitForExitAsync(patience.Token);
+            var output = process.StandardOutput.ReadToEndAsync(deadline.Token);
+            var error = process.StandardError.ReadToEndAsync(deadline.Token);
+            await process.WaitForExitAsync(deadline.Token);
             await output;
             if (process.ExitCode != 0)
                 throw new WorkloadException($"ballast {arguments[0]} ended with {process.ExitCode}: {(await error).Trim()}");
@@ -47,7 +47,7 @@ internal sealed class UpWorkload(string program) : IWorkload
         {
             process.Kill();
             cancel.ThrowIfCancellationRequested();
-            throw new WorkloadException($"ballast {arguments[0]} did not end within {Patience.TotalMinutes:0} minutes");
+            throw new WorkloadException($"ballast {arguments[0]} did not end within {Timeout.TotalMinutes:0} minutes");
         }
     }
 }

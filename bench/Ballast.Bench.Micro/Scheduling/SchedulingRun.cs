@@ -10,7 +10,7 @@ namespace Ballast.Bench.Micro.Scheduling;
 /// <summary>The whole scheduler in this process, against an API that costs nothing: what a pod costs the scheduler itself.</summary>
 internal static class SchedulingRun
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     /// <param name="arguments">Cases; none for all. <c>nodes=N</c> for another number of nodes than 5,000.</param>
     public static async Task RunAsync(IReadOnlyList<string> arguments)
@@ -51,7 +51,7 @@ internal static class SchedulingRun
         GC.Collect();
         var (wall, cpu, allocated) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes());
         var leading = scheduler.LeadAsync(stop.Token);
-        await api.AllBound.WaitAsync(Patience);
+        await api.AllBound.WaitAsync(Timeout);
         var result = (Stopwatch.GetElapsedTime(wall), Environment.CpuUsage.TotalTime - cpu, GC.GetTotalAllocatedBytes() - allocated);
         await stop.CancelAsync();
         await leading;

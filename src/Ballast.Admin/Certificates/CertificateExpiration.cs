@@ -27,7 +27,6 @@ public sealed record CertificateExpiration(
     /// <param name="host">Its name.</param>
     /// <param name="paths">Its files.</param>
     /// <param name="authorities">Where the CAs' keys are.</param>
-    /// <param name="time">The clock.</param>
     /// <exception cref="PkiException">A file is damaged.</exception>
     public static IEnumerable<CertificateExpiration> Of(string host, HostPaths paths, HostPaths authorities, TimeProvider time)
     {

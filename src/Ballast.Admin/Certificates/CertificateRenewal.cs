@@ -9,9 +9,7 @@ namespace Ballast.Admin.Certificates;
 /// Renews the certificates of a host with the keys of the CAs: a new key of the same kind, the same subject, names and usages. Components
 /// reload them without a restart. It needs neither the API nor etcd, so it also helps a cluster whose certificates have all expired.
 /// </summary>
-/// <param name="paths">The host's files.</param>
 /// <param name="authorities">Where the CAs' keys are.</param>
-/// <param name="time">The clock.</param>
 public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, TimeProvider time)
 {
     /// <summary>Renews those of <paramref name="wanted"/> that the host has and whose CA's key is here.</summary>

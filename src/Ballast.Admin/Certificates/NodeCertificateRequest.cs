@@ -13,9 +13,8 @@ namespace Ballast.Admin.Certificates;
 /// </summary>
 /// <param name="api">The API, as someone whose requests for the node are approved: the node itself, or a joining host.</param>
 /// <param name="node">The node's name.</param>
-/// <param name="patience">How long the cluster may take.</param>
-/// <param name="time">The clock.</param>
-internal sealed class NodeCertificateRequest(ApiClient api, string node, TimeSpan patience, TimeProvider time)
+/// <param name="timeout">How long the cluster may take.</param>
+internal sealed class NodeCertificateRequest(ApiClient api, string node, TimeSpan timeout, TimeProvider time)
 {
     private const string Signer = "kubernetes.io/kube-apiserver-client-kubelet";
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(300);
@@ -23,7 +22,6 @@ internal sealed class NodeCertificateRequest(ApiClient api, string node, TimeSpa
     private readonly ResourceClient<V1CertificateSigningRequest> _requests = api.Resources<V1CertificateSigningRequest>();
 
     /// <param name="key">The key to certify.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">It was refused, or nobody signed it in time.</exception>
     public async Task<KeyPair> RunAsync(AsymmetricAlgorithm key, CancellationToken cancel)
     {
@@ -48,7 +46,7 @@ internal sealed class NodeCertificateRequest(ApiClient api, string node, TimeSpa
 
     private async Task<string> IssuedAsync(string name, CancellationToken cancel)
     {
-        var poll = new Poll(PollEvery, patience, time);
+        var poll = new Poll(PollEvery, timeout, time);
         do
         {
             var csr = await _requests.GetAsync(null, name, cancel);

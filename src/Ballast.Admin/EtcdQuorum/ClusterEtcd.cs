@@ -16,14 +16,13 @@ public static class ClusterEtcd
     /// </summary>
     /// <param name="endpoints">The members' client URLs.</param>
     /// <param name="paths">A host with a member, which has that certificate.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="patience">The connect and read timeout; null for 3 s each.</param>
-    public static EtcdClient Connect(IReadOnlyList<Uri> endpoints, HostPaths paths, TimeProvider time, TimeSpan? patience = null) =>
+    /// <param name="timeout">The connect and read timeout; null for 3 s each.</param>
+    public static EtcdClient Connect(IReadOnlyList<Uri> endpoints, HostPaths paths, TimeProvider time, TimeSpan? timeout = null) =>
         Connect(
             endpoints,
             new EtcdTls(paths.Pki("etcd/ca.crt"), paths.Pki("etcd/healthcheck-client.crt"), paths.Pki("etcd/healthcheck-client.key")),
             time,
-            patience
+            timeout
         );
 
     /// <summary>A client of the members of these hosts.</summary>
@@ -46,10 +45,10 @@ public static class ClusterEtcd
     public static string PeerUrlOf(Host host) => $"https://{host.Address.WithPort(2380)}";
 
     /// <summary>As above, with any certificate that etcd trusts.</summary>
-    public static EtcdClient Connect(IReadOnlyList<Uri> endpoints, EtcdTls tls, TimeProvider time, TimeSpan? patience = null)
+    public static EtcdClient Connect(IReadOnlyList<Uri> endpoints, EtcdTls tls, TimeProvider time, TimeSpan? timeout = null)
     {
         var options = new EtcdOptions([.. endpoints]) { Tls = tls, DialTimeout = TimeSpan.FromSeconds(3) };
-        return new(patience is { } longer ? options with { DialTimeout = longer, ReadTimeout = longer } : options, time);
+        return new(timeout is { } longer ? options with { DialTimeout = longer, ReadTimeout = longer } : options, time);
     }
 
     /// <summary>Where the API server of a control plane keeps its objects: what <c>--etcd-prefix</c> says.</summary>
@@ -73,7 +72,6 @@ public static class ClusterEtcd
     /// <remarks>A worker can forge such pods, and each silent URL costs a timeout. It cannot give its node a role.</remarks>
     /// <param name="api">Any administrator's client.</param>
     /// <param name="except">A host whose member is excluded.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public static async Task<IReadOnlyList<Uri>> MembersOfAsync(ApiClient api, string except, CancellationToken cancel)
     {
         List<Uri> urls = [];

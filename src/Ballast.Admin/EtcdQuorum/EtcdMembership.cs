@@ -52,9 +52,9 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
 
     /// <summary>Waits for a learner to catch up, then promotes it.</summary>
     /// <exception cref="ClusterException">It had not caught up in time.</exception>
-    public async Task PromoteAsync(ulong id, TimeSpan patience, CancellationToken cancel)
+    public async Task PromoteAsync(ulong id, TimeSpan timeout, CancellationToken cancel)
     {
-        var poll = new Poll(PollEvery, patience, time);
+        var poll = new Poll(PollEvery, timeout, time);
         while ((await etcd.Members.ListAsync(cancel)).Any(m => m.Id == id && m.IsLearner))
         {
             try
@@ -80,7 +80,6 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
 
     /// <summary>Takes a member out permanently. A leader hands over first, so that writes do not wait for an election.</summary>
     /// <param name="which">Its name, or its id in hexadecimal.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <param name="force">Remove it even if the remaining members would have no quorum.</param>
     /// <exception cref="ClusterException">There is no such member, or the rest would have no quorum.</exception>
     public async Task<MemberStatus> RemoveAsync(string which, CancellationToken cancel, bool force = false)

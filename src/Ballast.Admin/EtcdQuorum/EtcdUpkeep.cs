@@ -72,8 +72,8 @@ public sealed class EtcdUpkeep(EtcdClient etcd, TimeProvider time)
     private async Task<IReadOnlyList<MemberStatus>> HealthyAsync(string when, CancellationToken cancel)
     {
         var members = await _membership.ListAsync(cancel);
-        return MemberStatus.Trouble(members, _ => true) is { } trouble
-            ? throw new ClusterException($"{when}: {trouble}; the remaining members were not touched")
+        return MemberStatus.Problem(members, _ => true) is { } problem
+            ? throw new ClusterException($"{when}: {problem}; the remaining members were not touched")
             {
                 Hint = "repair it first: ballast etcd health",
             }

@@ -11,7 +11,6 @@ internal sealed record InstalledEtcd(string Program, string Version)
 
     /// <summary>Null if there is no such program, or it names no version.</summary>
     /// <param name="program">Its name or path.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public static async Task<InstalledEtcd?> FindAsync(string program, CancellationToken cancel)
     {
         if (InstalledPrograms.Find(program) is not { } path)

@@ -12,7 +12,6 @@ internal sealed class LocalMember(Host host, TimeProvider time)
 
     /// <summary>Without its manifest the kubelet stops it, and does not start it again.</summary>
     /// <param name="hint">What to try if it does not stop; by default the kubelet's log.</param>
-    /// <param name="cancel">Cancels the wait.</param>
     public async Task StopAsync(string? hint, CancellationToken cancel)
     {
         if (File.Exists(_paths.Manifest("etcd")))

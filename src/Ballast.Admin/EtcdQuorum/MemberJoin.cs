@@ -12,10 +12,8 @@ namespace Ballast.Admin.EtcdQuorum;
 /// kubelet runs by then.
 /// </summary>
 /// <param name="etcd">A client for the existing members.</param>
-/// <param name="host">The host.</param>
 /// <param name="files">Its files.</param>
 /// <param name="steps">Is told what had to be cleared away.</param>
-/// <param name="time">The clock.</param>
 internal sealed class MemberJoin(EtcdClient etcd, Host host, HostFiles files, ISteps steps, TimeProvider time)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
@@ -26,9 +24,9 @@ internal sealed class MemberJoin(EtcdClient etcd, Host host, HostFiles files, IS
 
     /// <returns>The resulting number of voting members.</returns>
     /// <exception cref="ClusterException">The member could not join.</exception>
-    public async Task<int> RunAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task<int> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        for (var poll = new Poll(PollEvery, patience, time); ; )
+        for (var poll = new Poll(PollEvery, timeout, time); ; )
         {
             try
             {

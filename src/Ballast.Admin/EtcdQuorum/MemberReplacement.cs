@@ -9,14 +9,11 @@ namespace Ballast.Admin.EtcdQuorum;
 /// interrupted command resumes it. The old data is set aside and never reused: a member must not rejoin with part of its log missing.
 /// </summary>
 /// <param name="etcd">A client of the members of the quorum.</param>
-/// <param name="host">The host.</param>
 /// <param name="files">Its files.</param>
 /// <param name="startKubelet">Starts the host's kubelet if it does not run.</param>
 /// <param name="clusterAgain">
 /// The flags that a follow-up command needs to find the cluster on this machine; null on a machine of its own.
 /// </param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
 public sealed class MemberReplacement(
     EtcdClient etcd,
     Host host,
@@ -27,7 +24,7 @@ public sealed class MemberReplacement(
     TimeProvider time
 )
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly LocalMember _local = new(host, time);
     private readonly HostProcesses _processes = new(host.Paths);
@@ -66,7 +63,7 @@ public sealed class MemberReplacement(
         await steps.RunAsync("Keep its data aside", _ => Task.FromResult(_local.SetAside() ?? "there was none"), cancel);
         await steps.RunAsync(
             "Start the new member",
-            async token => $"{await new MemberJoin(etcd, host, files, steps, time).RunAsync(Patience, token)} voting members",
+            async token => $"{await new MemberJoin(etcd, host, files, steps, time).RunAsync(Timeout, token)} voting members",
             cancel
         );
     }

@@ -40,7 +40,7 @@ public sealed record MemberStatus(
     /// <summary>Why no other member may be taken out of service: one is unresponsive or far behind. Null if all are healthy.</summary>
     /// <param name="members">All members.</param>
     /// <param name="which">The members that must be healthy.</param>
-    public static string? Trouble(IReadOnlyList<MemberStatus> members, Func<MemberStatus, bool> which)
+    public static string? Problem(IReadOnlyList<MemberStatus> members, Func<MemberStatus, bool> which)
     {
         if (members.FirstOrDefault(m => which(m) && !m.Healthy) is { } ill)
             return $"the etcd member {ill.Called} is not healthy: {ill.Error}";

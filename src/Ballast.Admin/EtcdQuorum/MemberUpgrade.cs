@@ -6,11 +6,9 @@ namespace Ballast.Admin.EtcdQuorum;
 
 /// <summary>Moves a host's member to the etcd that is installed there, by a restart while all other members are healthy.</summary>
 /// <param name="connect">Makes a client of every member.</param>
-/// <param name="host">The host.</param>
-/// <param name="time">The clock.</param>
 internal sealed class MemberUpgrade(Func<EtcdClient> connect, Host host, TimeProvider time)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The version that a restart would bring; null if it runs already, or the host has no member that answers.</summary>
@@ -33,12 +31,12 @@ internal sealed class MemberUpgrade(Func<EtcdClient> connect, Host host, TimePro
     {
         if (await PendingAsync(cancel) is not { } version)
             return "it runs already";
-        if (await LastingTroubleAsync(members => MemberStatus.Trouble(members, m => !IsOwn(m)), cancel) is { } others)
+        if (await LastingProblemAsync(members => MemberStatus.Problem(members, m => !IsOwn(m)), cancel) is { } others)
             throw new ClusterException($"etcd@{host.Name} is not touched: {others}") { Hint = "repair that first: ballast etcd health" };
         // A leader hands over before it exits. The kubelet starts what is installed.
         new HostProcesses(host.Paths).Signal("etcd", ComponentSignal.Stop);
-        if (await LastingTroubleAsync(members => MemberStatus.Trouble(members, _ => true) ?? StillOld(members), cancel) is { } trouble)
-            throw new ClusterException($"etcd@{host.Name} did not come back with {version}: {trouble}")
+        if (await LastingProblemAsync(members => MemberStatus.Problem(members, _ => true) ?? StillOld(members), cancel) is { } problem)
+            throw new ClusterException($"etcd@{host.Name} did not come back with {version}: {problem}")
             {
                 Hint =
                     $"check its log below {host.Paths.Logs}/pods. As long as another member runs the old minor version, you can go back: "
@@ -50,14 +48,14 @@ internal sealed class MemberUpgrade(Func<EtcdClient> connect, Host host, TimePro
             members.Any(m => IsOwn(m) && m.Version == version) ? null : "it runs another version";
     }
 
-    private async Task<string?> LastingTroubleAsync(Func<IReadOnlyList<MemberStatus>, string?> troubleOf, CancellationToken cancel)
+    private async Task<string?> LastingProblemAsync(Func<IReadOnlyList<MemberStatus>, string?> problemOf, CancellationToken cancel)
     {
-        for (var poll = new Poll(PollEvery, Patience, time); ; )
+        for (var poll = new Poll(PollEvery, Timeout, time); ; )
         {
             var members = await MembersAsync(cancel);
-            var trouble = members.Count == 0 ? "no etcd member answers" : troubleOf(members);
-            if (trouble is null || !await poll.NextAsync(cancel))
-                return trouble;
+            var problem = members.Count == 0 ? "no etcd member answers" : problemOf(members);
+            if (problem is null || !await poll.NextAsync(cancel))
+                return problem;
         }
     }
 

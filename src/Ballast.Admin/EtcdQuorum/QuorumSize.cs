@@ -24,7 +24,7 @@ public sealed record QuorumSize(int Voters, int Healthy)
     public int MayFail => Math.Max(0, Healthy - Needed);
 
     /// <summary>What is wrong, with the numbers; null if every member is healthy.</summary>
-    public string? Trouble =>
+    public string? Problem =>
         !MayHold ? $"etcd has no quorum: {Healthy} of {Voters} members answer, {AreNeeded}; writes are refused"
         : !Holds ? $"whether etcd has a quorum is unknown: {Unknown} of {Voters} members could not be asked in time"
         : Healthy < Voters ? $"etcd: {Healthy} of {Voters} members answer; {MayFail} more may fail"

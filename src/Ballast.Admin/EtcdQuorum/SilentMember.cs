@@ -16,7 +16,6 @@ public sealed class SilentMember(EtcdClient etcd, ISteps steps, TimeProvider tim
 
     /// <summary>Returns within about 45 s, and at once if the member is healthy or has never started.</summary>
     /// <param name="which">Its name, id or peer URL.</param>
-    /// <param name="cancel">Cancels the wait.</param>
     /// <exception cref="ClusterException">There is no such member.</exception>
     public async Task WaitUntilRemovableAsync(string which, CancellationToken cancel)
     {

@@ -6,7 +6,6 @@ namespace Ballast.Admin.EtcdQuorum;
 /// <summary>Removes what is in the way of a join, but never a member that is alive, and never at the cost of the quorum.</summary>
 /// <param name="etcd">A client of all members but that of the host that joins.</param>
 /// <param name="steps">Is told of each removal.</param>
-/// <param name="time">The clock.</param>
 internal sealed class StaleMembers(EtcdClient etcd, ISteps steps, TimeProvider time)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);

@@ -37,7 +37,6 @@ public sealed class ContainerSupport(ISteps steps, string? archives = null)
     /// <param name="asked">Null for containers where they can run, and otherwise hollow pods with a warning.</param>
     /// <param name="obstacle">A reason against containers that the caller knows of; null for none.</param>
     /// <param name="folder">Where images would be kept.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">Containers were asked for, and cannot run.</exception>
     public async Task<PodRuntime> ChooseAsync(PodRuntime? asked, string? obstacle, string folder, CancellationToken cancel)
     {

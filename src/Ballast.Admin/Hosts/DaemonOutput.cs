@@ -4,7 +4,6 @@ using Ballast.ComponentBase.Processes;
 namespace Ballast.Admin.Hosts;
 
 /// <summary>What a daemon has written: to the journal under systemd, else to its own file.</summary>
-/// <param name="paths">The host's files.</param>
 /// <param name="daemon"><c>kubelet</c>.</param>
 internal sealed partial class DaemonOutput(HostPaths paths, string daemon)
 {

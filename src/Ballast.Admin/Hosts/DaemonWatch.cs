@@ -3,9 +3,7 @@ namespace Ballast.Admin.Hosts;
 /// <summary>
 /// Tells a daemon that runs from one that is started over and over. One look cannot: its supervisor hides every exit within a second.
 /// </summary>
-/// <param name="paths">The host's files.</param>
 /// <param name="daemon"><c>kubelet</c>.</param>
-/// <param name="time">The clock.</param>
 internal sealed class DaemonWatch(HostPaths paths, string daemon, TimeProvider time)
 {
     /// <summary>By then it has read its flags and files, and opened its ports.</summary>

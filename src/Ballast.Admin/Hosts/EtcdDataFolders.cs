@@ -11,7 +11,6 @@ public static class EtcdDataFolders
 {
     private const string Member = "member";
 
-    /// <param name="host">The host.</param>
     /// <param name="what"><c>before-20261125T060000000Z</c>.</param>
     public static string Beside(HostPaths host, string what) =>
         (IsMountPoint(host.EtcdData) ? Path.Combine(host.EtcdData, "etcd") : host.EtcdData) + "." + what;

@@ -99,8 +99,6 @@ public sealed class HostProcesses(HostPaths paths)
     /// <summary>SIGTERM to a daemon and its supervisor, SIGKILL after <paramref name="grace"/>. Its children keep running.</summary>
     /// <param name="daemon"><c>kubelet</c>.</param>
     /// <param name="grace">How long it may take to exit gracefully.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public async Task StopDaemonAsync(string daemon, TimeSpan grace, TimeProvider time, CancellationToken cancel)
     {
         SignalAll(Sigterm, IsDaemon);

@@ -6,7 +6,6 @@ namespace Ballast.Admin.Hosts;
 /// <summary>The kubelet's command line on a host.</summary>
 public static partial class KubeletDaemon
 {
-    /// <param name="host">The host.</param>
     /// <param name="program">Full path of the ballast executable.</param>
     /// <param name="isControlPlane">Registers the node with the taint of control planes.</param>
     /// <param name="withApiServer">False where it runs its manifests and nothing else.</param>

@@ -7,18 +7,18 @@ namespace Ballast.Admin.Hosts;
 public static class ListeningPort
 {
     /// <summary>The server is local, so one that has not responded by then is partitioned or down.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
 
     public static bool Answers(IPAddress address, int port) => AnswersAsync(address, port, CancellationToken.None).GetAwaiter().GetResult();
 
     public static async Task<bool> AnswersAsync(IPAddress address, int port, CancellationToken cancel)
     {
         using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(Patience);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(Timeout);
         try
         {
-            await socket.ConnectAsync(address, port, patience.Token);
+            await socket.ConnectAsync(address, port, deadline.Token);
             return true;
         }
         catch (SocketException)

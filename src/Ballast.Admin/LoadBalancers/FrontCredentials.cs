@@ -11,7 +11,6 @@ public static class FrontCredentials
     /// <summary>A kubeconfig of one cluster and one user.</summary>
     /// <param name="server">The load balancer as its own host reaches it; its certificate is an API server's.</param>
     /// <param name="ca">The cluster's CA.</param>
-    /// <param name="time">The clock.</param>
     public static string Kubeconfig(Uri server, CertificateAuthority ca, TimeProvider time) =>
         new Kubeconfig(server.GetLeftPart(UriPartial.Authority), "kubernetes", User.CommonName)
         {

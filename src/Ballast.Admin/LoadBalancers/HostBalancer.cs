@@ -9,10 +9,12 @@ namespace Ballast.Admin.LoadBalancers;
 /// failure. It is a static pod, because the kubelet needs no API to start one. It discovers the API servers from the API, persists the
 /// list, and uses the kubelet's identity.
 /// </summary>
-/// <param name="host">The host.</param>
 public sealed class HostBalancer(Host host)
 {
     public const string Component = "load-balancer";
+
+    /// <summary>The daemon that holds the load balancers' shared address.</summary>
+    public const string VirtualAddressHolder = "virtual-address";
 
     /// <summary>The listening port, on the host's own address.</summary>
     public const int Port = 6444;

@@ -6,7 +6,6 @@ using Ballast.Etcd;
 namespace Ballast.Admin.Manifests;
 
 /// <summary>The static pods of one control-plane host: which flags each component is started with.</summary>
-/// <param name="paths">The host's files.</param>
 /// <param name="hostName">The host's name.</param>
 /// <param name="address">The host's address. Components bind only to it, except unauthenticated endpoints, which use loopback.</param>
 /// <param name="version">The image version.</param>

@@ -7,21 +7,21 @@ namespace Ballast.Admin.Phases;
 public sealed class AddonPhase : IPhase
 {
     private static readonly Proxy KubeProxy = new();
-    private static readonly PhasePart Dns = new(
+    private static readonly Subphase Dns = new(
         "coredns",
         "Create the Service kube-dns, for which each node's kube-proxy answers",
         context => HasDns(context) ? [$"Service kube-system/{DnsService.Name}"] : [],
         EnsureDnsServiceAsync
     );
-    private static readonly PhasePart PodNetwork = new("pod-network", "Use the CNI reference plugins on each node", _ => [], _ => { });
+    private static readonly Subphase PodNetwork = new("pod-network", "Use the CNI reference plugins on each node", _ => [], _ => { });
 
     public string Name => "addon";
 
     public string Title => KubeProxy.Title;
 
-    public IReadOnlyList<IPhase> Parts { get; } = [Dns, KubeProxy, PodNetwork, .. BuiltInAddons.All];
+    public IReadOnlyList<IPhase> Subphases { get; } = [Dns, KubeProxy, PodNetwork, .. BuiltInAddons.All];
 
-    public IEnumerable<string> Writes(PhaseContext context) => Parts.SelectMany(p => p.Writes(context));
+    public IEnumerable<string> Writes(PhaseContext context) => Subphases.SelectMany(p => p.Writes(context));
 
     public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
@@ -34,7 +34,7 @@ public sealed class AddonPhase : IPhase
     /// <summary>As with kubeadm, an add-on that <c>init</c> skips is disabled for the hosts that join, too.</summary>
     public static ClusterConfiguration Without(IEnumerable<string> skipped, ClusterConfiguration cluster)
     {
-        var phases = skipped.Select(name => HostPhases.Find(HostPhases.Init, name)).SelectMany(p => p.Parts.Append(p)).ToList();
+        var phases = skipped.Select(name => HostPhases.Find(HostPhases.Init, name)).SelectMany(p => p.Subphases.Append(p)).ToList();
         return cluster with
         {
             DnsDisabled = cluster.DnsDisabled || phases.Contains(Dns),

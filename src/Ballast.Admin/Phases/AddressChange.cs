@@ -15,8 +15,6 @@ namespace Ballast.Admin.Phases;
 /// be interrupted and repeated: the kubelet's configuration, which says where the host is, changes last.
 /// </summary>
 /// <param name="host">The host, at the address that its files name.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
 public sealed class AddressChange(Host host, ISteps steps, TimeProvider time)
 {
     /// <summary>Whether the machine has lost the address that the host's files name.</summary>
@@ -61,13 +59,13 @@ public sealed class AddressChange(Host host, ISteps steps, TimeProvider time)
 
     /// <summary>Waits until the kubelet has made its Node Ready again.</summary>
     /// <exception cref="ClusterException">It has not in time.</exception>
-    public Task WaitAsync(TimeSpan patience, CancellationToken cancel) =>
+    public Task WaitAsync(TimeSpan timeout, CancellationToken cancel) =>
         steps.RunAsync(
             "Wait for the node",
             async token =>
             {
                 using var api = ClientFactory.Create(host.Paths.Kubeconfig("kubelet.conf"), "ballast");
-                await new KubeletHealth(host, api, time).WaitAsync(patience, TimeSpan.MaxValue, token);
+                await new KubeletHealth(host, api, time).WaitAsync(timeout, TimeSpan.MaxValue, token);
                 return $"{host.Name} is Ready";
             },
             cancel

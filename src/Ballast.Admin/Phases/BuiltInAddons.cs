@@ -14,7 +14,7 @@ internal static class BuiltInAddons
     public static IReadOnlyList<IPhase> All { get; } = [LocalStorage, Metrics];
 
     private static IPhase LocalStorage =>
-        new PhasePart(
+        new Subphase(
             StorageClass,
             "A default StorageClass of folders on nodes",
             context =>
@@ -25,7 +25,7 @@ internal static class BuiltInAddons
         );
 
     private static IPhase Metrics =>
-        new PhasePart(
+        new Subphase(
             "metrics",
             "Let those who can view pods see their usage",
             _ => [$"ClusterRole {MetricsReader}"],

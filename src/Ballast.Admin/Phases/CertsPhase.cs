@@ -13,7 +13,7 @@ public sealed class CertsPhase : IPhase
     public string Title => "Create certificates";
 
     /// <summary>In kubeadm's order. The etcd parts do nothing if etcd is external.</summary>
-    public IReadOnlyList<IPhase> Parts { get; } =
+    public IReadOnlyList<IPhase> Subphases { get; } =
     [
         Authority("ca", "ca", "the CA of the cluster"),
         Certificate("apiserver", "apiserver"),
@@ -24,7 +24,7 @@ public sealed class CertsPhase : IPhase
         Certificate("etcd-server", "etcd/server"),
         Certificate("etcd-peer", "etcd/peer"),
         Certificate("etcd-healthcheck-client", "etcd/healthcheck-client"),
-        new PhasePart(
+        new Subphase(
             "apiserver-etcd-client",
             "Create the certificate apiserver-etcd-client",
             c => AsksEtcd(c) ? Pair(c, ControlPlanePki.EtcdClient) : [],
@@ -34,7 +34,7 @@ public sealed class CertsPhase : IPhase
                     c.Files.Pki.EnsureEtcdClient();
             }
         ),
-        new PhasePart(
+        new Subphase(
             "sa",
             "Create the key for service-account tokens",
             c => c.IsControlPlane ? [c.Paths.Pki("sa.key"), c.Paths.Pki("sa.pub")] : [],
@@ -46,11 +46,11 @@ public sealed class CertsPhase : IPhase
         ),
     ];
 
-    public IEnumerable<string> Writes(PhaseContext context) => Parts.SelectMany(p => p.Writes(context));
+    public IEnumerable<string> Writes(PhaseContext context) => Subphases.SelectMany(p => p.Writes(context));
 
     public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
-        foreach (var part in Parts)
+        foreach (var part in Subphases)
             await part.RunAsync(context, cancel);
         var external = HostCertificate.Authorities.Where(ca => Needs(context, ca) && !File.Exists(context.Paths.Pki(ca + ".key"))).ToList();
         if (external.Count > 0)
@@ -60,7 +60,7 @@ public sealed class CertsPhase : IPhase
         return context.Paths.Pki("");
     }
 
-    private static PhasePart Authority(string name, string file, string what) =>
+    private static Subphase Authority(string name, string file, string what) =>
         new(
             name,
             $"Create {what}",
@@ -72,7 +72,7 @@ public sealed class CertsPhase : IPhase
             }
         );
 
-    private static PhasePart Certificate(string name, string file) =>
+    private static Subphase Certificate(string name, string file) =>
         new(
             name,
             $"Create the certificate {name}",

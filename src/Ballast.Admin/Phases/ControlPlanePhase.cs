@@ -16,9 +16,9 @@ public sealed class ControlPlanePhase : IPhase
 
     public string Title => "Write the manifests of the control plane";
 
-    public IReadOnlyList<IPhase> Parts { get; } =
+    public IReadOnlyList<IPhase> Subphases { get; } =
     [
-        .. Components.Select(component => new PhasePart(
+        .. Components.Select(component => new Subphase(
             component["kube-".Length..],
             $"Write the manifest of {component}",
             c => FilesOf(c, component),

@@ -34,7 +34,7 @@ public sealed class EtcdJoinPhase : IPhase
             context.Time,
             (_, token) => JoinAsync(context, token),
             cancel,
-            context.Patience
+            context.Timeout
         );
     }
 
@@ -42,7 +42,7 @@ public sealed class EtcdJoinPhase : IPhase
     {
         using var etcd = await ConnectAsync(context, context.Admin, cancel);
         var join = new MemberJoin(etcd, context.Host, context.Files, context.Steps, context.Time);
-        return $"{await join.RunAsync(context.Patience, cancel)} voting members";
+        return $"{await join.RunAsync(context.Timeout, cancel)} voting members";
     }
 
     /// <summary>A client of the members that are there; the caller disposes of it.</summary>

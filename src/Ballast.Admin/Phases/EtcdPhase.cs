@@ -9,7 +9,7 @@ public sealed class EtcdPhase : IPhase
 
     public string Title => "Write the manifest of etcd";
 
-    public IReadOnlyList<IPhase> Parts => [new PhasePart("local", Title, Writes, (context, cancel) => RunAsync(context, cancel))];
+    public IReadOnlyList<IPhase> Subphases => [new Subphase("local", Title, Writes, (context, cancel) => RunAsync(context, cancel))];
 
     public IEnumerable<string> Writes(PhaseContext context) =>
         !context.HasEtcd ? [] : [context.Paths.Manifest("etcd"), context.Paths.EtcdData + "/"];

@@ -11,14 +11,14 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
     /// <param name="certificateKey">Encrypts the uploaded certificates; null uploads none.</param>
     /// <param name="only">The one phase to run; null for all but the skipped ones.</param>
     /// <param name="dryRun">Lists what would be written, and writes nothing.</param>
-    /// <param name="patience">How long each wait may take.</param>
+    /// <param name="timeout">How long each wait may take.</param>
     /// <param name="cancel">Cancels the operation; a later init continues from there.</param>
     public async Task RunAsync(
         InitConfiguration init,
         CertificateKey? certificateKey,
         string? only,
         bool dryRun,
-        TimeSpan patience,
+        TimeSpan timeout,
         CancellationToken cancel
     )
     {
@@ -32,7 +32,7 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
         var settings = await new MachineRuntime(host.Paths, steps).DecideAsync(init.Host, startsKubelet, cancel);
         using var context = new PhaseContext(cluster, host, settings, program, steps, time)
         {
-            Patience = patience,
+            Timeout = timeout,
             Tokens = init.Tokens,
             CertificateKey = certificateKey,
         };

@@ -19,9 +19,9 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
 
     /// <param name="join">The requested configuration, including the endpoint and token.</param>
     /// <param name="dryRun">Lists what would be written, and writes nothing.</param>
-    /// <param name="patience">How long each wait may take.</param>
+    /// <param name="timeout">How long each wait may take.</param>
     /// <param name="cancel">Cancels the operation; a later join resumes.</param>
-    public async Task RunAsync(JoinConfiguration join, bool dryRun, TimeSpan patience, CancellationToken cancel)
+    public async Task RunAsync(JoinConfiguration join, bool dryRun, TimeSpan timeout, CancellationToken cancel)
     {
         foreach (var warning in join.Warnings)
             steps.Warn(warning);
@@ -54,7 +54,7 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
                     [.. join.CaCertHashes.Select(PublicKeyPin.Check)],
                     time
                 );
-                info = join.Cluster ?? await discovery.RunAsync(patience, cancelled);
+                info = join.Cluster ?? await discovery.RunAsync(timeout, cancelled);
                 RefuseWrongClock(discovery.ClockDifference, join.Host);
                 using var api = TokenClient.Create(info, token);
                 cluster = await ConfigurationAsync(api, cancelled);
@@ -72,7 +72,7 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
         {
             IsControlPlane = join.ControlPlane,
             HasEtcd = join.ControlPlane && cluster.ExternalEtcd is null,
-            Patience = patience,
+            Timeout = timeout,
             CertificateKey = join.CertificateKey.Length == 0 ? null : CertificateKey.Parse(join.CertificateKey),
             JoinToken = token,
             Discovered = info,

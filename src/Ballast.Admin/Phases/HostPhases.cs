@@ -68,7 +68,7 @@ public static class HostPhases
         if (name.Split('/', 2) is not [var whole, var part])
             return Named(phases, name);
         var phase = Named(phases, whole);
-        return part == "all" ? phase : Named(phase.Parts, part);
+        return part == "all" ? phase : Named(phase.Subphases, part);
     }
 
     /// <summary>The phases without the skipped ones. If only a sub-phase is skipped, the rest of its phase remains.</summary>
@@ -79,7 +79,7 @@ public static class HostPhases
         [
             .. phases
                 .Where(p => !left.Contains(p))
-                .SelectMany(p => p.Parts.Any(left.Contains) ? p.Parts.Where(part => !left.Contains(part)) : [p]),
+                .SelectMany(p => p.Subphases.Any(left.Contains) ? p.Subphases.Where(part => !left.Contains(part)) : [p]),
         ];
     }
 

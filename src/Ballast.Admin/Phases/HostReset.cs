@@ -35,7 +35,6 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
     /// Runs under the change lock. Proceeds without it if the API is down (nobody can hold it then) or on a worker, which may not take it.
     /// </summary>
     /// <param name="force">Continue even if the quorum cannot spare the member or is unreachable.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <returns>False if there was nothing to reset.</returns>
     /// <exception cref="ClusterException">The quorum would be lost, or another host is being changed.</exception>
     public async Task<bool> RunAsync(bool force, CancellationToken cancel)

@@ -13,7 +13,7 @@ public interface IPhase
     string Title { get; }
 
     /// <summary>Its sub-phases, in order; empty if it has none.</summary>
-    IReadOnlyList<IPhase> Parts => [];
+    IReadOnlyList<IPhase> Subphases => [];
 
     /// <summary>The files and objects that a run would write if none of them were there.</summary>
     IEnumerable<string> Writes(PhaseContext context);

@@ -27,7 +27,6 @@ internal sealed class JoiningIdentity(Host host, HostConfiguration settings, ISt
 
     /// <param name="api">May get nodes.</param>
     /// <param name="cluster">What discovery has found.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">The name is another machine's, or the host's files are another node's.</exception>
     public async Task CheckAsync(ApiClient api, ClusterInfo cluster, CancellationToken cancel)
     {

@@ -19,5 +19,5 @@ public sealed class KubeProxyPhase : IPhase
         return Task.FromResult($"Services, pod routes, network policies{(context.Cluster.DnsDisabled ? "" : ", DNS")}");
     }
 
-    internal static bool IsFor(PhaseContext context) => context.Settings.RunsContainers && !context.Cluster.ProxyDisabled;
+    public static bool IsFor(PhaseContext context) => context.Settings.RunsContainers && !context.Cluster.ProxyDisabled;
 }

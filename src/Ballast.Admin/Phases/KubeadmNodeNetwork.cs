@@ -17,8 +17,6 @@ namespace Ballast.Admin.Phases;
 /// </summary>
 /// <param name="paths">The node's files.</param>
 /// <param name="program">Full path of the ballast executable.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
 public sealed class KubeadmNodeNetwork(HostPaths paths, string program, ISteps steps, TimeProvider time)
 {
     private const string NodeUser = "system:node:";
@@ -35,15 +33,15 @@ public sealed class KubeadmNodeNetwork(HostPaths paths, string program, ISteps s
     /// <summary>Safe to run again: kube-proxy is restarted only if its program or its flags have changed.</summary>
     /// <returns>The name of the node, which is Ready.</returns>
     /// <exception cref="ClusterException">It is no such node, or it did not become Ready in time.</exception>
-    public Task<string> InstallAsync(TimeSpan patience, CancellationToken cancel) =>
-        ApiAnswers.OrSentenceAsync(async () =>
+    public Task<string> InstallAsync(TimeSpan timeout, CancellationToken cancel) =>
+        ApiFailures.TranslateAsync(async () =>
         {
             RefuseOtherHosts();
             using var api = ClientFactory.Create(Kubeconfig, "ballast");
             var cluster = await ClusterObjects.ConfigurationAsync(api, cancel);
             if (cluster.ProxyDisabled)
                 throw new ClusterException("this cluster has proxy.disabled set: its nodes get their network from add-ons");
-            var poll = new Poll(PollEvery, patience, time);
+            var poll = new Poll(PollEvery, timeout, time);
             Host host = null!;
             await steps.RunAsync(
                 "Find this node",

@@ -10,10 +10,10 @@ public sealed class KubeconfigPhase : IPhase
 
     public string Title => "Write kubeconfigs";
 
-    public IReadOnlyList<IPhase> Parts { get; } =
+    public IReadOnlyList<IPhase> Subphases { get; } =
     [
         .. HostFiles.ControlPlaneUsers.Select(Part),
-        new PhasePart("kubelet", "Write kubelet.conf", c => [c.Paths.Kubeconfig("kubelet.conf")], c => c.Files.KubeletKubeconfig(c.Paths)),
+        new Subphase("kubelet", "Write kubelet.conf", c => [c.Paths.Kubeconfig("kubelet.conf")], c => c.Files.KubeletKubeconfig(c.Paths)),
     ];
 
     public IEnumerable<string> Writes(PhaseContext context) => HostFiles.ControlPlaneUsers.Select(u => context.Paths.Kubeconfig(u.File));
@@ -25,7 +25,7 @@ public sealed class KubeconfigPhase : IPhase
         return Task.FromResult(context.Cluster.Server);
     }
 
-    private static PhasePart Part((string File, CertificateSpec User) kubeconfig) =>
+    private static Subphase Part((string File, CertificateSpec User) kubeconfig) =>
         new(
             Path.GetFileNameWithoutExtension(kubeconfig.File),
             $"Write {kubeconfig.File}",

@@ -13,8 +13,8 @@ public sealed class KubeletFinalizePhase : IPhase
 
     public string Title => "Let the kubelet renew its certificate";
 
-    public IReadOnlyList<IPhase> Parts =>
-        [new PhasePart("enable-client-cert-rotation", Title, Writes, (context, cancel) => RunAsync(context, cancel))];
+    public IReadOnlyList<IPhase> Subphases =>
+        [new Subphase("enable-client-cert-rotation", Title, Writes, (context, cancel) => RunAsync(context, cancel))];
 
     public IEnumerable<string> Writes(PhaseContext context) => [context.Paths.Kubeconfig("kubelet.conf")];
 

@@ -10,7 +10,6 @@ internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
 
     /// <param name="settings">The requested settings.</param>
     /// <param name="startsKubelet">False for a dry run or a phase that only writes files: nothing is installed or tried then.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">The requested runtime cannot run here.</exception>
     public async Task<HostConfiguration> DecideAsync(HostConfiguration settings, bool startsKubelet, CancellationToken cancel)
     {

@@ -13,7 +13,7 @@ public sealed class MarkControlPlanePhase : IPhase
 
     public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
-        await ClusterObjects.MarkControlPlaneAsync(context.Admin, context.Host.Name, context.Patience, context.Time, cancel);
+        await ClusterObjects.MarkControlPlaneAsync(context.Admin, context.Host.Name, context.Timeout, context.Time, cancel);
         return context.Host.Name;
     }
 }

@@ -9,12 +9,8 @@ using Ballast.ComponentBase.Waiting;
 namespace Ballast.Admin.Phases;
 
 /// <summary>What the phases of one host work with.</summary>
-/// <param name="cluster">The cluster.</param>
-/// <param name="host">The host.</param>
 /// <param name="settings">The host's own settings.</param>
 /// <param name="program">Full path of the ballast executable, which the host's daemon runs.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
 public sealed class PhaseContext(
     ClusterConfiguration cluster,
     Host host,
@@ -64,7 +60,7 @@ public sealed class PhaseContext(
         ?? [.. (Neighbours?.EtcdHosts ?? []).Union(HasEtcd ? [Host] : []).Select(h => $"https://{h.Address.WithPort(2379)}")];
 
     /// <summary>How long a phase may wait for something.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(4);
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(4);
 
     /// <summary>The running phase, or what it is waiting for: <c>kube-apiserver@cp1</c>. Empty between phases.</summary>
     public string Waiting { get; set; } = "";
@@ -102,7 +98,7 @@ public sealed class PhaseContext(
         if (!File.Exists(Paths.Manifest(HostBalancer.Component)))
             return;
         Waiting = $"{HostBalancer.Component}@{Host.Name}";
-        var poll = new Poll(PollEvery, Patience, Time);
+        var poll = new Poll(PollEvery, Timeout, Time);
         if (!await poll.UntilAsync(() => ListeningPort.AnswersAsync(Host.Address, HostBalancer.Port, cancel), cancel))
             throw new ClusterException($"the load balancer of {Host.Name} did not start {poll.Within}")
             {

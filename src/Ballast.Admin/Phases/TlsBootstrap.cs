@@ -12,7 +12,7 @@ internal sealed class TlsBootstrap(PhaseContext context)
         var (cluster, token) = (context.Discovered!, context.JoinToken!);
         using var api = TokenClient.Create(cluster, token);
         using var key = context.Cluster.KeyAlgorithm.NewKey();
-        var pair = await new NodeCertificateRequest(api, context.Host.Name, context.Patience, context.Time).RunAsync(key, cancel);
+        var pair = await new NodeCertificateRequest(api, context.Host.Name, context.Timeout, context.Time).RunAsync(key, cancel);
         context
             .Files.KubeconfigFor(context.Files.KubeletUser, onHost: true)
             .Write(context.Paths.Kubeconfig("kubelet.conf"), cluster.CaPem, pair);

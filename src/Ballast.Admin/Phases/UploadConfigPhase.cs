@@ -9,9 +9,9 @@ public sealed class UploadConfigPhase : IPhase
 
     public string Title => "Store the configuration";
 
-    public IReadOnlyList<IPhase> Parts { get; } =
+    public IReadOnlyList<IPhase> Subphases { get; } =
     [
-        new PhasePart(
+        new Subphase(
             "kubeadm",
             "Store the cluster's configuration",
             _ =>
@@ -24,7 +24,7 @@ public sealed class UploadConfigPhase : IPhase
                 ],
             (context, cancel) => ClusterObjects.EnsureKubeadmConfigurationAsync(context.Admin, context.Cluster, cancel)
         ),
-        new PhasePart(
+        new Subphase(
             "kubelet",
             "Store the settings that kubelets share",
             _ => [$"ConfigMap kube-system/{SharedKubeletConfiguration.MapName}", "Role and RoleBinding kube-system/kubeadm:kubelet-config"],
@@ -32,11 +32,11 @@ public sealed class UploadConfigPhase : IPhase
         ),
     ];
 
-    public IEnumerable<string> Writes(PhaseContext context) => Parts.SelectMany(p => p.Writes(context));
+    public IEnumerable<string> Writes(PhaseContext context) => Subphases.SelectMany(p => p.Writes(context));
 
     public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
-        foreach (var part in Parts)
+        foreach (var part in Subphases)
             await part.RunAsync(context, cancel);
         return $"kube-system/{ClusterObjects.ConfigurationName}, kube-system/{SharedKubeletConfiguration.MapName}";
     }

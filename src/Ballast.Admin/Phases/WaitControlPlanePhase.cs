@@ -21,7 +21,7 @@ public sealed class WaitControlPlanePhase : IPhase
     public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
         using var http = Readyz.TrustingClient(context.Paths.Pki("ca.crt"));
-        var poll = new Poll(PollEvery, context.Patience, context.Time);
+        var poll = new Poll(PollEvery, context.Timeout, context.Time);
         context.Waiting = $"kube-apiserver@{context.Host.Name}";
         var local = $"https://{new IPEndPoint(context.Host.Address, context.Cluster.ApiPort)}";
         await ReadyAsync(local, $"check its log below {context.Paths.Logs}/pods, and the kubelet's: {context.Paths.LogHint("kubelet")}");

@@ -7,7 +7,7 @@ namespace Ballast.Admin.Phases;
 public sealed class WaitNodePhase : IPhase
 {
     /// <summary>A runtime that the machine had before may get its network from an add-on that is not installed yet.</summary>
-    private static readonly TimeSpan ForeignNetworkPatience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ForeignNetworkTimeout = TimeSpan.FromSeconds(20);
 
     public string Name => "wait-node";
 
@@ -23,7 +23,7 @@ public sealed class WaitNodePhase : IPhase
         if (context.Settings.KubeletArguments.Contains(new("register-node", "false")))
             return "skipped: register-node is false";
         using var api = ClientFactory.Create(context.Paths.Kubeconfig("kubelet.conf"), "ballast");
-        var node = await new KubeletHealth(context.Host, api, context.Time).WaitAsync(context.Patience, NetworkPatience(context), cancel);
+        var node = await new KubeletHealth(context.Host, api, context.Time).WaitAsync(context.Timeout, NetworkTimeout(context), cancel);
         foreach (var problem in await CrashingComponents.OnAsync(context.Host, context.Time, cancel))
             context.Steps.Warn(problem);
         if (node.IsReady)
@@ -32,9 +32,9 @@ public sealed class WaitNodePhase : IPhase
         return $"{context.Host.Name} is registered";
     }
 
-    private static TimeSpan NetworkPatience(PhaseContext context) =>
+    private static TimeSpan NetworkTimeout(PhaseContext context) =>
         context.Cluster.PodNetworkDisabled || context.Settings.KubeletArguments.Contains(new("default-pod-network", "false"))
             ? TimeSpan.Zero
-        : context.Settings.KubeletArguments.Any(a => a.Key == "container-runtime-endpoint") ? ForeignNetworkPatience
+        : context.Settings.KubeletArguments.Any(a => a.Key == "container-runtime-endpoint") ? ForeignNetworkTimeout
         : TimeSpan.MaxValue;
 }

@@ -37,7 +37,6 @@ public sealed class CertificateAuthority : IDisposable
     /// <param name="path">Without an extension.</param>
     /// <param name="commonName">Used when creating a CA.</param>
     /// <param name="algorithm">Used when creating a CA.</param>
-    /// <param name="time">The clock.</param>
     /// <exception cref="PkiException">One of the two files is missing, or they cannot be read.</exception>
     public static CertificateAuthority LoadOrCreate(string path, string commonName, KeyAlgorithm algorithm, TimeProvider time)
     {
@@ -69,7 +68,6 @@ public sealed class CertificateAuthority : IDisposable
     }
 
     /// <summary>Creates this CA's successor, a root with a new key of the same type.</summary>
-    /// <param name="time">The clock.</param>
     /// <param name="needsOwnName">
     /// Some of this CA's certificates name their issuer but not its key. While both CAs are trusted, only a name can tell them apart.
     /// </param>

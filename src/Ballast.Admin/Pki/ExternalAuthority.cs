@@ -16,9 +16,7 @@ internal sealed class ExternalAuthority
     private ExternalAuthority(string path, TimeProvider time) => (_path, _time) = (path, time);
 
     /// <summary>Null if the host has its key, or has neither file.</summary>
-    /// <param name="paths">The host's files.</param>
     /// <param name="name">Below <c>pki</c>: <c>etcd/ca</c>.</param>
-    /// <param name="time">The clock.</param>
     public static ExternalAuthority? Find(HostPaths paths, string name, TimeProvider time) =>
         IsAt(paths.Pki(name)) ? new(paths.Pki(name), time) : null;
 
@@ -38,7 +36,6 @@ internal sealed class ExternalAuthority
         Check(path + ".crt", KeyPairFiles.Read(path), spec);
     }
 
-    /// <param name="path">The file.</param>
     /// <param name="pair">Its credentials; null if they are not a certificate.</param>
     /// <param name="spec">What Ballast would have issued.</param>
     /// <exception cref="PkiException">It is missing, or of no use; says what to have signed.</exception>

@@ -28,7 +28,7 @@ public sealed class ChangeLock
     private readonly ILeaderLock _lock;
     private readonly ISteps _steps;
     private readonly TimeProvider _time;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _timeout;
 
     private readonly WriteFence _fence;
     private LeaderElectionRecord _mine = new("", 0, default, default, 0);
@@ -39,11 +39,10 @@ public sealed class ChangeLock
 
     /// <param name="leaseLock">Stores the lock.</param>
     /// <param name="steps">Notified of a wait.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="patience">How long to wait for a live holder. Without a wait, a held lock is an error.</param>
-    internal ChangeLock(ILeaderLock leaseLock, ISteps steps, TimeProvider time, TimeSpan patience = default)
+    /// <param name="timeout">How long to wait for a live holder. Without a wait, a held lock is an error.</param>
+    internal ChangeLock(ILeaderLock leaseLock, ISteps steps, TimeProvider time, TimeSpan timeout = default)
     {
-        (_lock, _steps, _time, _patience) = (leaseLock, steps, time, patience);
+        (_lock, _steps, _time, _timeout) = (leaseLock, steps, time, timeout);
         _fence = new(leaseLock.Description, leaseLock.Identity, () => _takenBy.Length == 0, _ => _refused.TrySetResult());
     }
 
@@ -51,10 +50,8 @@ public sealed class ChangeLock
     /// <param name="kubeconfig">Has administrator credentials.</param>
     /// <param name="command">What is being done: <c>ballast upgrade node</c>.</param>
     /// <param name="steps">Notified of a wait.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="work">The work. Its clients take the fence; its token fires if the lock is lost to someone else.</param>
-    /// <param name="cancel">Cancels the operation.</param>
-    /// <param name="patience">How long to wait for someone else's change; it is not begun if that lasts longer.</param>
+    /// <param name="timeout">How long to wait for someone else's change; it is not begun if that lasts longer.</param>
     /// <exception cref="ClusterException">Another host change is in progress. The message names the lock holder.</exception>
     public static async Task<T> HoldAsync<T>(
         string kubeconfig,
@@ -63,11 +60,11 @@ public sealed class ChangeLock
         TimeProvider time,
         Func<WriteFence, CancellationToken, Task<T>> work,
         CancellationToken cancel,
-        TimeSpan patience = default
+        TimeSpan timeout = default
     )
     {
         using var api = ClientFactory.Create(kubeconfig, "ballast");
-        return await Of(api, command, steps, time, patience).RunAsync(work, cancel);
+        return await Of(api, command, steps, time, timeout).RunAsync(work, cancel);
     }
 
     /// <summary>
@@ -82,26 +79,26 @@ public sealed class ChangeLock
         TimeProvider time,
         Func<Task<T>> work,
         CancellationToken cancel,
-        TimeSpan patience = default
+        TimeSpan timeout = default
     )
     {
         // A host under repair may be missing its kubeconfig too.
         if (!File.Exists(kubeconfig))
             return await work();
         using var api = ClientFactory.Create(kubeconfig, "ballast");
-        var held = Of(api, command, steps, time, patience);
+        var held = Of(api, command, steps, time, timeout);
         if (!await held.AnswersAsync(cancel))
             return await work();
         return await held.RunAsync((_, _) => work(), cancel);
     }
 
-    private static ChangeLock Of(ApiClient api, string command, ISteps steps, TimeProvider time, TimeSpan patience) =>
-        new(new LeaseLock(api, "kube-system", LeaseName, ChangeHolder.Self(command).Identity), steps, time, patience);
+    private static ChangeLock Of(ApiClient api, string command, ISteps steps, TimeProvider time, TimeSpan timeout) =>
+        new(new LeaseLock(api, "kube-system", LeaseName, ChangeHolder.Self(command).Identity), steps, time, timeout);
 
     /// <summary>Waits for the lock, holds it during the work, and releases it.</summary>
     public async Task<T> RunAsync<T>(Func<WriteFence, CancellationToken, Task<T>> work, CancellationToken cancel)
     {
-        await ApiAnswers.OrSentenceAsync(() => TakeAsync(cancel));
+        await ApiFailures.TranslateAsync(() => TakeAsync(cancel));
         using var lost = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         using var over = new CancellationTokenSource();
         var renewing = RenewAsync(lost, over.Token);
@@ -163,11 +160,11 @@ public sealed class ChangeLock
             }
             if (runs == true || (seen is not null && record != seen))
             {
-                if (_time.GetElapsedTime(start) < _patience)
+                if (_time.GetElapsedTime(start) < _timeout)
                 {
                     (seen, seenAt) = (record, _time.GetTimestamp());
                     if (!told)
-                        _steps.Warn($"{Called(record)} is changing a host: waiting for up to {_patience.TotalSeconds:0} s");
+                        _steps.Warn($"{Called(record)} is changing a host: waiting for up to {_timeout.TotalSeconds:0} s");
                     told = true;
                     continue;
                 }

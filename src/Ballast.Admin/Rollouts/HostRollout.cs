@@ -22,11 +22,10 @@ namespace Ballast.Admin.Rollouts;
 /// </summary>
 /// <param name="host">A control plane, or a host with an etcd member.</param>
 /// <param name="scope">The cluster around it.</param>
-/// <param name="time">The clock.</param>
 public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time)
 {
     /// <summary>How long one component may take to be healthy again.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
 
@@ -67,7 +66,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
                 continue;
             if (current != wanted)
             {
-                await UntilAsync($"{component}@{host.Name} is not touched", token => OthersTroubleAsync(component, token), cancel);
+                await UntilAsync($"{component}@{host.Name} is not touched", token => OthersProblemAsync(component, token), cancel);
                 if (well || _backups.Find(component) is null)
                     _backups.Keep(component, current);
                 AtomicFile.Write(host.Paths.Manifest(component), wanted, AtomicFile.Secret);
@@ -138,7 +137,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
             $"{component}@{host.Name} did not come back",
             async token =>
                 RefuseBroken(component, written)
-                ?? (RunsSince(component, written) ? await TroubleAsync(component, token) : "it has not started with its new manifest yet"),
+                ?? (RunsSince(component, written) ? await ProblemAsync(component, token) : "it has not started with its new manifest yet"),
             cancel
         );
         if (component == "kube-apiserver")
@@ -149,7 +148,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
     {
         try
         {
-            return RunsSince(component, Written(component)) && await TroubleAsync(component, cancel) is null;
+            return RunsSince(component, Written(component)) && await ProblemAsync(component, cancel) is null;
         }
         catch (Exception silent) when (IsSilence(silent, cancel))
         {
@@ -176,45 +175,45 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
         new HostProcesses(host.Paths).List().Where(p => p.Component == component).ToList() is [var only] && only.StartedAt() >= written;
 
     /// <summary>The problem with the component's peers; null if one instance can safely go down.</summary>
-    private async Task<string?> OthersTroubleAsync(string component, CancellationToken cancel)
+    private async Task<string?> OthersProblemAsync(string component, CancellationToken cancel)
     {
         if (component == "etcd")
         {
             // Every restart brings in the installed etcd, also one that is meant for new certificates.
             await new MemberUpgrade(scope.Etcd, host, time).PendingAsync(cancel);
-            return await EtcdTroubleAsync(m => m.Name != host.Name, cancel);
+            return await EtcdProblemAsync(m => m.Name != host.Name, cancel);
         }
         foreach (var other in component == "kube-apiserver" ? scope.ApiServers.Where(a => !a.Equals(host.Address)) : [])
         {
-            if (await ReadyzTroubleAsync(other, cancel) is { } trouble)
-                return $"kube-apiserver at {other}: {trouble}";
+            if (await ReadyzProblemAsync(other, cancel) is { } problem)
+                return $"kube-apiserver at {other}: {problem}";
         }
         return null;
     }
 
-    private async Task<string?> TroubleAsync(string component, CancellationToken cancel) =>
+    private async Task<string?> ProblemAsync(string component, CancellationToken cancel) =>
         component switch
         {
-            "etcd" => await EtcdTroubleAsync(_ => true, cancel),
-            "kube-apiserver" => await ReadyzTroubleAsync(host.Address, cancel),
-            HostBalancer.Component or HostProxy.Component => await PodTroubleAsync(component, cancel),
-            _ => await PodTroubleAsync(component, cancel) ?? await LeaseTroubleAsync(component, cancel),
+            "etcd" => await EtcdProblemAsync(_ => true, cancel),
+            "kube-apiserver" => await ReadyzProblemAsync(host.Address, cancel),
+            HostBalancer.Component or HostProxy.Component => await PodProblemAsync(component, cancel),
+            _ => await PodProblemAsync(component, cancel) ?? await LeaseProblemAsync(component, cancel),
         };
 
-    private async Task<string?> EtcdTroubleAsync(Func<MemberStatus, bool> which, CancellationToken cancel)
+    private async Task<string?> EtcdProblemAsync(Func<MemberStatus, bool> which, CancellationToken cancel)
     {
         using var etcd = scope.Etcd();
-        return MemberStatus.Trouble(await new EtcdMembership(etcd, time).ListAsync(cancel), which);
+        return MemberStatus.Problem(await new EtcdMembership(etcd, time).ListAsync(cancel), which);
     }
 
-    private async Task<string?> ReadyzTroubleAsync(IPAddress address, CancellationToken cancel)
+    private async Task<string?> ReadyzProblemAsync(IPAddress address, CancellationToken cancel)
     {
         using var http = Readyz.TrustingClient(scope.CaFile);
         using var answer = await http.GetAsync(new Uri($"https://{new IPEndPoint(address, ApiServerPort.On(host.Paths))}/readyz"), cancel);
         return answer.IsSuccessStatusCode ? null : $"/readyz answers {(int)answer.StatusCode}";
     }
 
-    private async Task<string?> PodTroubleAsync(string component, CancellationToken cancel)
+    private async Task<string?> PodProblemAsync(string component, CancellationToken cancel)
     {
         using var client = Admin();
         var pod = await client.Resources<V1Pod>().FindAsync("kube-system", $"{component}-{host.Name}", cancel);
@@ -227,7 +226,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
             : "its pod is not Ready";
     }
 
-    private async Task<string?> LeaseTroubleAsync(string component, CancellationToken cancel)
+    private async Task<string?> LeaseProblemAsync(string component, CancellationToken cancel)
     {
         using var client = Admin();
         var lease = await client.Resources<V1Lease>().FindAsync("kube-system", component, cancel);
@@ -248,15 +247,15 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
                 or OperationCanceledException
         );
 
-    private async Task UntilAsync(string otherwise, Func<CancellationToken, Task<string?>> trouble, CancellationToken cancel)
+    private async Task UntilAsync(string otherwise, Func<CancellationToken, Task<string?>> problem, CancellationToken cancel)
     {
-        var poll = new Poll(PollEvery, Patience, time);
+        var poll = new Poll(PollEvery, Timeout, time);
         while (true)
         {
             string? found;
             try
             {
-                found = await trouble(cancel);
+                found = await problem(cancel);
             }
             catch (Exception silent) when (IsSilence(silent, cancel))
             {

@@ -10,30 +10,27 @@ namespace Ballast.Admin.Rollouts;
 /// Whether a host's kubelet does its job. A Node that is Ready proves nothing: it stays so for 50 s after its kubelet has died. So the
 /// process must have stayed up, and have sent a heartbeat of its own.
 /// </summary>
-/// <param name="host">The host.</param>
 /// <param name="api">May read the host's Node and its Lease.</param>
-/// <param name="time">The clock.</param>
 internal sealed class KubeletHealth(Host host, ApiClient api, TimeProvider time)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Waits until the Node is Ready, or lacks nothing but a pod network if that is allowed.</summary>
-    /// <param name="patience">How long it may take.</param>
-    /// <param name="networkPatience">How long it waits for a pod network before it does without.</param>
-    /// <param name="cancel">Cancels the operation.</param>
+    /// <param name="timeout">How long it may take.</param>
+    /// <param name="networkTimeout">How long it waits for a pod network before it does without.</param>
     /// <exception cref="ClusterException">The kubelet does not stay up, or the time is over; says why.</exception>
-    public Task<V1Node> WaitAsync(TimeSpan patience, TimeSpan networkPatience, CancellationToken cancel) =>
+    public Task<V1Node> WaitAsync(TimeSpan timeout, TimeSpan networkTimeout, CancellationToken cancel) =>
         new DaemonWatch(host.Paths, "kubelet", time).GuardAsync(
             async token =>
             {
-                var (poll, network) = (new Poll(PollEvery, patience, time), new Poll(PollEvery, networkPatience, time));
+                var (poll, network) = (new Poll(PollEvery, timeout, time), new Poll(PollEvery, networkTimeout, time));
                 while (true)
                 {
-                    var (node, trouble) = await LookAsync(token);
-                    if (trouble is null || (node?.LacksPodNetwork == true && network.IsOver))
+                    var (node, error) = await LookAsync(token);
+                    if (error is null || (node?.LacksPodNetwork == true && network.IsOver))
                         return node!;
                     if (!await poll.NextAsync(token))
-                        throw new ClusterException($"node {host.Name} was not Ready {poll.Within}: {trouble}")
+                        throw new ClusterException($"node {host.Name} was not Ready {poll.Within}: {error}")
                         {
                             Hint = $"see the kubelet's log: {new DaemonOutput(host.Paths, "kubelet").Command}; then run the command again",
                         };
@@ -43,7 +40,7 @@ internal sealed class KubeletHealth(Host host, ApiClient api, TimeProvider time)
         );
 
     /// <returns>The Node, only if the kubelet that runs now vouches for it.</returns>
-    private async Task<(V1Node? Node, string? Trouble)> LookAsync(CancellationToken cancel)
+    private async Task<(V1Node? Node, string? Error)> LookAsync(CancellationToken cancel)
     {
         var watch = new DaemonWatch(host.Paths, "kubelet", time);
         if (await watch.SettleAsync(cancel) is { } failure)

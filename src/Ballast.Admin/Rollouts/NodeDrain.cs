@@ -10,7 +10,7 @@ namespace Ballast.Admin.Rollouts;
 /// PodDisruptionBudgets allow. Pods that no controller would recreate are reported and left alone. The cordon carries a mark, so that a
 /// node that an administrator cordoned stays so, and an interrupted upgrade recognizes its own cordon.
 /// </summary>
-internal sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
+public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
 {
     /// <summary>On a node that an upgrade cordoned.</summary>
     public const string CordonedAnnotation = "upgrade.ballast.dev/cordoned";
@@ -24,15 +24,15 @@ internal sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
     public async Task<bool> IsUnderWayAsync(CancellationToken cancel) =>
         (await _nodes.FindAsync(null, node, cancel))?.Metadata.Annotations?.ContainsKey(CordonedAnnotation) == true;
 
-    /// <param name="patience">How long all evictions may take.</param>
+    /// <param name="timeout">How long all evictions may take.</param>
     /// <param name="cancel">Cancels the operation; the node stays cordoned.</param>
     /// <returns>A few words on what was evicted.</returns>
     /// <exception cref="ClusterException">A pod must not be evicted, or was not gone in time; names it.</exception>
-    public async Task<string> RunAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task<string> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
         await CordonAsync(cancel);
         var evicted = await EvictableAsync(cancel);
-        var poll = new Poll(PollEvery, patience, time);
+        var poll = new Poll(PollEvery, timeout, time);
         for (
             var left = evicted;
             left.Count > 0;
@@ -48,7 +48,7 @@ internal sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
             if (!await poll.NextAsync(cancel))
             {
                 throw new ClusterException(
-                    $"{node} is not empty after {patience.TotalSeconds:0} s: "
+                    $"{node} is not empty after {timeout.TotalSeconds:0} s: "
                         + (refusals.Count > 0 ? string.Join("; ", refusals) : $"{string.Join(", ", left.Select(NameOf))} did not stop")
                 )
                 {

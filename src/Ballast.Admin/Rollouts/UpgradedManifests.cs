@@ -13,12 +13,10 @@ namespace Ballast.Admin.Rollouts;
 /// The desired manifests of a host. Generated as by <c>init</c>, but preserving host-specific state: how its etcd member joined, its API
 /// server's etcd endpoints, its load balancer's seeds, and third-party annotations.
 /// </summary>
-/// <param name="host">The host.</param>
 /// <param name="cluster">The target configuration.</param>
 /// <param name="program">The target executable.</param>
 /// <param name="etcdUrls">The API server's etcd endpoints; null keeps the current ones.</param>
-/// <param name="time">The clock.</param>
-internal sealed class UpgradedManifests(
+public sealed class UpgradedManifests(
     Host host,
     ClusterConfiguration cluster,
     string program,
@@ -50,7 +48,6 @@ internal sealed class UpgradedManifests(
 
     /// <summary>Creates what the new manifests reference and a host from an older build lacks.</summary>
     /// <param name="api">An admin client.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public async Task EnsureNamedAsync(ApiClient api, CancellationToken cancel)
     {
         _files.PrepareForManifests();

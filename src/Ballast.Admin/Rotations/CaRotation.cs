@@ -1,13 +1,13 @@
 using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Certificates.Rotation;
-using Ballast.Admin.Clusters;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
+using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
-using Ballast.Admin.Sites;
 using Ballast.Admin.Tokens;
 using Ballast.Client;
 
@@ -18,17 +18,15 @@ namespace Ballast.Admin.Rotations;
 /// their next <see cref="RotationStage"/>, when all others have done the one before; and through all stages, if no others are left. It can
 /// be repeated and killed at any moment. See docs/decisions/0016.
 /// </summary>
-/// <param name="site">The hosts that can be reached.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
-public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
+/// <param name="hostSet">The hosts that can be reached.</param>
+public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time)
 {
     private const string Generation = "generate";
 
-    private static readonly TimeSpan SigningPatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan SigningTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly bool _isControlPlane = HostIdentity.IsControlPlane(site.First);
-    private readonly CaRotationKeys _keys = new(site.First.CaRotation);
+    private readonly bool _isControlPlane = HostIdentity.IsControlPlane(hostSet.First);
+    private readonly CaRotationKeys _keys = new(hostSet.First.CaRotation);
 
     /// <summary>The steps that can be stopped after, in their order.</summary>
     public static IReadOnlyList<string> StepNames { get; } =
@@ -46,31 +44,31 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
     /// <summary>Asks for confirmation before a rotation that needs runs on several hosts. Receives all host names.</summary>
     public required Func<IReadOnlyList<string>, bool> IsWanted { get; init; }
 
-    private RotationKeyExchange Exchange => new(site.First, _keys, CertificateKey, steps, time);
+    private RotationKeyExchange Exchange => new(hostSet.First, _keys, CertificateKey, steps, time);
 
     /// <returns>Null if no rotation was in progress, and none was wanted.</returns>
     /// <exception cref="ClusterException">Something is missing, or not healthy enough to continue.</exception>
     public async Task<RotationOutcome?> RunAsync(CancellationToken cancel)
     {
         RefuseForeignOptions();
-        using var api = ClientFactory.Create(site.Kubeconfig, "ballast");
-        return await ApiAnswers.OrSentenceAsync(() => _isControlPlane ? ControlPlaneAsync(api, cancel) : WorkerAsync(api, cancel));
+        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
+        return await ApiFailures.TranslateAsync(() => _isControlPlane ? ControlPlaneAsync(api, cancel) : WorkerAsync(api, cancel));
     }
 
     private void RefuseForeignOptions()
     {
-        if (Until is not null && !site.IsWhole)
+        if (Until is not null && !hostSet.IsWhole)
             throw new ClusterException("--until is for a cluster of \"ballast up\": on real machines each run does one stage", 2);
         if (!Upload && CertificateKey is null)
             return;
-        if (site.IsWhole)
+        if (hostSet.IsWhole)
             throw new ClusterException(
                 "--certificate-key and --upload-certs are for real machines: here one run reaches all hosts, so no key has to be carried",
                 2
             );
         if (!_isControlPlane)
             throw new ClusterException(
-                $"{site.Hosts[0].Host.Name} is a worker: only control planes hold the new CAs' keys, so it needs no --certificate-key and "
+                $"{hostSet.Hosts[0].Host.Name} is a worker: only control planes hold the new CAs' keys, so it needs no --certificate-key and "
                     + "no --upload-certs",
                 2
             );
@@ -81,10 +79,10 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
     {
         var record = new RotationRecord(api);
         var begins = await record.FindAsync(cancel) is null;
-        if (begins && !site.IsWhole && !IsWanted([.. (await record.ProgressAsync("", cancel)).Hosts.Select(h => h.Name)]))
+        if (begins && !hostSet.IsWhole && !IsWanted([.. (await record.ProgressAsync("", cancel)).Hosts.Select(h => h.Name)]))
             return null;
         return await ChangeLock.HoldAsync(
-            site.Kubeconfig,
+            hostSet.Kubeconfig,
             "ballast certs rotate-ca",
             steps,
             time,
@@ -95,9 +93,9 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
 
     private async Task<RotationOutcome?> WithLockAsync(WriteFence fence, bool begins, CancellationToken cancel)
     {
-        using var api = ClientFactory.Create(site.Kubeconfig, "ballast", fence);
+        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence);
         var record = new RotationRecord(api);
-        using var held = site.Lock();
+        using var held = hostSet.Lock();
         var cluster = await ClusterObjects.ConfigurationAsync(api, cancel);
         var next = await record.FindAsync(cancel)
             ?? (
@@ -119,9 +117,9 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
     /// <summary>A worker has its kubelet's rights, which suffice for its own node: others sign for it.</summary>
     internal async Task<RotationOutcome?> WorkerAsync(ApiClient api, CancellationToken cancel)
     {
-        using var held = site.Lock();
+        using var held = hostSet.Lock();
         var record = new RotationRecord(api);
-        var worker = site.Hosts.Single().Host;
+        var worker = hostSet.Hosts.Single().Host;
         var next = await record.FindAsync(cancel)
             ?? throw new ClusterException($"no rotation of the CAs is in progress, and {worker.Name} is a worker: start on a control plane")
             {
@@ -159,22 +157,22 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
     private async Task<NewAuthorities> BeginAsync(RotationRecord record, ClusterConfiguration cluster, CancellationToken cancel)
     {
         var authorities = HostCertificate.Authorities.Where(a => cluster.ExternalEtcd is null || a != "etcd/ca").ToList();
-        HostRotation.RefuseWithoutKeys(site.First, authorities);
+        HostRotation.RefuseWithoutKeys(hostSet.First, authorities);
         foreach (var authority in authorities)
         {
-            using var current = CertificateAuthority.Load(site.First.Pki(authority));
+            using var current = CertificateAuthority.Load(hostSet.First.Pki(authority));
             if (current.IsIntermediate)
                 steps.Warn(
                     $"{authority}.crt is an intermediate CA, and its successor is a root: who trusts only its issuer needs the new one"
                 );
         }
-        if (_keys.AreInUse(site.First))
+        if (_keys.AreInUse(hostSet.First))
             _keys.Delete();
         await steps.RunAsync(
             $"Create the new CAs ({Generation})",
             _ =>
             {
-                _keys.Generate(site.First, authorities, time);
+                _keys.Generate(hostSet.First, authorities, time);
                 return Task.FromResult(string.Join(", ", authorities.Select(HostCertificate.AuthorityName).Append("sa")));
             },
             cancel
@@ -198,24 +196,24 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
     private async Task<RotationOutcome> StagesAsync(
         RotationRecord record,
         NewAuthorities next,
-        Func<RotationStage, IReadOnlyList<SiteHost>, CancellationToken, Task<bool>> work,
+        Func<RotationStage, IReadOnlyList<ManagedHost>, CancellationToken, Task<bool>> work,
         CancellationToken cancel
     )
     {
         for (RotationStage? done = null; ; )
         {
             var progress = await record.ProgressAsync(next.Id, cancel);
-            var nodes = progress.Hosts.Where(node => site.Hosts.Any(h => h.Host.Name == node.Name)).ToList();
+            var nodes = progress.Hosts.Where(node => hostSet.Hosts.Any(h => h.Host.Name == node.Name)).ToList();
             if (nodes.Count == 0)
-                throw new ClusterException($"{site.Hosts[0].Host.Name} is not a node of the cluster")
+                throw new ClusterException($"{hostSet.Hosts[0].Host.Name} is not a node of the cluster")
                 {
                     Hint = "start its kubelet, which registers it",
                 };
             var outcome = new RotationOutcome(nodes, done, progress);
-            if (outcome.Next is not { } stage || outcome.WaitedFor.Count > 0 || (done is not null && !site.IsWhole))
+            if (outcome.Next is not { } stage || outcome.WaitedFor.Count > 0 || (done is not null && !hostSet.IsWhole))
                 return outcome;
             // Progress is not recorded for hosts that are not nodes. Repeating the stage is harmless.
-            var due = site.Hosts.Where(h => nodes.Find(node => node.Name == h.Host.Name) is not { } node || node.Next == stage).ToList();
+            var due = hostSet.Hosts.Where(h => nodes.Find(node => node.Name == h.Host.Name) is not { } node || node.Next == stage).ToList();
             if (EndsBefore(stage) || !await work(stage, due, cancel))
                 return outcome with { StoppedAfter = Until };
             foreach (var node in nodes.Where(node => node.Next == stage))
@@ -232,7 +230,7 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
         ClusterConfiguration cluster,
         NewAuthorities next,
         RotationStage stage,
-        IReadOnlyList<SiteHost> hosts,
+        IReadOnlyList<ManagedHost> hosts,
         CancellationToken cancel
     )
     {
@@ -246,13 +244,13 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
             $"{stage.RestartTitle} ({stage.RestartName})",
             async token =>
             {
-                var scope = await site.RolloutAsync(api, cluster, token);
+                var scope = await hostSet.RolloutAsync(api, cluster, token);
                 var restarted = 0;
                 foreach (var host in hosts)
                 {
                     if (host.IsControlPlane || host.HasEtcd)
                         restarted += (await HostRotation.RestartAsync(new(host.Host, scope, time), $"{next.Id}.{stage.Name}", token)).Count;
-                    HAProxyFront.Reload(host.Host.Paths);
+                    HAProxyReload.Signal(host.Host.Paths);
                 }
                 await reloaded;
                 return $"{restarted} restarted";
@@ -289,7 +287,7 @@ public sealed class CaRotation(ISite site, ISteps steps, TimeProvider time)
     )
     {
         using var key = CertificateAuthority.NewKeyLike(current);
-        var pair = await new NodeCertificateRequest(api, node, SigningPatience, time).RunAsync(key, cancel);
+        var pair = await new NodeCertificateRequest(api, node, SigningTimeout, time).RunAsync(key, cancel);
         using var signed = HostCertificate.Parse(pair.CertificatePem, "kubelet.conf");
         return CertificateAuthority.HasSigned(next.Certificates["ca"], signed)
             ? pair

@@ -11,8 +11,6 @@ namespace Ballast.Admin.Rotations;
 /// <param name="host">This control plane's files.</param>
 /// <param name="keys">The keys that it has.</param>
 /// <param name="key">The encryption key that the operator passes between hosts; null for none.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
 internal sealed class RotationKeyExchange(HostPaths host, CaRotationKeys keys, CertificateKey? key, ISteps steps, TimeProvider time)
 {
     /// <summary>Gets the keys, unless they are here.</summary>
@@ -61,7 +59,6 @@ internal sealed class RotationKeyExchange(HostPaths host, CaRotationKeys keys, C
     /// <param name="next">The new CAs.</param>
     /// <param name="others">The hosts that cannot be reached from here.</param>
     /// <param name="anew">Upload even if they were uploaded before.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <returns>The decryption key; null if nothing was uploaded.</returns>
     public async Task<CertificateKey?> UploadAsync(
         ApiClient api,

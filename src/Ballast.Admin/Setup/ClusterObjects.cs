@@ -140,14 +140,14 @@ public static class ClusterObjects
     public static async Task MarkControlPlaneAsync(
         ApiClient client,
         string node,
-        TimeSpan patience,
+        TimeSpan timeout,
         TimeProvider time,
         CancellationToken cancel
     )
     {
         const string labels =
             """{"metadata":{"labels":{"node-role.kubernetes.io/control-plane":"","node.kubernetes.io/exclude-from-external-load-balancers":""}}}""";
-        var poll = new Poll(TimeSpan.FromMilliseconds(200), patience, time);
+        var poll = new Poll(TimeSpan.FromMilliseconds(200), timeout, time);
         while (true)
         {
             try

@@ -13,9 +13,6 @@ namespace Ballast.Admin.Setup;
 /// The files that make a machine a host of the cluster: certificates, kubeconfigs, manifests, the kubelet's configuration. What exists is
 /// kept, so each method can be run again after a failure.
 /// </summary>
-/// <param name="cluster">The cluster.</param>
-/// <param name="host">The host.</param>
-/// <param name="time">The clock.</param>
 public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvider time)
 {
     private readonly HostPaths _paths = host.Paths;

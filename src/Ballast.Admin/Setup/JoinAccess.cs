@@ -70,14 +70,12 @@ public static class JoinAccess
     /// <param name="client">Has administrator credentials.</param>
     /// <param name="role">The name of the role that allows it.</param>
     /// <param name="map">The ConfigMap.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public static Task EnsureReadAsync(ApiClient client, string role, string map, CancellationToken cancel) =>
         new ClusterAccess(client).AllowAsync("kube-system", role, [Get("configmaps", map)], [Joining, Nodes], cancel);
 
     /// <summary>Lets each node read all nodes.</summary>
     /// <param name="client">Has administrator credentials.</param>
     /// <param name="role">The name of the role that allows it.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public static Task EnsureNodesAsync(ApiClient client, string role, CancellationToken cancel) =>
         new ClusterAccess(client).AllowAsync(
             role,

@@ -41,7 +41,6 @@ public sealed record ClusterStatus(string Name, string Topology, string Endpoint
 /// <param name="Command">What to type.</param>
 public sealed record Damage(string Summary, string Evidence, string Command);
 
-/// <param name="Name">The host.</param>
 /// <param name="Role"><c>control-plane</c>, <c>etcd</c>, <c>worker</c>, <c>load-balancer</c>.</param>
 /// <param name="Address">Its address.</param>
 /// <param name="Zone">Its zone; empty for the load balancer.</param>
@@ -146,7 +145,7 @@ public sealed record EtcdMemberStatus(
     {
         try
         {
-            var status = await Question.AskAsync(token => etcd.Maintenance.StatusAsync(endpoint, token), time, cancel);
+            var status = await Probe.RunAsync(token => etcd.Maintenance.StatusAsync(endpoint, token), time, cancel);
             return new(
                 name,
                 endpoint.OriginalString,
@@ -172,7 +171,7 @@ public sealed record EtcdMemberStatus(
         }
     }
 
-    internal static EtcdMemberStatus Silent(string name, Uri endpoint, string why) =>
+    public static EtcdMemberStatus Silent(string name, Uri endpoint, string why) =>
         new(name, endpoint.OriginalString, Healthy: false, Leader: false, 0, 0, why);
 }
 

@@ -26,7 +26,7 @@ public static class EtcdLinks
         {
             try
             {
-                var peers = await Question.AskAsync(token => etcd.Maintenance.PeersAsync(new(member.Endpoint), token), time, cancel);
+                var peers = await Probe.RunAsync(token => etcd.Maintenance.PeersAsync(new(member.Endpoint), token), time, cancel);
                 return
                 [
                     .. followers
@@ -42,7 +42,7 @@ public static class EtcdLinks
     }
 
     /// <summary>One sentence for each link that is down.</summary>
-    public static IEnumerable<string> Trouble(IEnumerable<EtcdMemberStatus> members) =>
+    public static IEnumerable<string> Problems(IEnumerable<EtcdMemberStatus> members) =>
         from member in members
         from other in member.CutOffFrom
         where string.CompareOrdinal(member.Name, other) < 0

@@ -6,13 +6,11 @@ namespace Ballast.Admin.Status;
 /// <param name="Voters">The members with a vote.</param>
 /// <param name="Learners">The names of the others; the peer URL for one that has never started.</param>
 /// <param name="IsConfirmed">False if no member gave its list: then those that were expected stand in.</param>
-internal sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadOnlyList<string> Learners, bool IsConfirmed)
+public sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadOnlyList<string> Learners, bool IsConfirmed)
 {
     /// <param name="expected">What the expected members have answered. The first that has is asked for the list.</param>
     /// <param name="connect">Makes a client of some members.</param>
     /// <param name="isExternal">Members go by their hosts, and may be known here by other URLs than their own.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public static async Task<EtcdSurvey> TakeAsync(
         IReadOnlyList<EtcdMemberStatus> expected,
         Func<IReadOnlyList<Uri>, EtcdClient> connect,
@@ -78,7 +76,7 @@ internal sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadO
             try
             {
                 using var etcd = connect([new(member.Endpoint)]);
-                return await Question.AskAsync(etcd.Members.ListAsync, time, cancel);
+                return await Probe.RunAsync(etcd.Members.ListAsync, time, cancel);
             }
             catch (Exception silent) when (silent is EtcdException or TimeoutException)
             {

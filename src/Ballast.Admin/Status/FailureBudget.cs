@@ -1,5 +1,5 @@
-using Ballast.Admin.Clusters;
 using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.LoadBalancers;
 
 namespace Ballast.Admin.Status;
 
@@ -148,7 +148,7 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     /// <summary>One of several must be able to take the address that they share.</summary>
     private static bool LeadsClients(ClusterStatus status, HostStatus front) =>
         front.State == "running"
-        && (Fronts(status).Count() == 1 || (front.Runs("load-balancer") && front.Runs(HostDaemons.VirtualAddressHolder)));
+        && (Fronts(status).Count() == 1 || (front.Runs("load-balancer") && front.Runs(HostBalancer.VirtualAddressHolder)));
 
     private static HostLoss Loss(ClusterStatus status, HostStatus host)
     {

@@ -1,7 +1,6 @@
 namespace Ballast.Admin.Status;
 
 /// <summary>Something wrong on a host that may look healthy: its Node is Ready, and its processes are there.</summary>
-/// <param name="Host">The host.</param>
 /// <param name="Summary">What is wrong.</param>
 /// <param name="Evidence">What shows it.</param>
 /// <param name="Command">What to type.</param>

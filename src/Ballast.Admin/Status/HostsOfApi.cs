@@ -20,7 +20,6 @@ public sealed class HostsOfApi : IStatusSource
     private readonly TimeProvider _time;
 
     /// <param name="paths">The control plane's files.</param>
-    /// <param name="time">The clock.</param>
     /// <exception cref="ClusterException">It is not a control plane.</exception>
     public HostsOfApi(HostPaths paths, TimeProvider time)
     {
@@ -35,15 +34,15 @@ public sealed class HostsOfApi : IStatusSource
 
     public IEnumerable<(string Name, HostPaths Paths)> Files => [(_host.Name, _host.Paths)];
 
-    public async Task<ClusterStatus> LookAsync(Questions questions, CancellationToken cancel)
+    public async Task<ClusterStatus> LookAsync(Probes probes, CancellationToken cancel)
     {
         using var api = ClientFactory.Create(Kubeconfig, "ballast");
         // Without a quorum the endpoint may have no backend left, but this host's API server still answers from its cache.
         using var own = ClientFactory.CreateDirect(Kubeconfig, new(_host.Address, ApiServerPort.On(_host.Paths)), "ballast");
-        var version = await questions.AskAsync("the endpoint", token => api.GetAsync<VersionInfo?>("version", token), null);
+        var version = await probes.RunAsync("the endpoint", token => api.GetAsync<VersionInfo?>("version", token), null);
         try
         {
-            return await LookAsync(version is null ? own : api, questions, cancel);
+            return await LookAsync(version is null ? own : api, probes, cancel);
         }
         catch (Exception silent) when (silent is HttpRequestException or HttpOperationException or IOException or TimeoutException)
         {
@@ -58,13 +57,13 @@ public sealed class HostsOfApi : IStatusSource
 
     /// <summary>Asks this host's own load balancer.</summary>
     public Task<IReadOnlyList<BackendStatus>> BackendsAsync(string? front, CancellationToken cancel) =>
-        BackendReader.AskBuiltinAsync(_host.Loopback, cancel);
+        BalancerBackends.ReadAsync(_host.Loopback, cancel);
 
-    private async Task<ClusterStatus> LookAsync(ApiClient api, Questions questions, CancellationToken cancel)
+    private async Task<ClusterStatus> LookAsync(ApiClient api, Probes probes, CancellationToken cancel)
     {
         // If it does not answer, its pod reports that.
-        var backends = new Questions(_time, cancel).AskAsync("the load balancer", token => BackendsAsync(null, token), []);
-        var kubelets = questions.AskAsync("the kubelets' events", token => KubeletSigns.ReadAsync(api, _time, token), null);
+        var backends = new Probes(_time, cancel).RunAsync("the load balancer", token => BackendsAsync(null, token), []);
+        var kubelets = probes.RunAsync("the kubelets' events", token => KubeletSigns.ReadAsync(api, _time, token), null);
         var cluster = await AskAsync(token => ClusterObjects.CachedConfigurationAsync(api, token));
         var nodes = await AskAsync(token => api.Resources<V1Node>().ListCachedAsync(ListScope.All, token));
         var claimed = await AskAsync(token => api.Resources<V1Pod>().ListCachedAsync(MirrorPods.Scope, token));
@@ -85,10 +84,10 @@ public sealed class HostsOfApi : IStatusSource
                 .. nodes.Where(n => !n.IsControlPlane && controlPlanes.Contains(n.Name())).Select(WithoutRole),
                 .. etcd.Problems(isStacked ? controlPlanes : [], _host.Paths.Flags),
             ],
-            Problems = [.. hosts.SelectMany(Trouble), .. PodNetwork.Problems(nodes)],
+            Problems = [.. hosts.SelectMany(ProblemsOf), .. PodNetwork.Problems(nodes)],
         };
 
-        Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> ask) => Question.AskAsync(ask, _time, cancel);
+        Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> ask) => Probe.RunAsync(ask, _time, cancel);
     }
 
     /// <summary>This host, and each one with a stacked etcd member, is a control plane whatever has become of its Node.</summary>
@@ -105,14 +104,14 @@ public sealed class HostsOfApi : IStatusSource
         [
             .. nodes
                 .Select(n => HostOf(n, controlPlanes.Contains(n.Name()), pods))
-                .Select(h => h with { Missing = [.. ReachedHosts.MissingFromControlPlane(h)] })
+                .Select(h => h with { Missing = [.. ControlPlaneComponents.MissingOn(h)] })
                 .UnionBy(known, h => h.Name)
                 .OrderBy(h => h.Role, StringComparer.Ordinal)
                 .ThenBy(h => h.Name, StringComparer.Ordinal),
         ];
     }
 
-    internal static IEnumerable<string> Trouble(HostStatus host)
+    internal static IEnumerable<string> ProblemsOf(HostStatus host)
     {
         if (host.Node != "Ready")
             yield return $"node {host.Name} is {(host.Node.Length == 0 ? "not registered" : host.Node)}";
@@ -177,8 +176,8 @@ public sealed class HostsOfApi : IStatusSource
 
         EtcdClient Connect(IReadOnlyList<Uri> urls) =>
             cluster.ExternalEtcd is { } external
-                ? ClusterEtcd.Connect(urls, external.On(_host.Paths), _time, Question.ClientPatience)
-                : ClusterEtcd.Connect(urls, _host.Paths, _time, Question.ClientPatience);
+                ? ClusterEtcd.Connect(urls, external.On(_host.Paths), _time, Probe.ClientTimeout)
+                : ClusterEtcd.Connect(urls, _host.Paths, _time, Probe.ClientTimeout);
     }
 
     /// <summary>This host's own member comes first: if the quorum was made anew without the others, they tell of the old one.</summary>

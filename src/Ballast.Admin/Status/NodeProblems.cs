@@ -34,7 +34,6 @@ public static class NodeProblems
     /// <summary>A kubelet that crashes after each heartbeat keeps its Node Ready, but leaves an Event at every start.</summary>
     /// <param name="node">The Node.</param>
     /// <param name="starts">When its kubelet has started.</param>
-    /// <param name="now">The time.</param>
     internal static HostProblem? OfStarts(V1Node node, IEnumerable<DateTime> starts, DateTime now) =>
         starts.Where(start => now - start < Lately).ToList() is { Count: >= StartsOfABrokenOne } late && now - late.Max() < Recovered
             ? new(node.Name(), KubeletSummary(node.Name(), "keeps crashing"), $"{late.Count} starts in the last minute", Log(node))

@@ -8,7 +8,7 @@ public static class PodNetwork
     private const string Partitioned = "PodNetworkPartitioned";
 
     /// <summary>What a node that is not Ready last said is out of date.</summary>
-    public static IEnumerable<(string Node, string Trouble)> Partitions(IEnumerable<V1Node> nodes) =>
+    public static IEnumerable<(string Node, string Problem)> Partitions(IEnumerable<V1Node> nodes) =>
         from node in nodes
         where node.IsReady
         from condition in node.Status.Conditions
@@ -17,6 +17,6 @@ public static class PodNetwork
         select (node.Metadata.Name, condition.Message ?? "cannot reach the pods of other nodes");
 
     /// <summary>One sentence each.</summary>
-    internal static IEnumerable<string> Problems(IEnumerable<V1Node> nodes) =>
-        Partitions(nodes).Select(partition => $"node {partition.Node} {partition.Trouble}");
+    public static IEnumerable<string> Problems(IEnumerable<V1Node> nodes) =>
+        Partitions(nodes).Select(partition => $"node {partition.Node} {partition.Problem}");
 }

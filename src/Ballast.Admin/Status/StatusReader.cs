@@ -18,11 +18,10 @@ public interface IStatusSource
 
     /// <summary>Reads the cluster's hosts, etcd members and load balancers, and any host problems.</summary>
     /// <exception cref="ClusterException">Too little of the cluster responds to report a status.</exception>
-    Task<ClusterStatus> LookAsync(Questions questions, CancellationToken cancel);
+    Task<ClusterStatus> LookAsync(Probes probes, CancellationToken cancel);
 
     /// <summary>The API servers as a load balancer sees them. Cheap enough to ask every second.</summary>
     /// <param name="front">The host of the load balancer to ask; null for any.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="HttpRequestException">It does not answer.</exception>
     Task<IReadOnlyList<BackendStatus>> BackendsAsync(string? front, CancellationToken cancel);
 }
@@ -32,15 +31,14 @@ public interface IStatusSource
 /// is most needed when something is broken.
 /// </summary>
 /// <param name="source">The source of host status.</param>
-/// <param name="time">The clock.</param>
 public sealed class StatusReader(IStatusSource source, TimeProvider time)
 {
     public async Task<ClusterStatus> ReadAsync(CancellationToken cancel)
     {
-        var questions = new Questions(time, cancel);
-        var leases = questions.AskAsync("the leader leases", LeasesAsync, null);
+        var probes = new Probes(time, cancel);
+        var leases = probes.RunAsync("the leader leases", LeasesAsync, null);
         var local = LocalProblems.OfAsync([.. source.Files], time, cancel);
-        var seen = await source.LookAsync(questions, cancel);
+        var seen = await source.LookAsync(probes, cancel);
         var status = seen with
         {
             Leaders = await leases is { } held ? LeaderStatus.Of(held, seen.Hosts) : [],
@@ -49,7 +47,7 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             HostProblems = [.. (await local).Concat(seen.HostProblems).DistinctBy(p => p.Summary)],
         };
         var budget = FailureBudget.Of(status);
-        string[] problems = [.. questions.Unanswered, .. Restore(), .. seen.Problems, .. Judge(status)];
+        string[] problems = [.. probes.Unanswered, .. Restore(), .. seen.Problems, .. Judge(status)];
         return status with { Budget = budget, Problems = problems is [] && budget.MayFail < 0 ? [budget.Summary] : problems };
     }
 
@@ -73,11 +71,11 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             yield return $"{damage.Summary} ({damage.Evidence}); try: {damage.Command}";
         foreach (var problem in status.HostProblems)
             yield return problem.ToString();
-        if (FailureBudget.SizeOf(status).Trouble is { } trouble)
-            yield return trouble;
+        if (FailureBudget.SizeOf(status).Problem is { } quorum)
+            yield return quorum;
         foreach (var member in status.Etcd.Where(m => !m.Healthy))
             yield return $"etcd@{member.Name}: {member.Error}";
-        foreach (var link in EtcdLinks.Trouble(status.Etcd))
+        foreach (var link in EtcdLinks.Problems(status.Etcd))
             yield return link;
         foreach (var alarm in status.Etcd.SelectMany(m => m.Alarms).Distinct())
             yield return $"etcd refuses writes until its alarm is disarmed: {alarm}";

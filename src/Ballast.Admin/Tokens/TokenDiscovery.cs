@@ -14,7 +14,6 @@ namespace Ballast.Admin.Tokens;
 /// <param name="endpoint"><c>HOST:PORT</c>.</param>
 /// <param name="token">The token whose signature is trusted.</param>
 /// <param name="pins">Hashes of CAs that are expected; empty takes any that the token vouches for.</param>
-/// <param name="time">The clock.</param>
 public sealed class TokenDiscovery(string endpoint, BootstrapToken token, IReadOnlyList<string> pins, TimeProvider time)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
@@ -22,12 +21,11 @@ public sealed class TokenDiscovery(string endpoint, BootstrapToken token, IReadO
     /// <summary>By how much the answering server's clock was ahead of this host's, at the last answer.</summary>
     public TimeSpan ClockDifference { get; private set; }
 
-    /// <param name="patience">The endpoint may be busy, and a new token's signature takes a moment.</param>
-    /// <param name="cancel">Cancels the operation.</param>
+    /// <param name="timeout">The endpoint may be busy, and a new token's signature takes a moment.</param>
     /// <exception cref="ClusterException">No answer in time, or one that cannot be trusted.</exception>
-    public async Task<ClusterInfo> RunAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task<ClusterInfo> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        var poll = new Poll(PollEvery, patience, time);
+        var poll = new Poll(PollEvery, timeout, time);
         while (true)
         {
             string problem;

@@ -12,8 +12,6 @@ namespace Ballast.Admin.Tokens;
 /// and is deleted with it.
 /// </summary>
 /// <param name="kind">Which set of files.</param>
-/// <param name="client">The API.</param>
-/// <param name="time">The clock.</param>
 public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClient client, TimeProvider time)
 {
     /// <param name="Name">The Secret's name.</param>
@@ -40,7 +38,6 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
     /// <summary>Uploads this host's files, replacing any earlier upload.</summary>
     /// <param name="shared">Its name in the secret, and the file.</param>
     /// <param name="key">Encrypts them.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public async Task UploadAsync(IReadOnlyList<(string Key, string Path)> shared, CertificateKey key, CancellationToken cancel)
     {
         var owner = await new BootstrapTokenSecrets(client, time).CreateAsync(
@@ -88,7 +85,6 @@ public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClie
     /// <param name="shared">The required files: their names in the Secret and their paths.</param>
     /// <param name="whereThere">The optional files.</param>
     /// <param name="key">Decrypts them.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">They are not there, or the key is wrong.</exception>
     public async Task DownloadAsync(
         IReadOnlyList<(string Key, string Path)> shared,

@@ -1,8 +1,8 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Phases;
 using Ballast.Admin.Setup;
-using Ballast.Admin.Sites;
 using Ballast.Client;
 using k8s.Models;
 
@@ -12,13 +12,13 @@ namespace Ballast.Admin.Upgrades;
 /// Gives a cluster the roles and other objects that this build's <c>init</c> would have created, by running those phases again. It only
 /// adds, so hosts that still run the old build are not affected.
 /// </summary>
-internal sealed class ClusterObjectsUpgrade(ISite site, string program, ISteps steps, TimeProvider time)
+internal sealed class ClusterObjectsUpgrade(IHostSet hostSet, string program, ISteps steps, TimeProvider time)
 {
     private const string DefaultClass = "storageclass.kubernetes.io/is-default-class";
 
     public async Task<string> RunAsync(ApiClient api, ClusterConfiguration cluster, WriteFence fence, CancellationToken cancel)
     {
-        var first = site.Hosts.First(h => h.IsControlPlane);
+        var first = hostSet.Hosts.First(h => h.IsControlPlane);
         var runsContainers = first.Daemon.Command.Any(KubeletDaemon.NamesCriSocket);
         // As with kubeadm, a kube-proxy that was taken away stays away.
         var hasLostProxy = runsContainers && !File.Exists(first.Host.Paths.Manifest(HostProxy.Component));
@@ -31,7 +31,7 @@ internal sealed class ClusterObjectsUpgrade(ISite site, string program, ISteps s
             time
         )
         {
-            Neighbours = site.IsWhole ? new(site.First, [], []) : null,
+            Neighbours = hostSet.IsWhole ? new(hostSet.First, [], []) : null,
             Fence = fence,
         };
         string[] skipped = await HasOwnStorageAsync(api, cancel) ? [$"addon/{BuiltInAddons.StorageClass}"] : [];

@@ -9,7 +9,6 @@ namespace Ballast.Admin.Upgrades;
 /// A host's daemon as it ran before an upgrade, kept beside the old manifests while that upgrade is unfinished. Its unit or script is kept
 /// word for word: this build cannot know how the old one is to be started.
 /// </summary>
-/// <param name="paths">The host's files.</param>
 /// <param name="target">The daemon as the upgrade wants it.</param>
 internal sealed class DaemonBackup(HostPaths paths, Daemon target)
 {

@@ -10,7 +10,7 @@ namespace Ballast.Admin.Upgrades;
 /// <summary>Whether what starts everything on a host works: its kubelet, or the load balancer in front.</summary>
 internal sealed class DaemonHealth(HostTarget target, RolloutScope scope, ApiClient api, TimeProvider time)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
 
     /// <summary>False for a node that has had no pod network before, either.</summary>
@@ -19,14 +19,14 @@ internal sealed class DaemonHealth(HostTarget target, RolloutScope scope, ApiCli
     /// <exception cref="ClusterException">It does not stay up, or is not healthy in time.</exception>
     public Task WaitAsync(CancellationToken cancel) =>
         target.IsNode
-            ? new KubeletHealth(target.Host, api, time).WaitAsync(Patience, NeedsPodNetwork ? TimeSpan.MaxValue : TimeSpan.Zero, cancel)
+            ? new KubeletHealth(target.Host, api, time).WaitAsync(Timeout, NeedsPodNetwork ? TimeSpan.MaxValue : TimeSpan.Zero, cancel)
             : Watch().GuardAsync(WithoutNodeAsync, cancel);
 
     private DaemonWatch Watch() => new(target.Host.Paths, target.Daemon.Name, time);
 
     private async Task<bool> WithoutNodeAsync(CancellationToken cancel)
     {
-        var poll = new Poll(PollEvery, Patience, time);
+        var poll = new Poll(PollEvery, Timeout, time);
         return await poll.UntilAsync(() => WorksAsync(cancel), cancel)
             ? true
             : throw new ClusterException($"the {target.Daemon.Name} was not healthy {poll.Within}")

@@ -7,7 +7,6 @@ using Ballast.Admin.Rollouts;
 namespace Ballast.Admin.Upgrades;
 
 /// <summary>A host and its desired state after an upgrade.</summary>
-/// <param name="Host">The host.</param>
 /// <param name="Manifests">Its static pod manifests.</param>
 /// <param name="Daemon">The kubelet, or the load balancer.</param>
 /// <param name="IsNode">False if it has no Node object, so there is nothing to drain.</param>

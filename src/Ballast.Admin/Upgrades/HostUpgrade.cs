@@ -12,7 +12,7 @@ namespace Ballast.Admin.Upgrades;
 /// </summary>
 internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClient api, ISteps steps, TimeProvider time)
 {
-    private static readonly TimeSpan DrainPatience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(5);
 
     private readonly NodeDrain? _drain = target.IsNode ? new(api, target.Host.Name, time) : null;
     private readonly DaemonBackup _backup = new(target.Host.Paths, target.Daemon);
@@ -34,7 +34,7 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         try
         {
             if (_drain is not null)
-                await steps.RunAsync($"Drain {Name}", token => _drain.RunAsync(DrainPatience, token), cancel);
+                await steps.RunAsync($"Drain {Name}", token => _drain.RunAsync(DrainTimeout, token), cancel);
             if (isUnderWay || changes.Any(c => c.Component != target.Daemon.Name))
                 await steps.RunAsync($"Change the static pods of {Name}", ManifestsAsync, cancel);
             if (changes.Any(c => c.Component == target.Daemon.Name))
@@ -101,16 +101,16 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
     private async Task<string> UndoAsync(DaemonHealth health, CancellationToken cancel)
     {
         List<string> back = [];
-        var daemon = await TroubleOfAsync(DaemonAsync);
-        var manifests = await TroubleOfAsync(OldManifestsAsync);
+        var daemon = await ErrorOfAsync(DaemonAsync);
+        var manifests = await ErrorOfAsync(OldManifestsAsync);
         if (manifests is not null && _rollout.Changed.Count > 0)
             return $"{Name} is not wholly undone{(target.IsNode ? ", and stays cordoned" : "")}: {manifests}";
-        if ((manifests ?? await TroubleOfAsync(() => health.WaitAsync(cancel))) is { } trouble)
+        if ((manifests ?? await ErrorOfAsync(() => health.WaitAsync(cancel))) is { } error)
         {
             var state = back.Count == 0 ? $"nothing of {Name} could be put back" : Sentence(back);
-            return $"{state}, and it is not well{(target.IsNode ? ", so it stays cordoned" : "")}: {daemon ?? trouble}";
+            return $"{state}, and it is not well{(target.IsNode ? ", so it stays cordoned" : "")}: {daemon ?? error}";
         }
-        if (await TroubleOfAsync(() => EndAsync(cancel)) is { } refusal)
+        if (await ErrorOfAsync(() => EndAsync(cancel)) is { } refusal)
             steps.Warn($"{Name} stays cordoned until you run the same command again: {refusal}");
         return back.Count == 0 ? $"nothing had been changed on {Name}" : $"{Sentence(back)}, and it is healthy again";
 
@@ -142,7 +142,7 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
             );
         }
 
-        async Task<string?> TroubleOfAsync(Func<Task> work)
+        async Task<string?> ErrorOfAsync(Func<Task> work)
         {
             try
             {

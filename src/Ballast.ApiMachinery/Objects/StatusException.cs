@@ -33,7 +33,6 @@ public sealed class StatusException : Exception
 
     public static StatusException Unauthorized(string message = "Unauthorized") => new(401, "Unauthorized", message);
 
-    /// <param name="resource">The requested resource.</param>
     /// <param name="name">Its name; may be empty.</param>
     /// <param name="why">The authorizer's or admission plugin's reason.</param>
     public static StatusException Forbidden(GroupResource resource, string name, string why) =>
@@ -168,7 +167,6 @@ public sealed class StatusException : Exception
 
     /// <summary>Wraps another server's non-Status response to a proxied request.</summary>
     /// <param name="code">Its HTTP status.</param>
-    /// <param name="resource">The requested resource.</param>
     /// <param name="name">Its name.</param>
     /// <param name="message">Its error message.</param>
     public static StatusException FromAnotherServer(int code, GroupResource resource, string name, string message)

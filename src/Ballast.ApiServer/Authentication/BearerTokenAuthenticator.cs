@@ -16,7 +16,6 @@ public interface ITokenAuthenticator
     /// <summary>Null if the token is not of this kind.</summary>
     /// <param name="token">The raw token.</param>
     /// <param name="audiences">The token must be meant for one of these; kinds without audiences ignore it.</param>
-    /// <param name="cancel">Cancels the wait.</param>
     /// <exception cref="StatusException">
     /// Unauthorized: it is of this kind, and not valid. The message says why; clients only see it in a TokenReview.
     /// </exception>

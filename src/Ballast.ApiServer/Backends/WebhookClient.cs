@@ -12,7 +12,6 @@ namespace Ballast.ApiServer.Backends;
 /// <param name="config">The webhook's <c>clientConfig</c>.</param>
 /// <param name="timeout">For a whole call.</param>
 /// <param name="connections">First used by the first call.</param>
-/// <param name="time">The clock.</param>
 internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, BackendConnections connections, TimeProvider time)
 {
     public static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(30);

@@ -27,7 +27,6 @@ internal sealed class ReloadingConfiguration<T>
     /// <param name="file">The file to follow.</param>
     /// <param name="subject">Names the metrics: <c>encryption</c>, <c>authentication</c>.</param>
     /// <param name="read">Turns the document into what the server works with, or throws a <see cref="FormatException"/>.</param>
-    /// <param name="context">The clock and the log.</param>
     /// <exception cref="UsageException">The file cannot be used as it is now.</exception>
     public ReloadingConfiguration(FlagFile file, string subject, Func<ConfigurationField, T> read, ComponentContext context)
     {

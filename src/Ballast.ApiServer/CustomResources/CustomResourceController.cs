@@ -21,8 +21,6 @@ namespace Ballast.ApiServer.CustomResources;
 /// <param name="storage">Where the instances are.</param>
 /// <param name="makeStore">Makes a definition's store.</param>
 /// <param name="webhooks">Reaches conversion webhooks.</param>
-/// <param name="time">The clock.</param>
-/// <param name="log">The logger.</param>
 internal sealed class CustomResourceController(
     IReadOnlyList<ResourceDefinition> builtIn,
     ResourceCatalog catalog,

@@ -13,7 +13,6 @@ namespace Ballast.ApiServer.FlowControl;
 /// <summary>Follows FlowSchemas and PriorityLevelConfigurations, and keeps the schemas' <c>Dangling</c> condition up to date.</summary>
 /// <param name="catalog">Has the objects.</param>
 /// <param name="configure">Gets all schemas and all levels after every change.</param>
-/// <param name="context">The clock and the log.</param>
 internal sealed class FlowControlObjects(
     IResourceCatalog catalog,
     Action<IReadOnlyList<JsonObject>, IReadOnlyList<JsonObject>> configure,

@@ -21,7 +21,6 @@ internal sealed class PriorityLevel
     /// <param name="name">The object's name.</param>
     /// <param name="settings">Take effect with <see cref="SetLimit"/>.</param>
     /// <param name="memoryBudget">In MiB.</param>
-    /// <param name="context">The clock and the log.</param>
     public PriorityLevel(string name, LevelSettings settings, int memoryBudget, ComponentContext context)
     {
         (Name, Settings, _memoryBudget) = (name, settings, memoryBudget);

@@ -8,7 +8,6 @@ internal sealed class WatchCounts
 {
     private readonly ConcurrentDictionary<Scope, int> _counts = [];
 
-    /// <param name="watch">The request.</param>
     /// <param name="change">1 when it starts, -1 when it ends.</param>
     public void Add(RequestInfo watch, int change)
     {

@@ -7,7 +7,6 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Handlers;
 
 /// <summary><c>PartialObjectMetadata</c>: each object's metadata, cut from its bytes.</summary>
-/// <param name="scope">The resource.</param>
 /// <param name="version">The version of <c>meta.k8s.io</c>.</param>
 internal sealed class MetadataView(ResourceScope scope, string version) : IObjectView
 {

@@ -17,7 +17,6 @@ public sealed class ResourceHandlers
     /// <param name="catalog">What is served.</param>
     /// <param name="admission">Asked for documents that are posted to an object; stores ask it themselves.</param>
     /// <param name="minimumWatch">How long a watch without a timeout of its own lasts at least.</param>
-    /// <param name="time">The clock.</param>
     public ResourceHandlers(IResourceCatalog catalog, IWriteAdmission admission, TimeSpan minimumWatch, TimeProvider time)
     {
         _catalog = catalog;

@@ -14,7 +14,6 @@ namespace Ballast.ApiServer.Handlers;
 /// <param name="minimumTimeout">
 /// A watch without a timeout of its own lasts this long to twice as long, so that watches do not all end at once.
 /// </param>
-/// <param name="time">The clock.</param>
 internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTimeout, TimeProvider time)
 {
     // As upstream, so that the client can resume from a recent version.

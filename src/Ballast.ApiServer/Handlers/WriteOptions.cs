@@ -18,7 +18,6 @@ public enum FieldValidation
 /// <summary>The options that a create, update or patch carries in its query.</summary>
 public sealed record WriteOptions(bool DryRun, string FieldManager, FieldValidation FieldValidation, bool Force)
 {
-    /// <param name="request">The request.</param>
     /// <param name="kind"><c>CreateOptions</c>, <c>UpdateOptions</c> or <c>PatchOptions</c>: named in what is refused.</param>
     public static WriteOptions Parse(HttpRequest request, string kind)
     {

@@ -13,7 +13,6 @@ public enum AdmissionOperation
 
 /// <summary>A write on its way to storage: upstream's <c>admission.Attributes</c>.</summary>
 /// <param name="Operation">What it does.</param>
-/// <param name="Definition">The resource.</param>
 /// <param name="Request">The user and target; carries the subresource and collects warnings.</param>
 /// <param name="Document">
 /// The new object, in the storage version; null on deletion. A subresource's own document (Binding, Eviction) if it has one.

@@ -8,7 +8,6 @@ public static class StorageErrors
 {
     extension(StorageException failure)
     {
-        /// <param name="resource">The requested resource.</param>
         /// <param name="name">Its name; may be empty.</param>
         /// <param name="askedVersion">The resourceVersion the request named, if it did.</param>
         public StatusException ToStatus(GroupResource resource, string name, long askedVersion = 0) =>

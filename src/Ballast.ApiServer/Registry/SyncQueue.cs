@@ -8,7 +8,6 @@ namespace Ballast.ApiServer.Registry;
 /// </summary>
 /// <param name="name">Its label in the <c>workqueue_*</c> metrics.</param>
 /// <param name="retryDelay">The pause after a pass that left work undone.</param>
-/// <param name="time">The clock.</param>
 internal sealed class SyncQueue(string name, TimeSpan retryDelay, TimeProvider time)
 {
     private const long Idle = long.MinValue;

@@ -263,8 +263,8 @@ public sealed class ApiServer : IAsyncDisposable
             await _kubernetesService.LeaveAsync(leave.Token);
         await delay;
 
-        using var patience = new CancellationTokenSource(_options.RequestTimeout + DrainGrace, _context.Time);
-        var stopped = _web.StopAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(_options.RequestTimeout + DrainGrace, _context.Time);
+        var stopped = _web.StopAsync(timeout.Token);
         _lifecycle.Drain();
         await stopped;
         _lifecycle.Abandon();

@@ -9,7 +9,7 @@ namespace Ballast.ApiServer.Server;
 /// <summary><c>componentstatuses</c>: the health of etcd and of the local scheduler and controller manager.</summary>
 internal sealed class ComponentHealth : IComputedResource, IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly Dictionary<string, Func<CancellationToken, ValueTask<(bool Healthy, string Message, string Error)>>> _components;
     private readonly HttpClient _http;
@@ -19,7 +19,7 @@ internal sealed class ComponentHealth : IComputedResource, IDisposable
     public ComponentHealth(IPAddress host, Func<CancellationToken, ValueTask<string?>> etcd)
     {
         // Their certificates may be self-signed. We send them nothing sensitive, and they only return "ok".
-        _http = new HttpTransport { Trust = ServerTrust.Any }.CreateClient(Patience);
+        _http = new HttpTransport { Trust = ServerTrust.Any }.CreateClient(Timeout);
         _components = new()
         {
             ["controller-manager"] = cancel => FindAsync(host, 10257, cancel),

@@ -30,7 +30,6 @@ namespace Ballast.ApiServer.Server;
 /// <param name="incomplete">Why this server does not know every resource yet; null once it does.</param>
 /// <param name="lifecycle">Whether it is being stopped.</param>
 /// <param name="requestTimeout">The longest a request may take.</param>
-/// <param name="time">The clock.</param>
 /// <param name="log">Logs unexpected errors.</param>
 public sealed class HandlerChain(
     IAuthenticator authentication,

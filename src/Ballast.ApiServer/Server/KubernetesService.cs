@@ -18,7 +18,6 @@ namespace Ballast.ApiServer.Server;
 /// <param name="options">This server's address and port, and the range the Service's address is the first of.</param>
 /// <param name="catalog">Where the three objects are.</param>
 /// <param name="leases">The lease keys.</param>
-/// <param name="time">The clock.</param>
 /// <param name="log">For what failed and is retried.</param>
 internal sealed class KubernetesService(
     ApiServerOptions options,

@@ -38,8 +38,8 @@ internal sealed class RequestTracing : IDisposable
         var (accepted, input) = (_time.GetUtcNow(), connection.Transport.Input);
         try
         {
-            using var patience = new CancellationTokenSource(HelloTimeout, _time);
-            var sent = (await input.ReadAtLeastAsync(ConnectionTrace.PrefixLength, patience.Token)).Buffer;
+            using var deadline = new CancellationTokenSource(HelloTimeout, _time);
+            var sent = (await input.ReadAtLeastAsync(ConnectionTrace.PrefixLength, deadline.Token)).Buffer;
             if (ConnectionTrace.Of(sent.Slice(0, Math.Min(sent.Length, ConnectionTrace.PrefixLength)).ToArray()) is { } trace)
                 connection.Features.Set(new Connection(_tracer, trace, accepted));
             input.AdvanceTo(sent.Start);

@@ -13,7 +13,6 @@ internal interface IKeyHistory
     /// <param name="key">Below the resource's prefix.</param>
     /// <param name="after">A revision.</param>
     /// <param name="until">A revision that etcd has reached.</param>
-    /// <param name="cancel">Cancels the wait.</param>
     /// <returns>Null if that history is no longer retained.</returns>
     Task<IReadOnlyList<KeyChange>?> ChangesAsync(string key, long after, long until, CancellationToken cancel);
 }

@@ -42,7 +42,6 @@ public sealed record RawValue(ReadOnlyMemory<byte> Value, long Version);
 public interface IRawStore
 {
     /// <param name="key">Below <c>/registry/</c>: <c>ranges/serviceips</c>.</param>
-    /// <param name="cancel">Cancels the wait.</param>
     /// <returns>Null if there is no such key.</returns>
     Task<RawValue?> GetAsync(string key, CancellationToken cancel);
 

@@ -8,7 +8,6 @@ namespace Ballast.Backups.Proofs;
 /// <param name="proof">Restores the snapshot.</param>
 /// <param name="key">The operator's key, to verify that the PKI decrypts; null skips that check.</param>
 /// <param name="scratch">A folder with room for the snapshot.</param>
-/// <param name="time">The clock.</param>
 public sealed class BackupProving(BackupStore store, SnapshotProof proof, BackupKey? key, string scratch, TimeProvider time)
 {
     /// <exception cref="ClusterException">

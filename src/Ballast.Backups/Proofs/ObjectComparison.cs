@@ -15,7 +15,6 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
 
     /// <param name="stored">The object as it was stored.</param>
     /// <param name="modRevision">The revision of its last change.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <returns>Null if they are the same; else the difference, in one clause.</returns>
     public async Task<string?> DifferenceAsync(JsonObject stored, long modRevision, CancellationToken cancel)
     {

@@ -24,8 +24,8 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
     private const int PollsPerLook = 50;
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>
     /// Runs the server until it exits or a line arrives on stdin. EOF without a line means that the parent died, so the
@@ -60,7 +60,6 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
     /// <param name="prefix">Where in it the objects are.</param>
     /// <param name="encryptionConfig">The file with the keys of encrypted objects; null for none.</param>
     /// <param name="parent">The folder to make its own folder in.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="cancel">Cancels the operation and cleans up.</param>
     /// <exception cref="ClusterException">It exits, or is not ready in time.</exception>
     public static async Task<ScratchApiServer> StartAsync(
@@ -104,7 +103,7 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
 
     private async Task StopAsync(Process process)
     {
-        using var limit = new CancellationTokenSource(StopPatience, _time);
+        using var limit = new CancellationTokenSource(StopTimeout, _time);
         try
         {
             await process.StandardInput.WriteLineAsync("stop");
@@ -163,7 +162,7 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
     private async Task ReadyAsync(int port, CancellationToken cancel)
     {
         using var http = Readyz.TrustingClient(Paths.Pki("ca.crt"));
-        var poll = new Poll(PollEvery, StartPatience, _time);
+        var poll = new Poll(PollEvery, StartTimeout, _time);
         for (var polls = 1; !_process!.HasExited && !poll.IsOver; polls++)
         {
             if (polls % PollsPerLook == 0 && UnreadableObject() is { } why)

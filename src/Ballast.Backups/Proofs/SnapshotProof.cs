@@ -13,8 +13,6 @@ namespace Ballast.Backups.Proofs;
 /// </summary>
 /// <param name="program">Full path of the ballast executable.</param>
 /// <param name="scratch">A folder with room for the snapshot's data.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
 /// <param name="random">Draws the sample.</param>
 /// <param name="prefix">Where the API server keeps its objects. Keys that are not below it are another program's; they are counted.</param>
 public sealed class SnapshotProof(

@@ -3,7 +3,7 @@ using Ballast.Admin;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
 
@@ -14,16 +14,16 @@ namespace Ballast.Backups.Restore;
 /// old state, swap the directories, start everything. An interruption before the journal changes nothing; after it,
 /// <see cref="FinishAsync"/> resumes.
 /// </summary>
-internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider time)
+internal sealed class EtcdDataSwap(IEtcdHosts etcdHosts, ISteps steps, TimeProvider time)
 {
     /// <summary>etcd reserves a file for its log, and the one after it.</summary>
     public const long LogBytes = 2 * 64 << 20;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The restore's private working folder.</summary>
-    public string WorkFolder => Path.Combine(site.Folder, "restore");
+    public string WorkFolder => Path.Combine(etcdHosts.Folder, "restore");
 
     /// <summary>Begins a restore. If it fails before writing its journal, it leaves nothing behind.</summary>
     /// <param name="prepare">Ends with the journal; null if it was not confirmed.</param>
@@ -36,7 +36,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
         }
         finally
         {
-            if (site.Journals.Unfinished is null)
+            if (etcdHosts.Journals.Unfinished is null)
                 RemoveLeftovers();
         }
     }
@@ -48,7 +48,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
         if (Directory.Exists(WorkFolder))
             Directory.Delete(WorkFolder, recursive: true);
         foreach (
-            var prefix in site
+            var prefix in etcdHosts
                 .Hosts.Select(h => RestoreJournal.StagedPrefix(h.Paths))
                 .Where(p => Directory.Exists(Path.GetDirectoryName(p)))
         )
@@ -91,7 +91,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
                         host.Name,
                         PeerUrl(host),
                         members,
-                        $"{site.Name}-{journal.Id}",
+                        $"{etcdHosts.Name}-{journal.Id}",
                         token
                     );
                 // The journal must not survive a crash that the staged data does not.
@@ -101,7 +101,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
             cancel
         );
         cancel.ThrowIfCancellationRequested();
-        site.Journals.Write(journal);
+        etcdHosts.Journals.Write(journal);
         return journal;
     }
 
@@ -111,29 +111,29 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
     /// </summary>
     public async Task FinishAsync(RestoreJournal journal, CancellationToken cancel)
     {
-        await site.RemoveElsewhereAsync(steps, cancel);
-        await steps.RunAsync("Stop the control plane", site.StopAsync, cancel);
+        await etcdHosts.RemoveElsewhereAsync(steps, cancel);
+        await steps.RunAsync("Stop the control plane", etcdHosts.StopAsync, cancel);
         await steps.RunAsync(
             "Put the restored data in place",
             async token =>
             {
-                foreach (var host in site.Hosts)
+                foreach (var host in etcdHosts.Hosts)
                     Swap(host, journal);
                 // A process that someone started in the meantime may have the old data open.
-                await site.StopAsync(token);
+                await etcdHosts.StopAsync(token);
                 AtomicFile.SyncAll();
                 return "";
             },
             cancel
         );
-        await steps.RunAsync("Start the control plane", _ => Task.FromResult(site.Start()), cancel);
+        await steps.RunAsync("Start the control plane", _ => Task.FromResult(etcdHosts.Start()), cancel);
         await steps.RunAsync("Wait for etcd", token => HealthyAsync(journal, token), cancel);
     }
 
     /// <summary>Nothing is left to resume: the remaining components start by themselves.</summary>
     public void Finished()
     {
-        site.Journals.Finished();
+        etcdHosts.Journals.Finished();
         RemoveLeftovers();
     }
 
@@ -158,7 +158,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
         }
         if (File.Exists(hidden))
             File.Move(hidden, paths.Manifest("etcd"), overwrite: true);
-        site.EnsureManifest(host, MembersOf(journal));
+        etcdHosts.EnsureManifest(host, MembersOf(journal));
     }
 
     private async Task<string> HealthyAsync(RestoreJournal journal, CancellationToken cancel)
@@ -166,32 +166,32 @@ internal sealed class EtcdDataSwap(IEtcdHosts site, ISteps steps, TimeProvider t
         var hosts = Members(journal);
         using var etcd = ClusterEtcd.Connect(hosts, time);
         var membership = new EtcdMembership(etcd, time);
-        for (var poll = new Poll(PollEvery, Patience, time); ; )
+        for (var poll = new Poll(PollEvery, Timeout, time); ; )
         {
-            var trouble = "";
+            var problem = "";
             try
             {
                 var members = await membership.ListAsync(cancel);
-                trouble =
+                problem =
                     members.FirstOrDefault(m => !m.Healthy) is { } ill ? $"{ill.Called}: {ill.Error}"
                     : members.Any(m => m.Revision < journal.Revision) ? "it still has the old data"
                     : "";
-                if (trouble.Length == 0)
+                if (problem.Length == 0)
                     return $"{members.Count} members";
             }
             catch (EtcdException silent)
             {
-                trouble = silent.Message;
+                problem = silent.Message;
             }
             if (!await poll.NextAsync(cancel))
-                throw new ClusterException($"the data is restored, but etcd is not healthy after {Patience.TotalSeconds:0} s: {trouble}")
+                throw new ClusterException($"the data is restored, but etcd is not healthy after {Timeout.TotalSeconds:0} s: {problem}")
                 {
-                    Hint = $"ballast etcd health{site.Flags}",
+                    Hint = $"ballast etcd health{etcdHosts.Flags}",
                 };
         }
     }
 
-    private List<Host> Members(RestoreJournal journal) => [.. site.Hosts.Where(h => journal.Members.Contains(h.Name))];
+    private List<Host> Members(RestoreJournal journal) => [.. etcdHosts.Hosts.Where(h => journal.Members.Contains(h.Name))];
 
     private List<(string Name, string PeerUrl)> MembersOf(RestoreJournal journal) =>
         [.. Members(journal).Select(h => (h.Name, PeerUrl(h)))];

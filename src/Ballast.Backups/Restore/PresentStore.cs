@@ -1,13 +1,13 @@
 using Ballast.Admin;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.Etcd;
 
 namespace Ballast.Backups.Restore;
 
 /// <summary>Read-only access to the current etcd data of the reachable hosts, whether or not their members are running.</summary>
-internal sealed class PresentStore(IEtcdHosts site, TimeProvider time)
+internal sealed class PresentStore(IEtcdHosts etcdHosts, TimeProvider time)
 {
     private const int Attempts = 5;
 
@@ -38,7 +38,7 @@ internal sealed class PresentStore(IEtcdHosts site, TimeProvider time)
         new DirectoryInfo(EtcdDataFolders.DataIn(host.Paths.EtcdData)).EnumerateFiles("*", SearchOption.AllDirectories).Sum(f => f.Length);
 
     /// <summary>The highest known revision, from any host or the start of the last restore; 0 if unknown.</summary>
-    public long Revision() => Math.Max(site.Hosts.Max(RevisionOn) ?? 0, site.Journals.Last?.Revision ?? 0);
+    public long Revision() => Math.Max(etcdHosts.Hosts.Max(RevisionOn) ?? 0, etcdHosts.Journals.Last?.Revision ?? 0);
 
     /// <summary>
     /// The store's identity, from any member or, if none responds, from a copy of a stopped member's data. Null if neither is available.
@@ -47,15 +47,15 @@ internal sealed class PresentStore(IEtcdHosts site, TimeProvider time)
     {
         try
         {
-            using var etcd = ClusterEtcd.Connect(site.Hosts, time);
-            return await StoreIdentity.ReadAsync(etcd.KeyValues, site.Prefix, cancel);
+            using var etcd = ClusterEtcd.Connect(etcdHosts.Hosts, time);
+            return await StoreIdentity.ReadAsync(etcd.KeyValues, etcdHosts.Prefix, cancel);
         }
         catch (EtcdException)
         {
             // Fall back to the data on disk.
         }
         foreach (
-            var host in site.Hosts.Where(h =>
+            var host in etcdHosts.Hosts.Where(h =>
                 RevisionOn(h) is not null && !new HostProcesses(h.Paths).List().Any(p => p.Component == "etcd")
             )
         )
@@ -63,7 +63,7 @@ internal sealed class PresentStore(IEtcdHosts site, TimeProvider time)
             try
             {
                 await using var copy = await ScratchEtcd.FromDataAsync(host.Paths.EtcdData, workFolder, time, cancel);
-                return await StoreIdentity.ReadAsync(copy.Client.KeyValues, site.Prefix, cancel);
+                return await StoreIdentity.ReadAsync(copy.Client.KeyValues, etcdHosts.Prefix, cancel);
             }
             catch (ClusterException)
             {

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Rollouts;
-using Ballast.Admin.Sites;
 
 namespace Ballast.Backups.Restore;
 
@@ -11,10 +11,8 @@ namespace Ballast.Backups.Restore;
 /// snapshot; then the others join one at a time, as learners without data: those in reach by this command, other machines by their own.
 /// Rerunning the command resumes an interrupted recovery.
 /// </summary>
-/// <param name="site">The hosts that can be reached from here.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
-public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider time)
+/// <param name="etcdHosts">The hosts that can be reached from here.</param>
+public sealed class QuorumRecovery(IEtcdHosts etcdHosts, ISteps steps, TimeProvider time)
 {
     private const string Command = "ballast etcd recover --from";
 
@@ -27,17 +25,17 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
     /// </exception>
     public async Task<bool> RunAsync(string from, Func<RestorePlan, bool> confirm, CancellationToken cancel)
     {
-        var host = site.Hosts.FirstOrDefault(h => h.Name == from);
+        var host = etcdHosts.Hosts.FirstOrDefault(h => h.Name == from);
         if (host is null && !File.Exists(from))
             throw new ClusterException(
                 $"\"{from}\" is neither a snapshot file nor a host whose data is here: choose from "
-                    + $"{string.Join(", ", site.Hosts.Select(h => h.Name))}",
+                    + $"{string.Join(", ", etcdHosts.Hosts.Select(h => h.Name))}",
                 2
             );
         from = host?.Name ?? Path.GetFullPath(from);
-        using var held = site.LockWhileRestoring();
+        using var held = etcdHosts.LockWhileRestoring();
         return await ChangeLock.HoldWhereAnsweredAsync(
-            site.Kubeconfig,
+            etcdHosts.Kubeconfig,
             "ballast etcd recover",
             steps,
             time,
@@ -48,14 +46,14 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
 
     private async Task<bool> RecoverAsync(Host? host, string from, Func<RestorePlan, bool> confirm, CancellationToken cancel)
     {
-        var swap = new EtcdDataSwap(site, steps, time);
-        var journal = site.Journals.UnfinishedOf(Command, from);
+        var swap = new EtcdDataSwap(etcdHosts, steps, time);
+        var journal = etcdHosts.Journals.UnfinishedOf(Command, from);
         if (journal is null)
         {
             IReadOnlyList<Host>? absent = null;
             await steps.RunAsync(
                 "Ask the members",
-                async token => (absent = await site.AbsentAsync(token)) is null ? "there is no quorum" : "they have a quorum",
+                async token => (absent = await etcdHosts.AbsentAsync(token)) is null ? "there is no quorum" : "they have a quorum",
                 cancel
             );
             if (absent is not null)
@@ -65,7 +63,7 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
                 steps.Tell("etcd has a quorum, and every host has its member: there is nothing to recover.");
                 return false;
             }
-            var preparation = new RestorePreparation(site, swap.WorkFolder, steps, time);
+            var preparation = new RestorePreparation(etcdHosts, swap.WorkFolder, steps, time);
             journal = await swap.BeginAsync(() =>
                 host is null
                     ? FromSnapshotAsync(from, preparation, swap, confirm, cancel)
@@ -77,7 +75,7 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
         await swap.FinishAsync(journal, cancel);
         // There is now a quorum of one. The remaining steps add members, and a rerun detects any that are missing.
         swap.Finished();
-        return await RejoinAsync(site.Hosts.Where(h => !journal.Members.Contains(h.Name)), cancel);
+        return await RejoinAsync(etcdHosts.Hosts.Where(h => !journal.Members.Contains(h.Name)), cancel);
     }
 
     private async Task<RestoreJournal?> FromSnapshotAsync(
@@ -88,7 +86,7 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
         CancellationToken cancel
     )
     {
-        await using var prepared = await preparation.FromSnapshotAsync(file, [site.Hosts[0].Name], cancel);
+        await using var prepared = await preparation.FromSnapshotAsync(file, [etcdHosts.Hosts[0].Name], cancel);
         return confirm(prepared.Plan) ? await swap.CommitAsync(Command, prepared.Source, prepared.Plan, cancel) : null;
     }
 
@@ -104,16 +102,16 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
         {
             throw new ClusterException($"{host.Name} has no readable etcd data; nothing was touched")
             {
-                Hint = site.Hosts.Where(h => PresentStore.RevisionOn(h) is not null).MaxBy(PresentStore.RevisionOn) is { } other
-                    ? $"{other.Name} has some: ballast etcd recover --from {other.Name}{site.Flags}"
-                    : $"use a snapshot: ballast etcd recover --from FILE{site.Flags}",
+                Hint = etcdHosts.Hosts.Where(h => PresentStore.RevisionOn(h) is not null).MaxBy(PresentStore.RevisionOn) is { } other
+                    ? $"{other.Name} has some: ballast etcd recover --from {other.Name}{etcdHosts.Flags}"
+                    : $"use a snapshot: ballast etcd recover --from FILE{etcdHosts.Flags}",
             };
         }
         preparation.RequireSpace(PresentStore.BytesOn(host), [host.Name]);
         var plan = preparation.Plan(host.Name, null, revision, [host.Name]);
         if (!confirm(plan))
             return null;
-        await steps.RunAsync("Stop the control plane", site.StopAsync, cancel);
+        await steps.RunAsync("Stop the control plane", etcdHosts.StopAsync, cancel);
         try
         {
             RestoreSource source = null!;
@@ -123,7 +121,7 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
                 {
                     source = await RestoreSource.OpenAsync(
                         await ScratchEtcd.FromDataAsync(host.Paths.EtcdData, swap.WorkFolder, time, token),
-                        site.Prefix,
+                        etcdHosts.Prefix,
                         swap.WorkFolder,
                         token
                     );
@@ -145,8 +143,8 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
         catch
         {
             // Back to the previous state: no quorum, but the same members.
-            if (site.Journals.Unfinished is null)
-                site.Start();
+            if (etcdHosts.Journals.Unfinished is null)
+                etcdHosts.Start();
             throw;
         }
     }
@@ -156,9 +154,9 @@ public sealed class QuorumRecovery(IEtcdHosts site, ISteps steps, TimeProvider t
         foreach (var host in hosts)
         {
             steps.Tell($"{host.Name} joins:");
-            await site.ReplaceMemberAsync(host, steps, cancel);
+            await etcdHosts.ReplaceMemberAsync(host, steps, cancel);
         }
-        await site.ReadyAsync(steps, cancel);
+        await etcdHosts.ReadyAsync(steps, cancel);
         return true;
     }
 }

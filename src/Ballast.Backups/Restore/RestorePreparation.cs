@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 
 namespace Ballast.Backups.Restore;
 
@@ -12,17 +12,13 @@ internal sealed record PreparedRestore(RestoreSource Source, RestorePlan Plan) :
 }
 
 /// <summary>Checks that a restore can succeed, before anything is touched.</summary>
-/// <param name="site">The hosts with etcd.</param>
+/// <param name="etcdHosts">The hosts with etcd.</param>
 /// <param name="workFolder">Scratch space for inspecting the snapshot.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
-internal sealed class RestorePreparation(IEtcdHosts site, string workFolder, ISteps steps, TimeProvider time)
+internal sealed class RestorePreparation(IEtcdHosts etcdHosts, string workFolder, ISteps steps, TimeProvider time)
 {
-    private readonly PresentStore _present = new(site, time);
+    private readonly PresentStore _present = new(etcdHosts, time);
 
-    /// <param name="file">The snapshot.</param>
     /// <param name="members">The hosts that will receive its data.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">It cannot be used for this cluster, or there is no room for it.</exception>
     public async Task<PreparedRestore> FromSnapshotAsync(string file, IReadOnlyList<string> members, CancellationToken cancel)
     {
@@ -33,13 +29,13 @@ internal sealed class RestorePreparation(IEtcdHosts site, string workFolder, ISt
             async token =>
             {
                 RequireSpace((await SnapshotFile.CheckAsync(file, token)).Bytes, members);
-                SnapshotKeys.Require(SnapshotContents.Read(file, token).EncryptionKeysBelow(site.Prefix), site.EncryptionConfig);
-                leaving = [.. (await site.ElsewhereAsync(token)).Select(m => m.Called)];
+                SnapshotKeys.Require(SnapshotContents.Read(file, token).EncryptionKeysBelow(etcdHosts.Prefix), etcdHosts.EncryptionConfig);
+                leaving = [.. (await etcdHosts.ElsewhereAsync(token)).Select(m => m.Called)];
                 source = await RestoreSource.FromSnapshotAsync(
                     file,
-                    site.Prefix,
+                    etcdHosts.Prefix,
                     inner => _present.IdentityAsync(workFolder, inner),
-                    site.CaFile,
+                    etcdHosts.CaFile,
                     workFolder,
                     time,
                     token
@@ -56,7 +52,7 @@ internal sealed class RestorePreparation(IEtcdHosts site, string workFolder, ISt
             from,
             objects,
             revision,
-            [.. site.Hosts.Select(h => (h.Name, PresentStore.RevisionOn(h)))],
+            [.. etcdHosts.Hosts.Select(h => (h.Name, PresentStore.RevisionOn(h)))],
             [],
             members,
             Math.Max(revision, _present.Revision()) + RevisionRaise.Margin,
@@ -66,7 +62,7 @@ internal sealed class RestorePreparation(IEtcdHosts site, string workFolder, ISt
     /// <summary>For the scratch etcd's data and what is taken from it, and for each member's.</summary>
     public void RequireSpace(long bytes, IReadOnlyList<string> members) =>
         FreeSpace.Require([
-            (site.Folder, 3 * bytes + EtcdDataSwap.LogBytes),
-            .. site.Hosts.Where(h => members.Contains(h.Name)).Select(h => (h.Paths.EtcdData, bytes + EtcdDataSwap.LogBytes)),
+            (etcdHosts.Folder, 3 * bytes + EtcdDataSwap.LogBytes),
+            .. etcdHosts.Hosts.Where(h => members.Contains(h.Name)).Select(h => (h.Paths.EtcdData, bytes + EtcdDataSwap.LogBytes)),
         ]);
 }

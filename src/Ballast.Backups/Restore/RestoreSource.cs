@@ -22,13 +22,10 @@ internal sealed class RestoreSource : IAsyncDisposable
     public long Revision { get; }
 
     /// <summary>From a snapshot of this cluster.</summary>
-    /// <param name="file">The snapshot.</param>
     /// <param name="prefix">Where the API servers keep their objects in it.</param>
     /// <param name="present">Returns the identity of the cluster's current store; null if that cannot be determined.</param>
     /// <param name="caFile">The cluster's CA.</param>
     /// <param name="workFolder">For the scratch etcd, and for the snapshot that is made of it.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="ClusterException">It belongs to another cluster, or is another kind of store.</exception>
     public static async Task<RestoreSource> FromSnapshotAsync(
         string file,
@@ -60,7 +57,6 @@ internal sealed class RestoreSource : IAsyncDisposable
     /// <param name="scratch">Belongs to the source from now on.</param>
     /// <param name="prefix">Where the API servers keep their objects in it.</param>
     /// <param name="workFolder">For the snapshot.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public static async Task<RestoreSource> OpenAsync(ScratchEtcd scratch, string prefix, string workFolder, CancellationToken cancel)
     {
         try
@@ -77,7 +73,6 @@ internal sealed class RestoreSource : IAsyncDisposable
 
     /// <summary>The snapshot to make members from. Ends the scratch etcd.</summary>
     /// <param name="revision">The restored cluster's initial revision.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public async Task<string> RaiseAsync(long revision, CancellationToken cancel)
     {
         await RevisionRaise.RunAsync(_scratch, revision, cancel);

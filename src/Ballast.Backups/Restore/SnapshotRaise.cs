@@ -2,7 +2,7 @@ using System.Globalization;
 using Ballast.Admin;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.Etcd;
 
 namespace Ballast.Backups.Restore;
@@ -12,18 +12,15 @@ namespace Ballast.Backups.Restore;
 /// with all earlier revisions compacted. (From etcd 3.6 on, <c>etcdutl snapshot restore --bump-revision --mark-compacted</c> does so too.)
 /// Nothing of the cluster is touched.
 /// </summary>
-/// <param name="site">A control plane.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
-public sealed class SnapshotRaise(ISite site, ISteps steps, TimeProvider time)
+/// <param name="hostSet">A control plane.</param>
+public sealed class SnapshotRaise(IHostSet hostSet, ISteps steps, TimeProvider time)
 {
     private const string Command = "ballast etcd snapshot raise";
 
-    private HostPaths Paths => site.First;
+    private HostPaths Paths => hostSet.First;
 
     private string WorkFolder => Path.Combine(Paths.RestoreFolder, "raise");
 
-    /// <param name="file">The snapshot.</param>
     /// <param name="raised">The file to make.</param>
     /// <param name="cancel">Stops it; nothing is left then.</param>
     /// <returns>The revision that the cluster will continue from.</returns>
@@ -33,14 +30,14 @@ public sealed class SnapshotRaise(ISite site, ISteps steps, TimeProvider time)
     public async Task<long> RunAsync(string file, string raised, CancellationToken cancel)
     {
         (file, raised) = (Path.GetFullPath(file), Path.GetFullPath(raised));
-        if (!site.HasExternalEtcd)
+        if (!hostSet.HasExternalEtcd)
             throw new ClusterException("etcd runs on the control planes, and their restore raises the revision itself", 2)
             {
-                Hint = $"ballast etcd snapshot restore {file}{site.Flags}",
+                Hint = $"ballast etcd snapshot restore {file}{hostSet.Flags}",
             };
         if (File.Exists(raised))
             throw new ClusterException($"{raised} already exists: snapshots are never overwritten") { Hint = "choose another name" };
-        using var held = site.Lock();
+        using var held = hostSet.Lock();
         RemoveLeftovers();
         try
         {
@@ -107,7 +104,7 @@ public sealed class SnapshotRaise(ISite site, ISteps steps, TimeProvider time)
     /// <summary>The identity of the cluster's store, and the newest revision that a member knows of; null and 0 if none answers.</summary>
     private async Task<(StoreIdentity? Identity, long Revision)> PresentAsync(CancellationToken cancel)
     {
-        using var client = await site.ConnectEtcdAsync(cancel);
+        using var client = await hostSet.ConnectEtcdAsync(cancel);
         try
         {
             var members = await new EtcdMembership(client, time).ListAsync(cancel);

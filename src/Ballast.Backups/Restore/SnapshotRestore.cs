@@ -1,7 +1,7 @@
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Rollouts;
-using Ballast.Admin.Sites;
 
 namespace Ballast.Backups.Restore;
 
@@ -10,14 +10,11 @@ namespace Ballast.Backups.Restore;
 /// before. Members on other machines leave first, and come back one by one with that data. After an interruption at any point, the cluster
 /// is the old one or, once the same command has been run again, the new one.
 /// </summary>
-/// <param name="site">The hosts that can be reached from here.</param>
-/// <param name="steps">Receives progress reports.</param>
-/// <param name="time">The clock.</param>
-public sealed class SnapshotRestore(IEtcdHosts site, ISteps steps, TimeProvider time)
+/// <param name="etcdHosts">The hosts that can be reached from here.</param>
+public sealed class SnapshotRestore(IEtcdHosts etcdHosts, ISteps steps, TimeProvider time)
 {
     public const string Command = "ballast etcd snapshot restore";
 
-    /// <param name="file">The snapshot.</param>
     /// <param name="confirm">Receives the plan; returning false aborts.</param>
     /// <param name="cancel">Stops it: before anything was touched, or after, to be finished by the same command.</param>
     /// <returns>The restore that was made; null if it was not confirmed.</returns>
@@ -27,9 +24,9 @@ public sealed class SnapshotRestore(IEtcdHosts site, ISteps steps, TimeProvider 
     public async Task<RestoreJournal?> RunAsync(string file, Func<RestorePlan, bool> confirm, CancellationToken cancel)
     {
         file = Path.GetFullPath(file);
-        using var held = site.LockWhileRestoring();
+        using var held = etcdHosts.LockWhileRestoring();
         return await ChangeLock.HoldWhereAnsweredAsync(
-            site.Kubeconfig,
+            etcdHosts.Kubeconfig,
             Command,
             steps,
             time,
@@ -40,13 +37,13 @@ public sealed class SnapshotRestore(IEtcdHosts site, ISteps steps, TimeProvider 
 
     private async Task<RestoreJournal?> RestoreAsync(string file, Func<RestorePlan, bool> confirm, CancellationToken cancel)
     {
-        var swap = new EtcdDataSwap(site, steps, time);
-        var journal = site.Journals.UnfinishedOf(Command, file)
+        var swap = new EtcdDataSwap(etcdHosts, steps, time);
+        var journal = etcdHosts.Journals.UnfinishedOf(Command, file)
             ?? await swap.BeginAsync(async () =>
             {
-                await using var prepared = await new RestorePreparation(site, swap.WorkFolder, steps, time).FromSnapshotAsync(
+                await using var prepared = await new RestorePreparation(etcdHosts, swap.WorkFolder, steps, time).FromSnapshotAsync(
                     file,
-                    [.. site.Hosts.Select(h => h.Name)],
+                    [.. etcdHosts.Hosts.Select(h => h.Name)],
                     cancel
                 );
                 return confirm(prepared.Plan) ? await swap.CommitAsync(Command, prepared.Source, prepared.Plan, cancel) : null;
@@ -57,7 +54,7 @@ public sealed class SnapshotRestore(IEtcdHosts site, ISteps steps, TimeProvider 
         try
         {
             // Mark it finished only once ready: a rerun before that must not roll back writes made since.
-            await site.ReadyAsync(steps, cancel);
+            await etcdHosts.ReadyAsync(steps, cancel);
             swap.Finished();
         }
         catch (ClusterException)

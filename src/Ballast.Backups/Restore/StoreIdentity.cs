@@ -14,7 +14,6 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
     /// <summary>Asks any member, also one without a quorum.</summary>
     /// <param name="keys">The store.</param>
     /// <param name="prefix">Where the API servers keep their objects in it.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public static async Task<StoreIdentity> ReadAsync(IKeyValues keys, string prefix, CancellationToken cancel)
     {
         var registry = prefix.TrimEnd('/') + "/";

@@ -1,9 +1,9 @@
 using Ballast.Admin;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
-using Ballast.Admin.Sites;
 using Ballast.Backups.Targets;
 using Ballast.Client;
 
@@ -14,11 +14,10 @@ namespace Ballast.Backups.Schedules;
 /// them with the other files that control planes share. Existing control planes that cannot be reached from here need the same command run
 /// locally.
 /// </summary>
-/// <param name="site">The hosts that can be reached.</param>
-/// <param name="time">The clock.</param>
-public sealed class ScheduledBackups(ISite site, TimeProvider time)
+/// <param name="hostSet">The hosts that can be reached.</param>
+public sealed class ScheduledBackups(IHostSet hostSet, TimeProvider time)
 {
-    private HostBackups First => new(site.First);
+    private HostBackups First => new(hostSet.First);
 
     /// <summary>The operator's key, if one was given before.</summary>
     public string? KeyFile => First.KeyFile;
@@ -26,11 +25,11 @@ public sealed class ScheduledBackups(ISite site, TimeProvider time)
     /// <summary>The S3 credentials, if they were given before.</summary>
     public string? S3CredentialsFile => First.S3CredentialsFile;
 
-    private IEnumerable<Host> ControlPlanes => site.Hosts.Where(h => h.IsControlPlane).Select(h => h.Host);
+    private IEnumerable<Host> ControlPlanes => hostSet.Hosts.Where(h => h.IsControlPlane).Select(h => h.Host);
 
     /// <summary>Null if backups are not scheduled.</summary>
     public async Task<BackupSettings?> FindAsync(CancellationToken cancel) =>
-        BackupSettings.Find(site.First) ?? await WithApiAsync(api => BackupSettingsMap.FindAsync(api, cancel));
+        BackupSettings.Find(hostSet.First) ?? await WithApiAsync(api => BackupSettingsMap.FindAsync(api, cancel));
 
     /// <summary>Applies the schedule to the control planes. A rerun repairs those that lack it.</summary>
     /// <param name="settings">The schedule.</param>
@@ -48,7 +47,7 @@ public sealed class ScheduledBackups(ISite site, TimeProvider time)
         WithApiAsync<IReadOnlyList<string>>(async api =>
         {
             Check(settings, keyFile, s3Credentials);
-            using var held = site.Lock();
+            using var held = hostSet.Lock();
             await BackupSettingsMap.SaveAsync(api, settings, cancel);
             await ClusterObjects.EnsureBackupControllerRoleAsync(api, cancel);
             var cluster = await ClusterObjects.ConfigurationAsync(api, cancel);
@@ -68,7 +67,7 @@ public sealed class ScheduledBackups(ISite site, TimeProvider time)
     public Task<bool> RemoveAsync(CancellationToken cancel) =>
         WithApiAsync(async api =>
         {
-            using var held = site.Lock();
+            using var held = hostSet.Lock();
             var was = await BackupSettingsMap.DeleteAsync(api, cancel);
             return ControlPlanes.Select(host => new HostBackups(host.Paths).Remove()).ToList().Contains(true) || was;
         });
@@ -96,15 +95,15 @@ public sealed class ScheduledBackups(ISite site, TimeProvider time)
 
     private async Task<IReadOnlyList<string>> MembersAsync(CancellationToken cancel)
     {
-        using var etcd = await site.ConnectEtcdAsync(cancel);
+        using var etcd = await hostSet.ConnectEtcdAsync(cancel);
         return [.. etcd.Endpoints.Select(e => e.OriginalString).Order(StringComparer.Ordinal)];
     }
 
     private async Task<T> WithApiAsync<T>(Func<ApiClient, Task<T>> work)
     {
         if (!ControlPlanes.Any())
-            throw new ClusterException($"{site.Hosts[0].Host.Name} is not a control plane: only control planes take backups", 2);
-        using var api = ClientFactory.Create(site.Kubeconfig, "ballast");
-        return await ApiAnswers.OrSentenceAsync(() => work(api));
+            throw new ClusterException($"{hostSet.Hosts[0].Host.Name} is not a control plane: only control planes take backups", 2);
+        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
+        return await ApiFailures.TranslateAsync(() => work(api));
     }
 }

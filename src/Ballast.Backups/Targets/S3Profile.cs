@@ -10,7 +10,6 @@ internal sealed record S3Profile(string File, string Name, IReadOnlyDictionary<s
 
     public string? this[string key] => Values.GetValueOrDefault(key) is { Length: > 0 } value ? value : null;
 
-    /// <param name="file">The file.</param>
     /// <param name="name">Null for <c>[default]</c>, or the first one if that has no credentials.</param>
     /// <exception cref="ClusterException">The file cannot be read, or has no such profile.</exception>
     public static S3Profile Read(string file, string? name)

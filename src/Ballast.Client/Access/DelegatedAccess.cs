@@ -14,7 +14,6 @@ namespace Ballast.Client.Access;
 /// <param name="authority">Signs client certificates; null to accept none.</param>
 /// <param name="authentication">Reviews tokens; null to accept none.</param>
 /// <param name="authorization">Reviews permissions; null to refuse everyone who needs a review.</param>
-/// <param name="context">Logs and clock.</param>
 public sealed class DelegatedAccess(
     CertificateAuthorities? authority,
     ApiClient? authentication,

@@ -21,7 +21,6 @@ public sealed class DelegatedAccessFlags(FlagSet flags)
 
     /// <param name="kubeconfig">The component's own. The flags usually name the same file.</param>
     /// <param name="client">Its client, without a fence. It is shared in that case; other clients last as long as the process.</param>
-    /// <param name="context">Logs and clock.</param>
     /// <exception cref="UsageException">A file cannot be used.</exception>
     public DelegatedAccess Create(string kubeconfig, ApiClient client, ComponentContext context)
     {

@@ -23,7 +23,6 @@ public sealed class ElectedProcess : IAsyncDisposable
 
     /// <param name="configuration">The leader election settings.</param>
     /// <param name="client">For the Lease and the events about it: a candidate's, without a fence.</param>
-    /// <param name="context">Logs and clock.</param>
     /// <param name="earlyTakeoverAt">Where the process serves, if it takes part in an <see cref="EarlyTakeover"/>.</param>
     public ElectedProcess(
         LeaderElectionConfiguration configuration,

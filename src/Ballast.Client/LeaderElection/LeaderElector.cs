@@ -236,8 +236,8 @@ public sealed class LeaderElector
     private async Task<bool> TryAcquireOrRenewAsync(CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
-        var patience = _leading ? Least(_options.RenewDeadline / 4, Remaining(_options.RenewDeadline)) : _options.RenewDeadline / 4;
-        using var limit = new CancellationTokenSource(patience, _time);
+        var timeout = _leading ? Least(_options.RenewDeadline / 4, Remaining(_options.RenewDeadline)) : _options.RenewDeadline / 4;
+        using var limit = new CancellationTokenSource(timeout, _time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
         try
         {
@@ -253,7 +253,7 @@ public sealed class LeaderElector
                 return false; // taken by another meanwhile: our term is over, whoever leads now
             if (!ours)
             {
-                limit.CancelAfter(patience); // a slow read does not cut the takeover short
+                limit.CancelAfter(timeout); // a slow read does not cut the takeover short
                 if (!await IsFreeAsync(current, both.Token))
                     return false;
             }

@@ -8,7 +8,6 @@ namespace Ballast.ComponentBase.Commands;
 
 /// <summary>What every component is handed when it runs.</summary>
 /// <param name="Logs">Where it logs; klog's shape on standard error.</param>
-/// <param name="Time">The clock.</param>
 public sealed record ComponentContext(ILoggerFactory Logs, TimeProvider Time);
 
 /// <summary>A user error: printed as it is, without a stack trace.</summary>

@@ -21,7 +21,6 @@ public sealed class CertificateSigner : IController
     private readonly ControllerLoop<string> _loop;
     private readonly IReadOnlyDictionary<string, Signer> _signers;
 
-    /// <param name="context">The controller's dependencies.</param>
     public CertificateSigner(ControllerContext context)
     {
         _context = context;

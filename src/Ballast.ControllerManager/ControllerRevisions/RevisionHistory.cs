@@ -21,7 +21,6 @@ internal sealed class RevisionHistory<T>
     private readonly ResourceClient<T> _ownerClient;
     private readonly Store<V1ControllerRevision> _revisions;
 
-    /// <param name="context">The controller's dependencies.</param>
     /// <param name="hashLabel">The label that tells a workload's revisions apart.</param>
     /// <param name="queue">Receives the owner of a revision that someone deleted.</param>
     public RevisionHistory(ControllerContext context, string hashLabel, RateLimitingQueue<ObjectKey> queue)
@@ -59,7 +58,6 @@ internal sealed class RevisionHistory<T>
     /// <param name="template">Its template.</param>
     /// <param name="revisions">As returned by <see cref="ClaimAsync"/>.</param>
     /// <param name="collisionCount">The owner's collision count, from its status.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <returns>Null on a name collision with another template. The owner must then increment its collision count.</returns>
     public async Task<V1ControllerRevision?> RecordAsync(
         T owner,

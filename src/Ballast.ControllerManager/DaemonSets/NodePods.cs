@@ -27,7 +27,6 @@ internal sealed class NodePods
     /// <param name="nodes">All nodes.</param>
     /// <param name="pods">The set's pods.</param>
     /// <param name="isUpdated">True for a pod of the set's template.</param>
-    /// <param name="now">The time.</param>
     public NodePods(V1DaemonSet set, IEnumerable<V1Node> nodes, IEnumerable<V1Pod> pods, Func<V1Pod, bool> isUpdated, DateTime now)
     {
         (_set, _isUpdated, _now) = (set, isUpdated, now);
@@ -156,7 +155,6 @@ internal sealed class NodePods
 
     private bool IsAvailable(V1Pod pod) => pod.IsAvailable(_set.Spec.MinReadySeconds ?? 0, _now);
 
-    /// <param name="Name">The node name.</param>
     /// <param name="Fit">Its eligibility for the set.</param>
     /// <param name="Pods">Bound ones first, then the oldest.</param>
     private sealed record OneNode(string Name, Fit Fit, List<V1Pod> Pods)

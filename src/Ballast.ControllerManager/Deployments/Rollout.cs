@@ -25,7 +25,6 @@ internal sealed class Rollout(ReplicaSetWriter writer)
     /// <summary>Scales the old ReplicaSets to zero, then scales up the new one.</summary>
     /// <param name="family">The Deployment and its ReplicaSets.</param>
     /// <param name="oldPodsRun">True while pods of old ReplicaSets still run.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public async Task<Family> RecreateAsync(Family family, bool oldPodsRun, CancellationToken cancel)
     {
         family = await writer.WithNewestAsync(family, create: false, cancel);

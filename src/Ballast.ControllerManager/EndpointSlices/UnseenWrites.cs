@@ -13,7 +13,7 @@ namespace Ballast.ControllerManager.EndpointSlices;
 internal sealed class UnseenWrites(Store<V1EndpointSlice> store, TimeProvider time)
 {
     /// <summary>A slice that was deleted at once, or a watch that broke, must not hold up its service forever.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<ObjectKey, (long Version, long At)> _writes = [];
 
@@ -40,7 +40,7 @@ internal sealed class UnseenWrites(Store<V1EndpointSlice> store, TimeProvider ti
         _writes.Any(w =>
             w.Key.Namespace == service.Namespace
             && w.Key.Name.StartsWith(service.Name + "-", StringComparison.Ordinal)
-            && time.GetElapsedTime(w.Value.At) < Patience
+            && time.GetElapsedTime(w.Value.At) < Timeout
         );
 
     private static long VersionOf(V1EndpointSlice slice) =>

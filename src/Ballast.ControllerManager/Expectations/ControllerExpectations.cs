@@ -19,7 +19,6 @@ internal sealed class ControllerExpectations(ApiClient client, Informer<V1Pod> p
 
     /// <summary>Ask before the pods are read.</summary>
     /// <param name="owner">The controller's object.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public async ValueTask<bool> AreSatisfiedAsync(IKubernetesObject<V1ObjectMeta> owner, CancellationToken cancel)
     {
         var key = ObjectKey.Of(owner);

@@ -18,7 +18,7 @@ namespace Ballast.ControllerManager.GarbageCollection;
 public sealed class GarbageCollector : IController
 {
     private static readonly TimeSpan DiscoveryPeriod = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan SyncPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Counter _discoveryErrors;
     private readonly ControllerContext _context;
@@ -53,7 +53,7 @@ public sealed class GarbageCollector : IController
         try
         {
             await DiscoverAsync(cancel);
-            await _monitors.WaitForSyncAsync(SyncPatience, cancel);
+            await _monitors.WaitForSyncAsync(SyncTimeout, cancel);
             var workers = _context.Options.ConcurrentGarbageCollectorSyncs;
             await Supervisor.RunAsync(
                 [

@@ -48,11 +48,11 @@ internal sealed class ResourceMonitors(ApiClient client, Graph graph, TimeProvid
     }
 
     /// <summary>
-    /// Completes when every watch has its first list, or after <paramref name="patience"/>: one that fails must not hold up the others.
+    /// Completes when every watch has its first list, or after <paramref name="timeout"/>: one that fails must not hold up the others.
     /// </summary>
-    public async Task WaitForSyncAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task WaitForSyncAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        using var limit = new CancellationTokenSource(patience, time);
+        using var limit = new CancellationTokenSource(timeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
         try
         {

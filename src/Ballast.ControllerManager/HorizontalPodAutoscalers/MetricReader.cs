@@ -16,8 +16,6 @@ internal sealed class MetricReader(MetricsApi api, AutoscalingOptions options)
     /// <param name="metric">The one to read.</param>
     /// <param name="scale">The target's scale.</param>
     /// <param name="pods">The pods that the target selects.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="MetricException">The metric is unavailable.</exception>
     public Task<Reading> ReadAsync(
         V2HorizontalPodAutoscaler scaler,

@@ -15,7 +15,6 @@ internal sealed record Accounts(V1JobStatus Status, List<V1Pod> Counted)
     /// <param name="tally">The Job and its pods.</param>
     /// <param name="outcome">How it ends; null if it continues.</param>
     /// <param name="created">How many pods were created that the tally does not have.</param>
-    /// <param name="now">The time.</param>
     public static Accounts Of(Tally tally, Outcome? outcome, int created, DateTime now)
     {
         var (job, old) = (tally.Job, tally.Job.Status ?? new());

@@ -6,7 +6,6 @@ namespace Ballast.ControllerManager.Nodes;
 /// How long each node has been silent, by this process's monotonic clock: node clocks are never used. Only time during which this process
 /// was listening counts, so after a pause of the process or its host, nodes can report before they are judged.
 /// </summary>
-/// <param name="time">The clock.</param>
 /// <param name="longestPause">The most time that is counted between two passes.</param>
 internal sealed class NodeHealth(TimeProvider time, TimeSpan longestPause)
 {

@@ -142,10 +142,8 @@ public sealed class PodGarbageCollector : IController
             await DeleteAsync(pod, "unscheduled", null, cancel);
     }
 
-    /// <param name="pod">The pod.</param>
     /// <param name="reason">The metric's label.</param>
     /// <param name="disruption">Where given, the pod is marked as disrupted, not only as failed.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     private async Task DeleteAsync(V1Pod pod, string reason, string? disruption, CancellationToken cancel)
     {
         var metadata = pod.Metadata;

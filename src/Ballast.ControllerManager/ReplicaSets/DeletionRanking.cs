@@ -11,7 +11,6 @@ public static class DeletionRanking
     /// <param name="siblings">
     /// Its and its siblings' active pods (the other ReplicaSets of a Deployment): nodes with many of them give up one first.
     /// </param>
-    /// <param name="now">The time.</param>
     public static IEnumerable<V1Pod> FirstToGo(IEnumerable<V1Pod> pods, IEnumerable<V1Pod> siblings, DateTime now)
     {
         var onNode = siblings

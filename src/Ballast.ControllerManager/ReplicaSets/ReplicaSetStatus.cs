@@ -12,7 +12,6 @@ internal static class ReplicaSetStatus
     /// <param name="active">Its active pods.</param>
     /// <param name="terminating">The number of terminating pods.</param>
     /// <param name="failure">What creating or deleting pods has just failed with: reason and message.</param>
-    /// <param name="now">The time.</param>
     public static V1ReplicaSetStatus Of(
         V1ReplicaSet set,
         IReadOnlyCollection<V1Pod> active,

@@ -7,12 +7,11 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ControllerManager.ResourceQuotas;
 
 /// <summary>How many objects of any kind a namespace has. Watches the metadata of the kinds that some quota names, and no others.</summary>
-/// <param name="context">The controller's dependencies.</param>
 /// <param name="changed">Called with the namespace in which an object was created or deleted.</param>
 internal sealed class ObjectCounts(ControllerContext context, Action<string> changed)
 {
     /// <summary>A resource that does not answer must not hold up the other quotas.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly ResourceDiscovery _discovery = new(context.Client);
     private readonly ILogger _logger = context.Logs.CreateLogger<ObjectCounts>();
@@ -25,7 +24,7 @@ internal sealed class ObjectCounts(ControllerContext context, Action<string> cha
     {
         if (await InformerAsync(resource, cancel) is not { } informer)
             return null;
-        await informer.WaitForSyncAsync(cancel).WaitAsync(Patience, context.Time, cancel);
+        await informer.WaitForSyncAsync(cancel).WaitAsync(Timeout, context.Time, cancel);
         return informer.Store.InNamespace(ns).Count;
     }
 

@@ -89,7 +89,7 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
         if (released.Exists(behind.ContainsKey))
         {
             await Task.WhenAll(behind.Values.Distinct().Select(i => i.CatchUpAsync(cancel)))
-                .WaitAsync(ObjectCounts.Patience, Context.Time, cancel);
+                .WaitAsync(ObjectCounts.Timeout, Context.Time, cancel);
             status.Used = await CountAsync(quota, hard.Keys, cancel);
         }
         if (!Json.SameStatus<V1ResourceQuota>(quota.Status, status))

@@ -23,7 +23,6 @@ public sealed class RootCertificatePublisher : IController
     private readonly Informer<V1ConfigMap> _known;
     private readonly ControllerLoop<string> _loop;
 
-    /// <param name="context">The controller's dependencies.</param>
     /// <param name="certificates">The CA bundle, PEM.</param>
     public RootCertificatePublisher(ControllerContext context, string certificates)
     {

@@ -4,12 +4,10 @@ using k8s.Models;
 namespace Ballast.ControllerManager.SELinuxWarnings;
 
 /// <summary>How a pod has a volume labelled for SELinux. No I/O.</summary>
-/// <param name="Pod">The pod.</param>
 /// <param name="Policy">Its <c>seLinuxChangePolicy</c>.</param>
 /// <param name="Label"><c>user:role:type:level</c> of the mount; empty if the volume is mounted without a label.</param>
 internal sealed record VolumeUse(V1Pod Pod, string Policy, string Label)
 {
-    /// <param name="pod">The pod.</param>
     /// <param name="claim">The name of the claim through which it has the volume.</param>
     /// <param name="takesLabel">Whether the volume's driver can mount with a label.</param>
     /// <returns>One for each label that its containers ask for.</returns>

@@ -25,7 +25,6 @@ internal sealed class Replicas
 
     /// <param name="set">The set.</param>
     /// <param name="pods">Its pods, ended and terminating ones too: while one is there its name is taken.</param>
-    /// <param name="now">The time.</param>
     /// <param name="mayCreate">False for an ordinal whose claims are about to go with a pod that had it before.</param>
     public Replicas(V1StatefulSet set, IEnumerable<V1Pod> pods, DateTime now, Func<int, bool> mayCreate)
     {

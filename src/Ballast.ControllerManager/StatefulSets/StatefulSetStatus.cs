@@ -10,7 +10,6 @@ internal static class StatefulSetStatus
     /// <param name="pods">All its pods.</param>
     /// <param name="current">The name of the revision that the last finished rollout left.</param>
     /// <param name="update">The name of its template's revision.</param>
-    /// <param name="now">The time.</param>
     public static V1StatefulSetStatus Of(V1StatefulSet set, List<V1Pod> pods, string current, string update, DateTime now)
     {
         var ready = pods.FindAll(p => p.Status?.Phase == "Running" && p.IsReady);

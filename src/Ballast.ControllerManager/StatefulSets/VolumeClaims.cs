@@ -14,7 +14,6 @@ internal sealed class VolumeClaims
     private readonly ResourceClient<V1PersistentVolumeClaim> _client;
     private readonly Store<V1PersistentVolumeClaim> _claims;
 
-    /// <param name="context">The controller's dependencies.</param>
     /// <param name="queue">Receives the set whose pod may have waited for a claim to be deleted.</param>
     public VolumeClaims(ControllerContext context, RateLimitingQueue<ObjectKey> queue)
     {

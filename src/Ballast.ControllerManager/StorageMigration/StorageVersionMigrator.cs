@@ -14,7 +14,7 @@ public sealed class StorageVersionMigrator(ControllerContext context)
     : ObjectController<V1beta1StorageVersionMigration>(context, "storage-version-migrator-controller", workers: 2, isOptional: true)
 {
     /// <summary>A new custom resource takes a moment to appear in discovery.</summary>
-    private static readonly TimeSpan DiscoveryPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromMinutes(1);
 
     private protected override async Task SyncAsync(V1beta1StorageVersionMigration migration, CancellationToken cancel)
     {
@@ -25,7 +25,7 @@ public sealed class StorageVersionMigrator(ControllerContext context)
         if (discovered.Resources.FirstOrDefault(r => r.Resource.GroupResource == target && r.Can("list", "patch")) is { } found)
             await MigrateAsync(migration, Context.Client.MetadataOf(found.Resource), cancel);
         else if (
-            Context.Now - migration.Metadata.CreationTimestamp < DiscoveryPatience
+            Context.Now - migration.Metadata.CreationTimestamp < DiscoveryTimeout
             || discovered.Failures.Keys.Any(v => GroupVersion.Parse(v).Group == target.Group)
         )
             Queue.AddAfter(ObjectKey.Of(migration), TimeSpan.FromSeconds(5));

@@ -18,7 +18,6 @@ public sealed class TrustBundlePublisher : IController
     private readonly Informer<V1beta1ClusterTrustBundle> _bundles;
     private readonly ControllerLoop<string> _loop;
 
-    /// <param name="context">The controller's dependencies.</param>
     /// <param name="certificates">The CA bundle, PEM.</param>
     public TrustBundlePublisher(ControllerContext context, string certificates)
     {

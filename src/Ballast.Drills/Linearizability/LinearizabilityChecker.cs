@@ -12,26 +12,26 @@ public sealed record Violation(string Reason, IReadOnlyList<Operation> Window)
 /// </summary>
 public static class LinearizabilityChecker
 {
-    private const int Patience = 1_000_000;
+    private const int MaxSteps = 1_000_000;
 
     /// <param name="history">All operations on one object, which did not exist before.</param>
-    /// <param name="patience">How many steps the search may remember. A history that it gives up on is a violation, too.</param>
+    /// <param name="maxSteps">How many steps the search may remember. A history that it gives up on is a violation, too.</param>
     /// <returns>Null if an order explains every answer.</returns>
-    public static Violation? Check(IEnumerable<Operation> history, int patience = Patience)
+    public static Violation? Check(IEnumerable<Operation> history, int maxSteps = MaxSteps)
     {
         Operation[] operations = [.. history.Where(o => o.TellsSomething).OrderBy(o => o.Start)];
-        return OrderSearch.Run(operations, ObjectState.Absent, patience) switch
+        return OrderSearch.Run(operations, ObjectState.Absent, maxSteps) switch
         {
             SearchResult.Explained => null,
-            SearchResult.Unexplained => new("No order of these operations explains their answers:", Smallest(operations, patience)),
-            _ => new($"The search for an order of {operations.Length} operations was given up after {patience} steps", []),
+            SearchResult.Unexplained => new("No order of these operations explains their answers:", Smallest(operations, maxSteps)),
+            _ => new($"The search for an order of {operations.Length} operations was given up after {maxSteps} steps", []),
         };
     }
 
     /// <summary>
     /// Minimizes a violation: ends at the first impossible response, starts as late as possible, and drops irrelevant operations.
     /// </summary>
-    private static IReadOnlyList<Operation> Smallest(Operation[] operations, int patience)
+    private static IReadOnlyList<Operation> Smallest(Operation[] operations, int maxSteps)
     {
         TimeSpan[] ends = [.. operations.Where(o => o.Answer is not null).Select(o => o.End).Order()];
         var last = First(ends.Length, i => IsUnexplained(Until(operations, ends[i]), ObjectState.Absent));
@@ -52,7 +52,7 @@ public static class LinearizabilityChecker
         }
         return window;
 
-        bool IsUnexplained(Operation[] part, ObjectState before) => OrderSearch.Run(part, before, patience) == SearchResult.Unexplained;
+        bool IsUnexplained(Operation[] part, ObjectState before) => OrderSearch.Run(part, before, maxSteps) == SearchResult.Unexplained;
     }
 
     private static bool ChangesNothing(Operation operation) =>

@@ -65,7 +65,6 @@ public sealed record Answer(int Code, SeenObject? Object = null, string Uid = ""
 /// <summary>A request and its outcome, on a clock that all clients share.</summary>
 /// <param name="Client">The client that sent it.</param>
 /// <param name="Server">The server that it was sent to.</param>
-/// <param name="Request">The request.</param>
 /// <param name="Answer">Null if nobody knows the outcome: it may take effect at any time after the start, or never.</param>
 /// <param name="Start">When it was sent.</param>
 /// <param name="End">When it was answered; without meaning if it was not.</param>

@@ -72,11 +72,11 @@ internal sealed class OrderSearch
 
     /// <param name="operations">The operations on one object.</param>
     /// <param name="start">The initial state.</param>
-    /// <param name="patience">How many steps may be remembered: the bound on memory, and on time.</param>
-    public static SearchResult Run(IReadOnlyList<Operation> operations, ObjectState start, int patience) =>
-        new OrderSearch(operations).Run(start, patience);
+    /// <param name="maxSteps">How many steps may be remembered: the bound on memory, and on time.</param>
+    public static SearchResult Run(IReadOnlyList<Operation> operations, ObjectState start, int maxSteps) =>
+        new OrderSearch(operations).Run(start, maxSteps);
 
-    private SearchResult Run(ObjectState state, int patience)
+    private SearchResult Run(ObjectState state, int maxSteps)
     {
         // A set of operations is the exclusive or of their numbers, which are random and long enough to tell any two sets apart. With the
         // object it says all about a state: versions and uids of the past are those of the answers in the set.
@@ -103,7 +103,7 @@ internal sealed class OrderSearch
                 && tried.Add((ordered ^ numbers[operation], after.IsKnown, after.Object))
             )
             {
-                if (tried.Count > patience)
+                if (tried.Count > maxSteps)
                     return SearchResult.Unknown;
                 order.Push((operation, state));
                 state = after;

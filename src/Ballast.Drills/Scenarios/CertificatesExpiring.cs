@@ -2,8 +2,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Certificates;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Pki;
-using Ballast.Admin.Sites;
 using Ballast.ComponentBase.Serving;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Stages;
@@ -25,7 +25,7 @@ internal sealed class CertificatesExpiring()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var (hosts, time) = (CertificateHost.Of(stage.Up.Directory), stage.Target.Time);
+        var (hosts, time) = (stage.Up.CertificateHosts, stage.Target.Time);
         var expiry = time.GetUtcNow() + Lifetime + stage.Hold;
         stage.Fault($"replace all certificates with ones that expire in {(Lifetime + stage.Hold).TotalSeconds:0} s");
         stage.Repairs.Add("renew all certificates", () => Renew(time));
@@ -49,7 +49,7 @@ internal sealed class CertificatesExpiring()
 
     private static async Task<DateTimeOffset> ServedUntilAsync(Target target, CancellationToken cancel)
     {
-        using var authority = X509Certificate2.CreateFromPem(await File.ReadAllTextAsync(target.Site.First.Pki("ca.crt"), cancel));
+        using var authority = X509Certificate2.CreateFromPem(await File.ReadAllTextAsync(target.HostSet.First.Pki("ca.crt"), cancel));
         using var tcp = new TcpClient();
         await tcp.ConnectAsync(target.Api.BaseUri.Host, target.Api.BaseUri.Port, cancel);
         await using var tls = new SslStream(tcp.GetStream());

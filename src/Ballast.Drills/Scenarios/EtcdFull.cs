@@ -22,7 +22,7 @@ internal sealed class EtcdFull()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        Stage.Require(stage.Target.Site.IsWhole, "it needs a cluster of up");
+        Stage.Require(stage.Target.HostSet.IsWhole, "it needs a cluster of up");
         var host = stage.EtcdFollower();
         var member = new Uri(stage.Target.Layout.Etcd.Single(m => m.Name == host.Name).Endpoint);
         var etcd = stage.Target.Etcd;

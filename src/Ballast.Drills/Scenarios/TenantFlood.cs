@@ -23,7 +23,7 @@ internal sealed class TenantFlood()
     {
         var token = await CreateTenantAsync(stage.Target.Api, stage.Sandbox, stage.Cancel);
         using var authority = X509Certificate2.CreateFromPem(
-            await File.ReadAllTextAsync(stage.Target.Site.First.Pki("ca.crt"), stage.Cancel)
+            await File.ReadAllTextAsync(stage.Target.HostSet.First.Pki("ca.crt"), stage.Cancel)
         );
         using var tenant = new HttpClient(new HttpTransport { Trust = ServerTrust.Of([authority]) }.CreateHandler());
         tenant.DefaultRequestVersion = HttpVersion.Version20;

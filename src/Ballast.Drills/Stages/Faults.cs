@@ -1,9 +1,9 @@
 using Ballast.Admin;
-using Ballast.Admin.Clusters;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Prerequisites;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Recordings;
+using Ballast.Laboratory.Faults;
 
 namespace Ballast.Drills.Stages;
 

@@ -1,10 +1,11 @@
 using Ballast.Admin;
-using Ballast.Admin.Clusters;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Drills.Recordings;
 using Ballast.Drills.Workloads;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Hosts;
 using k8s;
 using k8s.Models;
 
@@ -14,7 +15,7 @@ namespace Ballast.Drills.Stages;
 internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
 {
     private const double Pause = 0.3;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1.5);
     private readonly Loops _loops = new(seen, target.Time);
 
     public void Start()
@@ -26,7 +27,7 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
         );
         foreach (var member in target.Layout.Etcd)
             Poll(StateChange.Members, member.Name, cancel => MemberAsync(new(member.Endpoint), cancel));
-        if (target.Site is not ClusterSite { Directory: var directory })
+        if (target.HostSet is not LabHostSet { Directory: var directory })
             return;
         var spec = directory.Load();
         foreach (var front in spec.Fronts)
@@ -93,7 +94,7 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
     private void Poll(string group, string part, Func<CancellationToken, Task<(string, Tone)>> ask) => _loops.Repeat(Pause, async stop =>
         {
             var (state, tone) = ("no answer", Tone.Bad);
-            await Outage.OfAsync(async cancel => (state, tone) = await ask(cancel), Patience, target.Time, stop);
+            await Outage.OfAsync(async cancel => (state, tone) = await ask(cancel), Timeout, target.Time, stop);
             if (!stop.IsCancellationRequested)
                 seen.Observe(group, part, state, tone);
         });

@@ -1,8 +1,9 @@
 using Ballast.Admin;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Recordings;
 using Ballast.Drills.Workloads;
+using Ballast.Laboratory.Hosts;
 
 namespace Ballast.Drills.Stages;
 
@@ -18,7 +19,7 @@ internal sealed class BreachException(Breach breach) : Exception(breach.Reason)
 /// <summary>What a scenario is played on: it keeps the time, the notes and the repairs. Used by one scenario, one call at a time.</summary>
 internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Action<string> tell, CancellationToken cancel) : ISteps
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     public Target Target => target;
 
@@ -43,7 +44,7 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
     public Repairs Cleanups => field ??= new(tell);
 
     /// <summary>The cluster of <c>up</c>, for faults that reach beyond the processes of one machine.</summary>
-    public ClusterSite Up => target.Site as ClusterSite ?? throw new UnplayableException("it needs a cluster of up");
+    public LabHostSet Up => target.HostSet as LabHostSet ?? throw new UnplayableException("it needs a cluster of up");
 
     public static void Require(bool possible, string otherwise)
     {
@@ -92,7 +93,7 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
     /// <summary>Waits for something that has to happen, but has no limit of its own.</summary>
     public async Task UntilAsync(string what, Func<CancellationToken, Task<bool>> happened)
     {
-        await WaitAsync(what, Pending(happened), Patience);
+        await WaitAsync(what, Pending(happened), Timeout);
         Tell(what);
     }
 
@@ -105,18 +106,18 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
             async token =>
                 seen.Current.FirstOrDefault(s => s.Tone >= Tone.Degraded) is { } ill
                     ? $"{ill.Group}: {ill.Part}: {ill.State}"
-                    : await target.TroubleAsync(token),
-            Patience
+                    : await target.ProblemAsync(token),
+            Timeout
         );
 
     /// <summary>Waits until every client has been served since a moment.</summary>
     public Task ServedAsync(double since) =>
-        WaitAsync("every client is served", _ => Task.FromResult(Workload.UnservedSince(since)), Patience);
+        WaitAsync("every client is served", _ => Task.FromResult(Workload.UnservedSince(since)), Timeout);
 
     /// <summary>For repairs: tries until nothing is wrong, even if the drill is interrupted.</summary>
-    public async Task InsistAsync(Func<CancellationToken, Task<string?>> trouble)
+    public async Task InsistAsync(Func<CancellationToken, Task<string?>> problem)
     {
-        if (await Outage.WaitOutAsync(trouble, Patience, target.Time, CancellationToken.None) is { } left)
+        if (await Outage.WaitOutAsync(problem, Timeout, target.Time, CancellationToken.None) is { } left)
             throw new ClusterException(left);
     }
 
@@ -137,15 +138,15 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
     private static Func<CancellationToken, Task<string?>> Pending(Func<CancellationToken, Task<bool>> happened) =>
         async cancel => await happened(cancel) ? null : "it has not happened";
 
-    private async Task WaitAsync(string guarantee, Func<CancellationToken, Task<string?>> trouble, TimeSpan patience)
+    private async Task WaitAsync(string guarantee, Func<CancellationToken, Task<string?>> problem, TimeSpan timeout)
     {
-        if (await Outage.WaitOutAsync(trouble, patience, target.Time, cancel) is not { } left)
+        if (await Outage.WaitOutAsync(problem, timeout, target.Time, cancel) is not { } left)
             return;
         IEnumerable<object> window =
         [
             .. seen.States.Where(s => s.At > seen.FaultAt).TakeLast(6),
             .. seen.Attempts.Where(a => a.Failure is not null).TakeLast(3),
         ];
-        throw new BreachException(new(guarantee, $"after {patience.TotalSeconds:0} s, {left}", [.. window.Select(line => $"{line}")]));
+        throw new BreachException(new(guarantee, $"after {timeout.TotalSeconds:0} s, {left}", [.. window.Select(line => $"{line}")]));
     }
 }

@@ -1,6 +1,6 @@
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Drills.Workloads;
@@ -9,13 +9,19 @@ using Ballast.Etcd;
 namespace Ballast.Drills.Stages;
 
 /// <summary>The cluster that is drilled.</summary>
-/// <param name="Site">The hosts that can be reached from here.</param>
+/// <param name="HostSet">The hosts that can be reached from here.</param>
 /// <param name="Layout">Its hosts, as they were before the first fault.</param>
 /// <param name="Api">An administrator's client of the endpoint, apart from the workload's.</param>
 /// <param name="Etcd">A client of every member.</param>
 /// <param name="Application">Null if there is no worker, or no image for it.</param>
-/// <param name="Time">The clock.</param>
-internal sealed record Target(ISite Site, ClusterStatus Layout, ApiClient Api, EtcdClient Etcd, Application? Application, TimeProvider Time)
+internal sealed record Target(
+    IHostSet HostSet,
+    ClusterStatus Layout,
+    ApiClient Api,
+    EtcdClient Etcd,
+    Application? Application,
+    TimeProvider Time
+)
 {
     public const string Scheduler = "kube-scheduler";
     public const string ControllerManager = "kube-controller-manager";
@@ -33,12 +39,12 @@ internal sealed record Target(ISite Site, ClusterStatus Layout, ApiClient Api, E
 
     public IReadOnlyList<string> Members => [.. Layout.Etcd.Select(m => m.Name)];
 
-    public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => new StatusReader(Site.StatusSource, Time).ReadAsync(cancel);
+    public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => new StatusReader(HostSet.StatusSource, Time).ReadAsync(cancel);
 
     /// <summary>Why the cluster is not at full strength; null if it is.</summary>
-    public async Task<string?> TroubleAsync(CancellationToken cancel)
+    public async Task<string?> ProblemAsync(CancellationToken cancel)
     {
-        foreach (var host in Site.Hosts.Where(h => h.IsControlPlane).Select(h => h.Host))
+        foreach (var host in HostSet.Hosts.Where(h => h.IsControlPlane).Select(h => h.Host))
         {
             foreach (var port in CandidatePorts)
             {
@@ -47,10 +53,10 @@ internal sealed record Target(ISite Site, ClusterStatus Layout, ApiClient Api, E
             }
         }
 
-        return (Application is null ? null : await Application.SpreadAsync(cancel)) ?? TroubleIn(await StatusAsync(cancel));
+        return (Application is null ? null : await Application.SpreadAsync(cancel)) ?? ProblemIn(await StatusAsync(cancel));
     }
 
-    private static string? TroubleIn(ClusterStatus status) =>
+    private static string? ProblemIn(ClusterStatus status) =>
         status
             .Problems.Concat(
                 status.Budget.Parts.Where(p => p.Healthy < p.Members).Select(p => $"{p.Name}: {p.Healthy} of {p.Members} are healthy")

@@ -11,7 +11,7 @@ internal static class Victims
         /// <summary>One of these hosts that can be reached from here, by the seed.</summary>
         public Host Pick(IEnumerable<string> names)
         {
-            var reached = stage.Target.Site.Hosts.Select(h => h.Host).Where(h => names.Contains(h.Name)).ToList();
+            var reached = stage.Target.HostSet.Hosts.Select(h => h.Host).Where(h => names.Contains(h.Name)).ToList();
             Stage.Require(reached.Count > 0, $"it has to be run on {string.Join(" or ", names)}");
             return reached[stage.Random.Next(reached.Count)];
         }
@@ -54,7 +54,7 @@ internal static class Victims
         private Host Member(Tone role)
         {
             stage.RequireQuorum();
-            Stage.Require(!stage.Target.Site.HasExternalEtcd, "etcd is external");
+            Stage.Require(!stage.Target.HostSet.HasExternalEtcd, "etcd is external");
             return stage.Pick(stage.Parts(StateChange.Members, role));
         }
     }

@@ -45,19 +45,19 @@ internal static class Outage
         }
     }
 
-    /// <summary>Asks until nothing is wrong, or the patience is used up.</summary>
+    /// <summary>Asks until nothing is wrong, or the timeout is over.</summary>
     /// <returns>What is still wrong; null if nothing is.</returns>
     public static async Task<string?> WaitOutAsync(
-        Func<CancellationToken, Task<string?>> trouble,
-        TimeSpan patience,
+        Func<CancellationToken, Task<string?>> problem,
+        TimeSpan timeout,
         TimeProvider time,
         CancellationToken cancel
     )
     {
-        for (var poll = new Poll(PollEvery, patience, time); ; )
+        for (var poll = new Poll(PollEvery, timeout, time); ; )
         {
             string? found = null;
-            found = await OfAsync(async token => found = await trouble(token), LongestLook, time, cancel) ?? found;
+            found = await OfAsync(async token => found = await problem(token), LongestLook, time, cancel) ?? found;
             if (found is null || !await poll.NextAsync(cancel))
                 return found;
         }

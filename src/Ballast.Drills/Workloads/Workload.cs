@@ -11,7 +11,7 @@ internal sealed class Workload(Sandbox sandbox, Recording seen, Random random, T
     /// <summary>Enough for the load balancer to give some to each API server.</summary>
     private const int Connections = 6;
     private const int UnansweredPerRegister = 8;
-    private static readonly TimeSpan WatchPatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(15);
 
     private readonly ApiClient[] _clients = [.. Enumerable.Range(0, Connections).Select(_ => sandbox.Connect())];
     private readonly Loops _requests = new(seen, time);
@@ -65,7 +65,7 @@ internal sealed class Workload(Sandbox sandbox, Recording seen, Random random, T
         var last = seen.Ledger.Max(w => w.Version);
         await Outage.WaitOutAsync(
             _ => Task.FromResult(seen.Sightings.GroupBy(s => s.Watcher).FirstOrDefault(w => w.Last().Version < last)?.Key),
-            WatchPatience,
+            WatchTimeout,
             time,
             cancel
         );

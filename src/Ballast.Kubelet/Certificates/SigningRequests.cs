@@ -10,7 +10,7 @@ namespace Ballast.Kubelet.Certificates;
 internal sealed class SigningRequests(ApiClient api, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(15);
 
     private readonly ResourceClient<V1CertificateSigningRequest> _requests = api.Resources<V1CertificateSigningRequest>();
 
@@ -45,7 +45,7 @@ internal sealed class SigningRequests(ApiClient api, TimeProvider time, ILogger 
 
     private async Task<string> IssuedAsync(string name, CancellationToken cancel)
     {
-        for (var poll = new Poll(PollEvery, Patience, time); !poll.IsOver; await poll.NextAsync(cancel))
+        for (var poll = new Poll(PollEvery, Timeout, time); !poll.IsOver; await poll.NextAsync(cancel))
         {
             var csr = await _requests.GetAsync(null, name, cancel);
             if (csr.Status?.Certificate is { Length: > 0 } certificate)
@@ -53,6 +53,6 @@ internal sealed class SigningRequests(ApiClient api, TimeProvider time, ILogger 
             if (csr.Status?.Conditions?.FirstOrDefault(c => c.Type is "Denied" or "Failed") is { } refusal)
                 throw new InvalidOperationException($"the request {name} was refused: {refusal.Type}, {refusal.Message ?? refusal.Reason}");
         }
-        throw new TimeoutException($"nobody signed the request {name} within {Patience.TotalMinutes:0} min");
+        throw new TimeoutException($"nobody signed the request {name} within {Timeout.TotalMinutes:0} min");
     }
 }

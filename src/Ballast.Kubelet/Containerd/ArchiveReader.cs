@@ -30,7 +30,6 @@ internal sealed class ArchiveReader
     public static string Damaged(string how) => $"it is damaged ({how}); save the image again";
 
     /// <param name="archive">A plain tar file that can seek.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     /// <exception cref="InvalidDataException">The message says what is wrong with it.</exception>
     public static async Task<IReadOnlyList<ArchivedImage>> ReadAsync(Stream archive, CancellationToken cancel)
     {

@@ -11,7 +11,6 @@ public static class BusyboxImage
     /// <param name="path">The archive's path.</param>
     /// <param name="image">The image's whole name. Each name makes another image.</param>
     /// <param name="architecture">What the image claims to be for; null for this machine.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public static async Task WriteAsync(string busybox, string path, string image, string? architecture, CancellationToken cancel)
     {
         var applets = (await WordsAsync(busybox, "--list", cancel)).Where(name => name != "busybox");

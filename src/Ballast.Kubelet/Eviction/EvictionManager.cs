@@ -26,7 +26,7 @@ internal sealed class EvictionManager(
     private static readonly TimeSpan SignalsInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LimitsInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ImagesInterval = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private readonly NodeSignals _signals = new(options, runtime);
     private readonly ImageCollector _images = new(runtime, options.Resources, time, logger);
@@ -171,7 +171,7 @@ internal sealed class EvictionManager(
 
     private async Task TryAsync(Func<CancellationToken, Task> work, CancellationToken cancel)
     {
-        using var deadline = new CancellationTokenSource(Patience, time);
+        using var deadline = new CancellationTokenSource(Timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
         try
         {

@@ -15,7 +15,7 @@ internal sealed class NodeSignals(KubeletOptions options, IRuntime runtime)
     /// <summary>Asks the runtime where it keeps images, unless that is known.</summary>
     public async Task LocateImagesAsync(CancellationToken cancel)
     {
-        if (_imageFolder is null && runtime is { Trouble: null, Stats: { } stats } && await stats.ImageFsAsync(cancel) is var (path, _))
+        if (_imageFolder is null && runtime is { Error: null, Stats: { } stats } && await stats.ImageFsAsync(cancel) is var (path, _))
             _imageFolder = path;
     }
 

@@ -143,8 +143,8 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
                 ("KubeletHasSufficientPID", "kubelet has sufficient PID available")
             ),
             .. StaticPodIgnored(previous),
-            (state.IsShuttingDown ? "node is shutting down" : runtime.Trouble) is { } trouble
-                ? Condition(previous, "Ready", false, "KubeletNotReady", trouble)
+            (state.IsShuttingDown ? "node is shutting down" : runtime.Error) is { } error
+                ? Condition(previous, "Ready", false, "KubeletNotReady", error)
                 : Condition(previous, "Ready", true, "KubeletReady", "kubelet is posting ready status"),
         ];
 

@@ -49,10 +49,10 @@ internal interface IRuntime : IAsyncDisposable
     Task ReadyAsync(CancellationToken cancel) => Task.CompletedTask;
 
     /// <summary>Why the node is not ready for pods: what the Node's Ready condition says. Null if it is.</summary>
-    string? Trouble => null;
+    string? Error => null;
 
-    /// <summary>Raised after <see cref="Trouble"/> has changed.</summary>
-    event Action? TroubleChanged
+    /// <summary>Raised after <see cref="Error"/> has changed.</summary>
+    event Action? ErrorChanged
     {
         add { }
         remove { }

@@ -94,8 +94,8 @@ internal sealed class EndpointsFollower : IDisposable
 
     private async Task<string> ListAsync(CancellationToken cancel)
     {
-        using var patience = new CancellationTokenSource(ListTimeout, _time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, patience.Token);
+        using var deadline = new CancellationTokenSource(ListTimeout, _time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
         using var response = await _http.GetAsync(new Uri(Slices), both.Token);
         _ = response.EnsureSuccessStatusCode();
         using var list = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(both.Token));

@@ -100,8 +100,8 @@ internal sealed class HealthMonitor(
 
     internal async Task CheckAsync(Backend backend, CancellationToken cancel)
     {
-        using var patience = new CancellationTokenSource(options.Timeout, time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, patience.Token);
+        using var deadline = new CancellationTokenSource(options.Timeout, time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
         bool changed;
         backend.IsShuttingDown = false;
         try

@@ -38,8 +38,8 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
     private async ValueTask<BackendConnection?> TryConnectAsync(Backend backend, CancellationToken cancel)
     {
         var connection = new BackendConnection(backend);
-        using var patience = new CancellationTokenSource(ConnectTimeout, time);
-        using var any = CancellationTokenSource.CreateLinkedTokenSource(cancel, patience.Token, connection.Unanswered);
+        using var deadline = new CancellationTokenSource(ConnectTimeout, time);
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token, connection.Unanswered);
         try
         {
             await connection.Socket.ConnectAsync(backend.Address.Host, backend.Address.Port, any.Token);
@@ -55,7 +55,7 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             connection.Dispose();
-            if (patience.IsCancellationRequested)
+            if (deadline.IsCancellationRequested)
                 health.ReportFailure(backend, $"connect: no answer within {ConnectTimeout.TotalSeconds:0} s");
         }
         catch

@@ -13,7 +13,7 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
 {
     // More than any TLS hello; a client that sends more unanswered is bound to the server it has.
     private const int Capacity = 32 * 1024;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PauseBetweenRounds = TimeSpan.FromMilliseconds(500);
 
     private byte[] _sent = ArrayPool<byte>.Shared.Rent(Capacity);
@@ -49,7 +49,7 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
                 connector.ReportUnanswered(server.Backend);
             }
             // If servers accepted the connection and dropped it, the client is at fault. If none accepted it, one may shortly.
-            if (accepted || time.GetElapsedTime(started) > Patience)
+            if (accepted || time.GetElapsedTime(started) > Timeout)
                 return null;
             await Task.Delay(PauseBetweenRounds, time, cancel);
         }

@@ -12,7 +12,7 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 internal sealed class LinuxInterface : IInterface
 {
     /// <summary>A slower command is killed, since it might add the address after another host has taken it.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     private readonly VirtualAddress _vip;
     private readonly byte[] _hardware;
@@ -94,7 +94,7 @@ internal sealed class LinuxInterface : IInterface
     {
         try
         {
-            var ip = await new ProcessSpec("ip", arguments) { Timeout = Patience }.RunAsync(cancel);
+            var ip = await new ProcessSpec("ip", arguments) { Timeout = Timeout }.RunAsync(cancel);
             return ip.ExitCode == 0 ? null : ip.Error.Trim();
         }
         catch (ProcessException slow) when (slow.TimedOut)

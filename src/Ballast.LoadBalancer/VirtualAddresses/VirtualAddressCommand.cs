@@ -9,7 +9,7 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 /// <summary><c>ballast lb vip</c>.</summary>
 public static class VirtualAddressCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     public static Command Create() =>
         ComponentCommand.Create(
@@ -34,11 +34,11 @@ public static class VirtualAddressCommand
                     if (!IPEndPoint.TryParse(status.Value, out var beside) || beside.Port == 0)
                         throw new UsageException($"--load-balancer-status={status.Value} is not ADDRESS:PORT, like 127.0.0.1:8404", 2);
                     using var here = new LinuxInterface(address);
-                    using var http = new HttpTransport().CreateClient(Patience);
+                    using var http = new HttpTransport().CreateClient(Timeout);
                     await new VirtualAddressHolder(
                         address,
                         here,
-                        new BalancerBeside(http, new($"http://{beside}/readyz"), context.Time).IsReady,
+                        new LocalBalancerProbe(http, new($"http://{beside}/readyz"), context.Time).IsReady,
                         context.Time,
                         context.Logs.CreateLogger<VirtualAddressHolder>()
                     ).RunAsync(cancel);

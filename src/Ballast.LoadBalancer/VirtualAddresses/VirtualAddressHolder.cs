@@ -10,7 +10,6 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 /// <param name="vip">The address.</param>
 /// <param name="link">The interface to add it to.</param>
 /// <param name="isFit">Whether the local load balancer can reach an API server.</param>
-/// <param name="time">The clock.</param>
 /// <param name="log">Logs when the address is acquired or released.</param>
 internal sealed class VirtualAddressHolder(
     VirtualAddress vip,

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Ballast.Admin;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Serving;
@@ -11,10 +11,10 @@ using Ballast.Monitoring.Doctor;
 namespace Ballast.Monitoring.Dashboard;
 
 /// <summary><c>ballast dashboard</c>: one live, read-only page about a cluster.</summary>
-/// <param name="site">Finds the cluster. It is called repeatedly, because hosts come and go.</param>
+/// <param name="hostSet">Finds the cluster. It is called repeatedly, because hosts come and go.</param>
 /// <param name="serving">Where to listen, and with which certificate.</param>
 /// <param name="password">What people sign in with.</param>
-public sealed class DashboardServer(Func<ISite> site, SecureServing serving, string password)
+public sealed class DashboardServer(Func<IHostSet> hostSet, SecureServing serving, string password)
 {
     /// <summary>Serves until cancelled.</summary>
     /// <param name="context">The log and the clock.</param>
@@ -23,10 +23,10 @@ public sealed class DashboardServer(Func<ISite> site, SecureServing serving, str
     /// <exception cref="ClusterException">There is no such cluster, or the address cannot be used.</exception>
     public async Task RunAsync(ComponentContext context, Action listening, CancellationToken cancel)
     {
-        var (time, found) = (context.Time, site());
+        var (time, found) = (context.Time, hostSet());
         var remedies = new Remedies(Distribution.Ballast, found.Flags, found.IsWhole);
         var first = await new StatusReader(found.StatusSource, time).ReadAsync(cancel);
-        var monitor = new ClusterMonitor(site, first, time, context.Logs.CreateLogger("Dashboard"));
+        var monitor = new ClusterMonitor(hostSet, first, time, context.Logs.CreateLogger("Dashboard"));
         using var handler = new DashboardHandler(
             () => monitor.View() is { } view ? Page.Of(view, remedies, time.GetUtcNow()) : null,
             new(password, time),

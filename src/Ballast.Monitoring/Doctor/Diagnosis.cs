@@ -1,5 +1,5 @@
 using Ballast.Admin;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
 using Ballast.Monitoring.Doctor.Checks;
 using Ballast.Monitoring.Observations;
@@ -52,8 +52,8 @@ public sealed record Diagnosis(string Server, string? Version, FailureBudget? Bu
 
     /// <summary>Examines a Ballast cluster through its API, its etcd and its hosts' files. Only reads.</summary>
     /// <exception cref="ClusterException">The administrator's kubeconfig is unusable.</exception>
-    public static async Task<Diagnosis> OfAsync(ISite site, TimeProvider time, CancellationToken cancel) =>
-        Of(await new FactFinder(site.First.Kubeconfig("admin.conf"), site, time, cancel).GatherAsync());
+    public static async Task<Diagnosis> OfAsync(IHostSet hostSet, TimeProvider time, CancellationToken cancel) =>
+        Of(await new FactFinder(hostSet.First.Kubeconfig("admin.conf"), hostSet, time, cancel).GatherAsync());
 
     internal static Diagnosis Of(ClusterFacts cluster) =>
         new(

@@ -1,8 +1,8 @@
 using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Sites;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.ComponentBase.Http;
@@ -14,10 +14,8 @@ namespace Ballast.Monitoring.Doctor;
 
 /// <summary>Does all of doctor's I/O. Lists come from the watch cache, so they cost etcd nothing and need no quorum.</summary>
 /// <param name="kubeconfig">Names the endpoint and the credentials.</param>
-/// <param name="site">The hosts that can be reached; null if there is only the API.</param>
-/// <param name="time">The clock.</param>
-/// <param name="cancel">Cancels the operation.</param>
-internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider time, CancellationToken cancel)
+/// <param name="hostSet">The hosts that can be reached; null if there is only the API.</param>
+internal sealed class FactFinder(string kubeconfig, IHostSet? hostSet, TimeProvider time, CancellationToken cancel)
 {
     private const string UserAgent = "ballast-doctor";
     private const int MaxServers = 16;
@@ -25,10 +23,10 @@ internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider ti
     /// <summary>A consistent list of this is cheap, and shows whether there is a quorum.</summary>
     private static readonly ListScope NoNode = ListScope.One(null, UserAgent);
 
-    private IEnumerable<(string Name, HostPaths Paths)> Hosts => site?.StatusSource.Files ?? [];
+    private IEnumerable<(string Name, HostPaths Paths)> Hosts => hostSet?.StatusSource.Files ?? [];
 
     /// <summary>A cluster that is known only by a kubeconfig is reached as kubectl reaches it.</summary>
-    private ProxyRules? Proxy => site is null ? ProxyRules.OfEnvironment : null;
+    private ProxyRules? Proxy => hostSet is null ? ProxyRules.OfEnvironment : null;
 
     /// <exception cref="ClusterException">The kubeconfig is unusable.</exception>
     public async Task<ClusterFacts> GatherAsync()
@@ -40,14 +38,16 @@ internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider ti
         if (second is not null)
             endpoint = await ServerFacts.ReadAsync(second, time, cancel);
         var again = endpoint.ScrapedAgainAsync(second ?? first, time, cancel);
-        using var api = Connect(site?.Kubeconfig ?? kubeconfig);
+        using var api = Connect(hostSet?.Kubeconfig ?? kubeconfig);
         return await GatherAsync(api, endpoint) with { Endpoint = await again };
     }
 
     internal async Task<ClusterFacts> GatherAsync(ApiClient api, ServerFacts endpoint)
     {
         var now = time.GetUtcNow() + (endpoint.Identity.OrNull?.ClockOffset ?? TimeSpan.Zero);
-        var status = site is null ? null : Fact.TryAsync("the status", () => new StatusReader(site.StatusSource, time).ReadAsync(cancel));
+        var status = hostSet is null
+            ? null
+            : Fact.TryAsync("the status", () => new StatusReader(hostSet.StatusSource, time).ReadAsync(cancel));
         var servers = Fact.TryAsync("the endpoints of the kubernetes Service", () => ServersAsync(api));
         var leaders = ListAsync<V1Lease>(api, "kube-system");
         var heartbeats = ListAsync<V1Lease>(api, "kube-node-lease");
@@ -61,9 +61,9 @@ internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider ti
         var published = AskAsync("configmaps", token => PublishedKubeconfigsAsync(api, token));
         var current = AskAsync("the current state of nodes", token => api.Resources<V1Node>().ListAsync(NoNode, token));
         var nodes = await ListAsync<V1Node>(api);
-        var kubelets = LostHosts.AskKubeletsAsync(api, site is null ? nodes.OrNull ?? [] : [], time, cancel);
+        var kubelets = LostHosts.AskKubeletsAsync(api, hostSet is null ? nodes.OrNull ?? [] : [], time, cancel);
         var pods = nodes.OrNull is { } known ? await AskAsync("pods", token => PodsAsync(api, known, token)) : new(null, nodes.WhyNot);
-        var instances = Derive(() => site is { IsWhole: true } ? Manifests() : Topology.Instances(nodes.Value, pods.Value));
+        var instances = Derive(() => hostSet is { IsWhole: true } ? Manifests() : Topology.Instances(nodes.Value, pods.Value));
         var distribution = DistributionOf(endpoint, nodes.OrNull ?? [], pods.OrNull ?? []);
         var leases = await leaders;
         var lost = LostHosts.Among(await kubelets, (await servers).OrNull ?? [], (await heartbeats).OrNull ?? [], now);
@@ -74,7 +74,7 @@ internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider ti
         return new()
         {
             Now = now,
-            Remedies = new(distribution, site?.Flags ?? "", site is { IsWhole: true }),
+            Remedies = new(distribution, hostSet?.Flags ?? "", hostSet is { IsWhole: true }),
             Endpoint = endpoint,
             Servers = await servers,
             Status = status is null ? Derive(() => Topology.Status(nodes.Value, live.Value, leases.OrNull)) : await status,
@@ -94,9 +94,9 @@ internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider ti
             Groups = await groups,
             KubeconfigFiles = Derive(KubeconfigFiles),
             PublishedKubeconfigs = await published,
-            Backups = site is null
+            Backups = hostSet is null
                 ? new(null, "backups cannot be seen through the API")
-                : await AskAsync("the backup target", token => BackupHistory.ReadAsync(site.First, time, token)),
+                : await AskAsync("the backup target", token => BackupHistory.ReadAsync(hostSet.First, time, token)),
             K3sSnapshots =
                 distribution == Distribution.K3s ? await AskAsync("etcdsnapshotfiles", token => K3s.SnapshotsAsync(api, token)) : new([]),
         };
@@ -115,7 +115,7 @@ internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider ti
     }
 
     private Distribution DistributionOf(ServerFacts endpoint, IList<V1Node> nodes, List<V1Pod> pods) =>
-        site is not null
+        hostSet is not null
         || pods.Exists(p => p.Namespace() == "kube-system" && p.Spec.Containers[0].Image.Split(':')[0] == "ballast/kube-apiserver")
             ? Distribution.Ballast
         : endpoint.Identity.OrNull?.Version.Contains("+k3s", StringComparison.Ordinal) ?? nodes.Any(K3s.IsServer) ? Distribution.K3s
@@ -125,7 +125,7 @@ internal sealed class FactFinder(string kubeconfig, ISite? site, TimeProvider ti
     {
         var scope = ListScope.One("default", "kubernetes");
         var addresses =
-            from slice in await Question.AskAsync(token => api.Resources<V1EndpointSlice>().ListCachedAsync(scope, token), time, cancel)
+            from slice in await Probe.RunAsync(token => api.Resources<V1EndpointSlice>().ListCachedAsync(scope, token), time, cancel)
             from server in slice.Endpoints ?? []
             select new IPEndPoint(IPAddress.Parse(server.Addresses[0]), (ushort)(slice.Ports?.FirstOrDefault()?.Port ?? 443));
         return await Task.WhenAll(

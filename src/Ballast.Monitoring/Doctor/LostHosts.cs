@@ -27,7 +27,7 @@ internal static class LostHosts
             var path = $"api/v1/nodes/{Uri.EscapeDataString(node.Name())}/proxy/healthz";
             try
             {
-                (await Question.AskAsync(token => api.GetRawAsync(path, token), time, cancel)).Dispose();
+                (await Probe.RunAsync(token => api.GetRawAsync(path, token), time, cancel)).Dispose();
                 return new(node, true);
             }
             catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException or TimeoutException)

@@ -25,7 +25,7 @@ internal static class Fact
 {
     /// <summary>Like <see cref="TryAsync"/>, with the timeout of <c>ballast status</c>.</summary>
     public static Task<Fact<T>> AskAsync<T>(string what, Func<CancellationToken, Task<T>> ask, TimeProvider time, CancellationToken cancel)
-        where T : class => TryAsync(what, () => Question.AskAsync(ask, time, cancel));
+        where T : class => TryAsync(what, () => Probe.RunAsync(ask, time, cancel));
 
     /// <summary>Turns the failures of a broken or forbidding cluster into a reason that names <paramref name="what"/>.</summary>
     public static async Task<Fact<T>> TryAsync<T>(string what, Func<Task<T>> read)

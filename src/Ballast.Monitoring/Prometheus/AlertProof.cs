@@ -16,28 +16,29 @@ public sealed record AlertVerdict(string Alert, string Drill, int? FiredAfter, i
 /// <summary>Compares the report of a drill with the history of alerts: did each one fire in a drill that it is for, and end?</summary>
 public sealed class AlertProof(PrometheusApi prometheus, TimeProvider time)
 {
-    private const int Step = ClusterPrometheus.ScrapeSeconds;
+    /// <summary>How often the Prometheus of a drill has to scrape: a fault lasts only seconds.</summary>
+    public const int ScrapeSeconds = 5;
 
     /// <summary>A scrape, its timeout and an evaluation, in seconds.</summary>
-    private const int Lag = 3 * Step;
+    private const int Lag = 3 * ScrapeSeconds;
 
     /// <summary>Rules look back for up to a minute, so their alerts outlast the fault.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>One verdict for each alert whose drill is in the report. After a recent drill, waits for its alerts to end.</summary>
     /// <exception cref="ClusterException">The file is not a report, or Prometheus cannot be asked.</exception>
     public async Task<IReadOnlyList<AlertVerdict>> CheckAsync(string reportFile, CancellationToken cancel)
     {
         var (drills, alerts) = (Read(reportFile), RuleFile.Load().Alerts().ToList());
-        var deadline = drills.Max(d => d.Finished) + Patience;
+        var deadline = drills.Max(d => d.Finished) + Timeout;
         while (true)
         {
             var now = time.GetUtcNow();
-            var history = await HistoryAsync(since: drills.Min(d => d.Started) - Patience, now, cancel);
+            var history = await HistoryAsync(since: drills.Min(d => d.Started) - Timeout, now, cancel);
             AlertVerdict[] verdicts = [.. alerts.Select(alert => Judge(alert, drills, history[alert.Alert!])).OfType<AlertVerdict>()];
             if (verdicts.All(v => v.Passed) || now > deadline)
                 return verdicts;
-            await Task.Delay(TimeSpan.FromSeconds(Step), time, cancel);
+            await Task.Delay(TimeSpan.FromSeconds(ScrapeSeconds), time, cancel);
         }
     }
 
@@ -63,13 +64,18 @@ public sealed class AlertProof(PrometheusApi prometheus, TimeProvider time)
     {
         var all = firing.ToHashSet();
         return firing
-            .Where(t => !all.Contains(t - Step))
-            .Zip(firing.Where(t => !all.Contains(t + Step)), (first, last) => new Episode(first, last + Step < now ? last + Step : null));
+            .Where(t => !all.Contains(t - ScrapeSeconds))
+            .Zip(firing.Where(t => !all.Contains(t + ScrapeSeconds)), (first, last) =>
+                new Episode(first, last + ScrapeSeconds < now ? last + ScrapeSeconds : null)
+            );
     }
 
     private async Task<ILookup<string, Episode>> HistoryAsync(DateTimeOffset since, DateTimeOffset now, CancellationToken cancel) =>
         (
-            from series in await prometheus.QueryAsync($"ALERTS{{alertstate='firing'}}[{(now - since).TotalSeconds:0}s:{Step}s]", cancel)
+            from series in await prometheus.QueryAsync(
+                $"ALERTS{{alertstate='firing'}}[{(now - since).TotalSeconds:0}s:{ScrapeSeconds}s]",
+                cancel
+            )
             let firing = series.GetProperty("values").EnumerateArray().Select(sample => sample[0].GetDouble()).ToList()
             from episode in Episodes(firing, now.ToUnixTimeSeconds())
             select (Alert: series.GetProperty("metric").GetProperty("alertname").GetString()!, Episode: episode)

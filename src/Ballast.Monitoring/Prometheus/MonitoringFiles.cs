@@ -24,7 +24,6 @@ public static class MonitoringFiles
     /// <param name="cluster">What to scrape.</param>
     /// <param name="controlPlane">A host with the CA's key.</param>
     /// <param name="docs">What runbook links begin with.</param>
-    /// <param name="time">The clock.</param>
     /// <exception cref="PkiException">The CA cannot be read.</exception>
     public static void Export(string folder, ScrapeConfiguration cluster, HostPaths controlPlane, string docs, TimeProvider time)
     {

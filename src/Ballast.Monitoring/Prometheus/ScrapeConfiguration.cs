@@ -1,8 +1,8 @@
 using System.Net;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Sites;
 using Ballast.Admin.Status;
 
 namespace Ballast.Monitoring.Prometheus;
@@ -47,17 +47,17 @@ public sealed record ScrapeConfiguration(string Cluster, IReadOnlyList<ScrapedHo
     ];
 
     /// <exception cref="Admin.ClusterException">The hosts are machines, and the API cannot say which there are.</exception>
-    public static async Task<ScrapeConfiguration> ReadAsync(ISite site, TimeProvider time, CancellationToken cancel)
+    public static async Task<ScrapeConfiguration> ReadAsync(IHostSet hostSet, TimeProvider time, CancellationToken cancel)
     {
-        var status = await new StatusReader(site.StatusSource, time).ReadAsync(cancel);
-        return new(status.Name, [.. site.IsWhole ? site.Hosts.Select(FromFiles) : status.Hosts.Where(IsNode).Select(FromPods)]);
+        var status = await new StatusReader(hostSet.StatusSource, time).ReadAsync(cancel);
+        return new(status.Name, [.. hostSet.IsWhole ? hostSet.Hosts.Select(FromFiles) : status.Hosts.Where(IsNode).Select(FromPods)]);
 
         static bool IsNode(HostStatus host) => host.Role != "etcd" && IPAddress.IsValid(host.Address);
 
         static ScrapedHost FromPods(HostStatus host) =>
             new(host.Name, IPAddress.Parse(host.Address), [Kubelet, .. host.Components.Select(c => c.Name)]) { ApiPort = host.ApiPort };
 
-        static ScrapedHost FromFiles(SiteHost on)
+        static ScrapedHost FromFiles(ManagedHost on)
         {
             var pods = Jobs.Select(job => job.Component).Where(component => File.Exists(on.Host.Paths.Manifest(component)));
             return new(on.Host.Name, on.Host.Address, [on.Daemon.Name == Kubelet ? Kubelet : Front, .. pods]);

@@ -72,7 +72,7 @@ internal sealed class PodRoutes
     }
 
     /// <summary>No backoff: one node that the kernel refuses must not delay the routes to new nodes.</summary>
-    private async Task TryAsync(string trouble, Task change)
+    private async Task TryAsync(string error, Task change)
     {
         try
         {
@@ -80,7 +80,7 @@ internal sealed class PodRoutes
         }
         catch (KernelException failure)
         {
-            _log.LogError("{Trouble}: {Message}", trouble, failure.Message);
+            _log.LogError("{Error}: {Message}", error, failure.Message);
         }
     }
 

@@ -4,7 +4,6 @@ using k8s.Models;
 namespace Ballast.Proxy.Services;
 
 /// <summary>What makes the rules of this node differ from those of the others.</summary>
-/// <param name="Name">The node name.</param>
 /// <param name="Zone">Its zone, if it has one.</param>
 /// <param name="NodePortAddresses">Where it serves node ports.</param>
 /// <param name="Unreachable">The names and addresses of the nodes that it cannot reach.</param>

@@ -33,7 +33,6 @@ public sealed class SchedulingQueue : IDisposable
     /// <param name="sort">The order of the active queue.</param>
     /// <param name="rules">The rules of each profile, by its scheduler name.</param>
     /// <param name="options">The timing settings.</param>
-    /// <param name="time">The clock.</param>
     public SchedulingQueue(IQueueSortPlugin sort, IReadOnlyDictionary<string, QueueingRules> rules, QueueOptions options, TimeProvider time)
     {
         (_rules, _options, _time) = (rules, options, time);

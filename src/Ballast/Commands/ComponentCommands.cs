@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Ballast.Admin.Clusters;
 using Ballast.Admin.Hosts;
+using Ballast.Laboratory.Faults;
 
 namespace Ballast.Commands;
 

@@ -38,7 +38,7 @@ internal static class DashboardCommand
             "ballast dashboard",
             "ballast dashboard --bind-address 0.0.0.0 --password-file password --tls-cert-file tls.crt --tls-private-key-file tls.key"
         );
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         command.OnRun(
             async (result, cancel) =>
             {

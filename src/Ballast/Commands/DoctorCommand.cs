@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.Monitoring.Doctor;
 using Spectre.Console;
 
@@ -19,7 +19,7 @@ internal static class DoctorCommand
             "ballast doctor --kubeconfig /etc/rancher/k3s/k3s.yaml",
             "ballast doctor -o json | jq .budget.mayFail"
         );
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         var kubeconfig = new Option<string?>("--kubeconfig")
         {
             Description = "Check this file's current context, through the API alone. Default: the Ballast cluster here, else kubectl's.",
@@ -36,8 +36,8 @@ internal static class DoctorCommand
                 if (file is not null && scope.IsGiven(result))
                     throw new ClusterException("--kubeconfig cannot be combined with --name, --data-dir or --root-dir", 2);
                 var diagnosis =
-                    file is null && SiteOf(scope, result) is { } site
-                        ? await Diagnosis.OfAsync(site, TimeProvider.System, cancel)
+                    file is null && HostSetOf(scope, result) is { } hostSet
+                        ? await Diagnosis.OfAsync(hostSet, TimeProvider.System, cancel)
                         : await Diagnosis.OfAsync(file ?? DefaultKubeconfig(), TimeProvider.System, cancel);
                 if (output.IsJson(result))
                     Output.WriteJson(diagnosis);
@@ -49,7 +49,7 @@ internal static class DoctorCommand
         return command;
     }
 
-    private static ISite? SiteOf(SiteSelection scope, ParseResult result)
+    private static IHostSet? HostSetOf(HostSetSelection scope, ParseResult result)
     {
         try
         {

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Ballast.Admin.Clusters;
+using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Commands;
 

@@ -79,14 +79,14 @@ internal static class ImageCommand
     /// <summary>The nodes that run containers. One that is down does not keep the others from being served.</summary>
     private sealed class Nodes(Command command)
     {
-        private readonly SiteSelection _site = new(command);
+        private readonly HostSetSelection _selection = new(command);
 
         /// <summary>1 if a node was left out.</summary>
         public int ExitCode { get; private set; }
 
         public async Task<IReadOnlyList<ImageOnNodes>> AskAsync(ParseResult result, Func<ContainerdImages, Task<IReadOnlyList<string>>> ask)
         {
-            var hosts = _site.Of(result).Hosts.Select(h => h.Host).Where(h => KubeletDaemon.RunsContainers(h.Paths)).ToList();
+            var hosts = _selection.Of(result).Hosts.Select(h => h.Host).Where(h => KubeletDaemon.RunsContainers(h.Paths)).ToList();
             if (hosts.Count == 0)
                 throw new ClusterException("pods are hollow here, and use no images")
                 {

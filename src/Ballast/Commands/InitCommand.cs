@@ -29,12 +29,12 @@ internal static class InitCommand
         {
             var whole = Define(new Command(phase.Name, phase.Title + "."), phase.Name)
                 .WithExamples($"ballast init phase {phase.Name}", $"ballast init phase {phase.Name} --dry-run");
-            if (phase.Parts.Count > 0)
+            if (phase.Subphases.Count > 0)
                 whole.Subcommands.Add(
                     Define(new Command("all", phase.Title + ", all of it."), phase.Name)
                         .WithExamples($"ballast init phase {phase.Name} all")
                 );
-            foreach (var part in phase.Parts)
+            foreach (var part in phase.Subphases)
                 whole.Subcommands.Add(
                     Define(new Command(part.Name, part.Title + "."), $"{phase.Name}/{part.Name}")
                         .WithExamples($"ballast init phase {phase.Name} {part.Name}")
@@ -115,7 +115,7 @@ internal static class InitCommand
                     certificateKey,
                     phase,
                     rehearsal,
-                    Patience(result, wait),
+                    Timeout(result, wait),
                     cancel
                 );
                 if (rehearsal)
@@ -142,9 +142,9 @@ internal static class InitCommand
             HelpName = "DURATION",
         };
 
-    public static TimeSpan Patience(ParseResult result, Option<string> wait) =>
-        GoDuration.TryParse(result.GetValue(wait)!, out var patience) && patience > TimeSpan.Zero
-            ? patience
+    public static TimeSpan Timeout(ParseResult result, Option<string> wait) =>
+        GoDuration.TryParse(result.GetValue(wait)!, out var timeout) && timeout > TimeSpan.Zero
+            ? timeout
             : throw new ClusterException($"--wait {result.GetValue(wait)} is not a duration: write 240s or 4m", 2);
 
     /// <summary>What to try on a new control plane.</summary>

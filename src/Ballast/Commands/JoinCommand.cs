@@ -71,7 +71,7 @@ internal static class JoinCommand
                 await new HostJoin(self, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(
                     join,
                     rehearsal,
-                    InitCommand.Patience(result, wait),
+                    InitCommand.Timeout(result, wait),
                     cancel
                 );
                 if (!rehearsal)

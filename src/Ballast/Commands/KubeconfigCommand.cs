@@ -11,12 +11,12 @@ internal static class KubeconfigCommand
         var command = new Command("kubeconfig", "Print the path of the admin kubeconfig.").WithExamples(
             "export KUBECONFIG=$(ballast kubeconfig)"
         );
-        var site = new SiteSelection(command);
+        var selection = new HostSetSelection(command);
         command.OnRun(
             (result, _) =>
             {
-                var file = (site.Machine(result) ?? site.Of(result).First).Kubeconfig("admin.conf");
-                if (!File.Exists(file) && site.Machine(result) is not null)
+                var file = (selection.Machine(result) ?? selection.Of(result).First).Kubeconfig("admin.conf");
+                if (!File.Exists(file) && selection.Machine(result) is not null)
                     throw new ClusterException($"{file} does not exist: run the command on a control plane");
                 Console.WriteLine(file);
                 return Task.FromResult(0);

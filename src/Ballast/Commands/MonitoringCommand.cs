@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin;
+using Ballast.Laboratory.Clusters;
 using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Commands;
@@ -27,16 +28,16 @@ internal static class MonitoringCommand
             docs,
             Verify(),
         };
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         command.OnRun(
             async (result, cancel) =>
             {
                 if (result.GetValue(folder) is not { Length: > 0 } path)
                     throw new ClusterException("--output-dir is empty: name a folder", 2);
-                var (site, time) = (scope.Of(result), TimeProvider.System);
-                var cluster = await ScrapeConfiguration.ReadAsync(site, time, cancel);
-                using (site.Lock())
-                    MonitoringFiles.Export(path, cluster, site.First, result.GetValue(docs)!, time);
+                var (hostSet, time) = (scope.Of(result), TimeProvider.System);
+                var cluster = await ScrapeConfiguration.ReadAsync(hostSet, time, cancel);
+                using (hostSet.Lock())
+                    MonitoringFiles.Export(path, cluster, hostSet.First, result.GetValue(docs)!, time);
                 Console.WriteLine(
                     $"""
                     Wrote the configuration for "{cluster.Cluster}" to {path}. Run this again when hosts or certificates change.

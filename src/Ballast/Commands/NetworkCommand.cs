@@ -25,7 +25,7 @@ internal static class NetworkCommand
         command.OnRun(
             async (result, cancel) =>
             {
-                var node = await NetworkOf(result.GetValue(root)!).InstallAsync(InitCommand.Patience(result, wait), cancel);
+                var node = await NetworkOf(result.GetValue(root)!).InstallAsync(InitCommand.Timeout(result, wait), cancel);
                 Console.WriteLine($"{node} has its network. Check on a control plane: ballast status");
                 return 0;
             }

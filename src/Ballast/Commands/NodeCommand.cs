@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using Ballast.Admin;
-using Ballast.Admin.Clusters;
 using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Flags;
+using Ballast.Laboratory.Faults;
 
 namespace Ballast.Commands;
 

@@ -45,7 +45,7 @@ internal static class RejoinCommand
                     await change.RunAsync(wanted, cancel);
                 if (isSupervisor)
                     return 0;
-                await change.WaitAsync(InitCommand.Patience(result, wait), cancel);
+                await change.WaitAsync(InitCommand.Timeout(result, wait), cancel);
                 Console.WriteLine($"{host.Name} is Ready at {wanted}.");
                 return 0;
             }

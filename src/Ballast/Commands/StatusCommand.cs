@@ -22,7 +22,7 @@ internal static class StatusCommand
             "status",
             "Show hosts, components, leaders, etcd, load balancer and certificates. Exit code 3 if something is wrong or unknown."
         ).WithExamples("ballast status", "ballast status -o json | jq .problems", "ballast status --root-dir /");
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         var output = new Option<string>("-o", "--output") { Description = "The output format.", DefaultValueFactory = _ => "table" };
         output.AcceptOnlyFromAmong("table", "json");
         command.Options.Add(output);

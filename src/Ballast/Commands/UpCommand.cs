@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Ballast.Admin;
-using Ballast.Admin.Clusters;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 using Ballast.ComponentBase.Flags;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Network;
 using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Commands;
@@ -101,10 +102,10 @@ internal static class UpCommand
         command.OnRun(
             async (result, cancel) =>
             {
-                if (!GoDuration.TryParse(result.GetValue(wait)!, out var patience) || patience <= TimeSpan.Zero)
+                if (!GoDuration.TryParse(result.GetValue(wait)!, out var timeout) || timeout <= TimeSpan.Zero)
                     throw new ClusterException($"--wait {result.GetValue(wait)} is not a duration: write 120s or 5m", 2);
                 var given = new HashSet<string>(StringComparer.Ordinal);
-                var options = result.GetValue(file) is { } settings ? ClusterFile.Read(settings.FullName, given) : new ClusterOptions();
+                var options = result.GetValue(file) is { } settings ? UpFile.Read(settings.FullName, given) : new ClusterOptions();
                 options = options with
                 {
                     Name = Given(cluster.Name(result), options.Name, "--name"),
@@ -144,7 +145,7 @@ internal static class UpCommand
                 var start = TimeProvider.System.GetTimestamp();
                 var steps = new ConsoleSteps(TimeProvider.System);
                 var up = new ClusterUp(directory, Environment.ProcessPath!, steps, TimeProvider.System);
-                var spec = await up.RunAsync(options, given, patience, cancel);
+                var spec = await up.RunAsync(options, given, timeout, cancel);
                 await new ClusterPrometheus(directory, TimeProvider.System).ApplyAsync(options.Monitoring, steps, cancel);
                 Tell(spec, directory, cluster.Flags(result, spec.Name), TimeProvider.System.GetElapsedTime(start));
                 return 0;

@@ -50,6 +50,6 @@ public sealed class QuorumSizeTests
     [InlineData(3, 1, 0, "etcd has no quorum: 1 of 3 members answer, 2 are needed; writes are refused")]
     [InlineData(3, 0, 1, "etcd has no quorum: 0 of 3 members answer, 2 are needed; writes are refused")]
     [InlineData(1, 0, 0, "etcd has no quorum: 0 of 1 members answer, 1 is needed; writes are refused")]
-    public void A_quorum_is_lost_only_where_that_is_known(int voters, int healthy, int unknown, string? trouble) =>
-        Assert.Equal(trouble, new QuorumSize(voters, healthy) { Unknown = unknown }.Trouble);
+    public void A_quorum_is_lost_only_where_that_is_known(int voters, int healthy, int unknown, string? problem) =>
+        Assert.Equal(problem, new QuorumSize(voters, healthy) { Unknown = unknown }.Problem);
 }

@@ -98,7 +98,7 @@ public sealed class ChangeLockTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_has_patience_waits_for_the_other_to_end()
+    public async Task Who_has_a_timeout_waits_for_the_other_to_end()
     {
         var end = new TaskCompletionSource<int>();
         var first = Lock(ChangeHolder.Self("ballast join").Identity).RunAsync((_, _) => end.Task, Cancel);
@@ -119,7 +119,7 @@ public sealed class ChangeLockTests : IDisposable
     }
 
     [Fact]
-    public async Task Patience_ends()
+    public async Task The_wait_ends()
     {
         var end = new TaskCompletionSource<int>();
         var first = Lock(ChangeHolder.Self("ballast join").Identity).RunAsync((_, _) => end.Task, Cancel);
@@ -202,8 +202,8 @@ public sealed class ChangeLockTests : IDisposable
         Assert.Equal(3, await work);
     }
 
-    private ChangeLock Lock(string identity, TimeSpan patience = default) =>
-        new(new LeaseLock(_client, "kube-system", ChangeLock.LeaseName, identity), _steps, _time, patience);
+    private ChangeLock Lock(string identity, TimeSpan timeout = default) =>
+        new(new LeaseLock(_client, "kube-system", ChangeLock.LeaseName, identity), _steps, _time, timeout);
 
     private Task HeldAsync(string holder) =>
         new LeaseLock(_client, "kube-system", ChangeLock.LeaseName, holder).CreateAsync(

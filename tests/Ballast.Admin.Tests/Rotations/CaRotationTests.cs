@@ -4,9 +4,9 @@ using System.Text;
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Rotations;
-using Ballast.Admin.Sites;
 using Ballast.Admin.Tests.Certificates;
 using Ballast.Client;
 using Ballast.Testing.Api;
@@ -63,7 +63,7 @@ public sealed class CaRotationTests : IDisposable
         var none = await Assert.ThrowsAsync<ClusterException>(() => RunAsync());
         Assert.Equal($"no rotation of the CAs is in progress, and {Node} is a worker: start on a control plane", none.Message);
         var keys = await Assert.ThrowsAsync<ClusterException>(() =>
-            new CaRotation(new MachineSite(_worker, "ballast", _time), _steps, _time) { Upload = true, IsWanted = _ => true }.RunAsync(
+            new CaRotation(new MachineHostSet(_worker, "ballast", _time), _steps, _time) { Upload = true, IsWanted = _ => true }.RunAsync(
                 Cancel
             )
         );
@@ -143,7 +143,7 @@ public sealed class CaRotationTests : IDisposable
     /// <summary>Runs on the worker, while time goes on and requests for certificates are signed.</summary>
     private async Task<RotationOutcome?> RunAsync(X509Certificate2? signer = null)
     {
-        var run = new CaRotation(new MachineSite(_worker, "ballast", _time), _steps, _time) { IsWanted = _ => true }.WorkerAsync(
+        var run = new CaRotation(new MachineHostSet(_worker, "ballast", _time), _steps, _time) { IsWanted = _ => true }.WorkerAsync(
             _client,
             Cancel
         );

@@ -32,12 +32,6 @@ public sealed class FailureBudgetTests
         Assert.Equal(["load-balancer", "control-plane-2"], budget.SinglePoints);
     }
 
-    [Theory]
-    [InlineData("stopped", "its host is stopped")]
-    [InlineData("running", null)]
-    public void The_member_on_a_stopped_host_is_known_to_be_lost(string state, string? why) =>
-        Assert.Equal(why, ReachedHosts.WhyEtcdIsSilent(new("control-plane-1", "control-plane", "", "", state, "")));
-
     [Fact]
     public void Three_stacked_control_planes_may_lose_one()
     {

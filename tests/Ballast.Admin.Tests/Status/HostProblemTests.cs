@@ -57,7 +57,7 @@ public sealed class HostProblemTests
         var hosts = HostsOfApi.HostsOf(new("cp1", IPAddress.Loopback, new("/")), [Node("cp1"), Node("cp2"), Node("w1")], pods, members);
 
         Assert.Equal(names, hosts.Where(h => h.Role == "control-plane").Select(h => h.Name));
-        Assert.Equal(["kube-scheduler@cp2 has no pod", "node cp3 is not registered"], hosts.SelectMany(HostsOfApi.Trouble));
+        Assert.Equal(["kube-scheduler@cp2 has no pod", "node cp3 is not registered"], hosts.SelectMany(HostsOfApi.ProblemsOf));
     }
 
     [Theory]

@@ -45,7 +45,7 @@ public sealed class ConfiguredAccessTests(ConfiguredServer fixture)
 
         await Eventually.TrueAsync(
             async () => await GetAsync(nobody, "/version") == HttpStatusCode.Unauthorized,
-            patience: TimeSpan.FromMinutes(1)
+            timeout: TimeSpan.FromMinutes(1)
         );
         await Eventually.TrueAsync(async () => await GetAsync(newcomer, "/api/v1/nodes") == HttpStatusCode.OK);
         Assert.Equal(HttpStatusCode.OK, await GetAsync(nobody, "/livez"));

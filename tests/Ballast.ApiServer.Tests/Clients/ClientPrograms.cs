@@ -15,7 +15,7 @@ namespace Ballast.ApiServer.Tests.Clients;
 /// </summary>
 public sealed class ClientPrograms
 {
-    private static readonly TimeSpan FetchPatience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan FetchTimeout = TimeSpan.FromMinutes(5);
 
     private readonly string _cache = Path.Combine(Path.GetTempPath(), "ballast-test-clients");
     private readonly Lazy<Task<string>> _debianKubectl;
@@ -39,10 +39,10 @@ public sealed class ClientPrograms
             async folder =>
             {
                 await new ProcessStartInfo("apt-get", ["download", "kubernetes-client"]) { WorkingDirectory = folder }.SucceedAsync(
-                    patience: FetchPatience
+                    timeout: FetchTimeout
                 );
                 var package = Directory.GetFiles(folder, "kubernetes-client_*.deb").Single();
-                await new ProcessStartInfo("dpkg", ["-x", package, folder]).SucceedAsync(patience: FetchPatience);
+                await new ProcessStartInfo("dpkg", ["-x", package, folder]).SucceedAsync(timeout: FetchTimeout);
                 File.Delete(package);
             },
             "usr/bin/kubectl"
@@ -63,7 +63,7 @@ public sealed class ClientPrograms
                 await new ProcessStartInfo("npm", ["ci", "--no-audit", "--no-fund", "--ignore-scripts"])
                 {
                     WorkingDirectory = folder,
-                }.SucceedAsync(patience: FetchPatience);
+                }.SucceedAsync(timeout: FetchTimeout);
             },
             ""
         );

@@ -10,7 +10,7 @@ namespace Ballast.ApiServer.Tests.Handlers;
 /// <summary>A watch as the wire has it: one event a line, each awaited with a deadline.</summary>
 internal sealed class WatchStream : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private readonly HttpResponseMessage _answer;
     private readonly StreamReader _lines;
@@ -41,7 +41,7 @@ internal sealed class WatchStream : IDisposable
     public async Task<string?> ReadLineAsync()
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        deadline.CancelAfter(Patience);
+        deadline.CancelAfter(Timeout);
         return await _lines.ReadLineAsync(deadline.Token);
     }
 

@@ -13,7 +13,7 @@ namespace Ballast.ApiServer.Tests.Server;
 /// <summary>The handler chain of a server that has no resource and allows everything.</summary>
 internal sealed class BareChain : IAuthenticator, IAuthorizer, IResourceCatalog
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Nobody knows who asks.</summary>
     public bool IsForStrangers { get; init; }
@@ -45,10 +45,10 @@ internal sealed class BareChain : IAuthenticator, IAuthorizer, IResourceCatalog
             new GoAwayChance(0, Random.Shared),
             new InFlightLimits(1, 1),
             new PathRoutes(Routes, () => []),
-            new ResourceHandlers(this, new AdmissionChain([]), Patience, TimeProvider.System),
+            new ResourceHandlers(this, new AdmissionChain([]), Timeout, TimeProvider.System),
             () => Incomplete,
             lifecycle,
-            Patience,
+            Timeout,
             TimeProvider.System,
             NullLogger<HandlerChain>.Instance
         );

@@ -9,7 +9,7 @@ namespace Ballast.ApiServer.Tests.Server;
 /// <summary>Work that never waits, and so never sees a cancelled token by itself, ends all the same when nobody wants its result.</summary>
 public sealed class DeadlineTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private bool _workedToTheEnd;
 
@@ -42,7 +42,7 @@ public sealed class DeadlineTests
     private Task WorkAsync(ApiRequest request)
     {
         var started = Stopwatch.StartNew();
-        while (started.Elapsed < Patience / 2)
+        while (started.Elapsed < Timeout / 2)
             LongWork.Step();
         _workedToTheEnd = true;
         return Answer.TextAsync(request, StatusCodes.Status200OK, "done");

@@ -215,7 +215,7 @@ public sealed class LinearizabilityCheckerTests
         for (var i = 0; i < 30; i++)
             Lost(new(Patch, $"{i}"));
         Did(Read, new(200, new(6, "u", "none of them")));
-        var violation = LinearizabilityChecker.Check(_history, patience: 9999);
+        var violation = LinearizabilityChecker.Check(_history, maxSteps: 9999);
         Assert.EndsWith("given up after 9999 steps", violation!.Reason, StringComparison.Ordinal);
     }
 

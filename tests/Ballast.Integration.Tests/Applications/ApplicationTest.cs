@@ -8,7 +8,7 @@ namespace Ballast.Integration.Tests.Applications;
 [Collection(OneContainerCluster.Name)]
 public abstract class ApplicationTest(ContainerCluster fixture) : IAsyncLifetime
 {
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    protected static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
 
     private bool _hasNamespace;
 
@@ -76,7 +76,7 @@ public abstract class ApplicationTest(ContainerCluster fixture) : IAsyncLifetime
     protected Task SeenAsync(string resource, string jsonPath, string value) =>
         TestCluster.EventuallyAsync(
             async () => await FieldAsync(resource, jsonPath) == value,
-            Patience,
+            Timeout,
             $"{jsonPath} of {resource} is {value}"
         );
 
@@ -84,7 +84,7 @@ public abstract class ApplicationTest(ContainerCluster fixture) : IAsyncLifetime
         where T : class, k8s.IKubernetesObject<V1ObjectMeta> =>
         TestCluster.EventuallyAsync(
             async () => await Api.Resources<T>().FindAsync(Namespace, name, Cancel) is { } found && holds(found),
-            Patience,
+            Timeout,
             $"{typeof(T).Name} {name} {what}"
         );
 }

@@ -88,6 +88,6 @@ public sealed class ContainerConformanceTests(ContainerCluster fixture) : Applic
             cancel
         );
         using var log = new StreamReader(WebSocketStream.Create(socket, WebSocketMessageType.Binary));
-        Assert.Equal("11\n12\n13\n", await log.ReadToEndAsync(cancel).WaitAsync(Patience, cancel));
+        Assert.Equal("11\n12\n13\n", await log.ReadToEndAsync(cancel).WaitAsync(Timeout, cancel));
     }
 }

@@ -46,7 +46,7 @@ public sealed class ImageTests(ContainerCluster fixture) : ApplicationTest(fixtu
         await SeenAsync("pods", "{.items[*].status.phase}", "Succeeded Succeeded Pending");
         await TestCluster.EventuallyAsync(
             async () => await FieldAsync("pod/stranger", "{..waiting.reason}") is "ErrImagePull" or "ImagePullBackOff",
-            Patience,
+            Timeout,
             "the refusal"
         );
 

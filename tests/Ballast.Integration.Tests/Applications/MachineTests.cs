@@ -31,7 +31,7 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
             await NodeAsync("pause");
             await TestCluster.EventuallyAsync(
                 async () => (await File.ReadAllTextAsync($"/proc/{process}/stat")).Split(' ')[2] == "T",
-                Patience,
+                Timeout,
                 "the container hangs"
             );
             await NodeAsync("kill");
@@ -75,7 +75,7 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         {
             await NodeAsync("heal");
         }
-        await TestCluster.EventuallyAsync(() => Task.FromResult(!Sleeping("4323").Any()), Patience, "the container ends");
+        await TestCluster.EventuallyAsync(() => Task.FromResult(!Sleeping("4323").Any()), Timeout, "the container ends");
     }
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         var done = await Shell.RunAsync(
             "sh",
             ["-c", Upgrade, TestCluster.Program, Cluster.Name, Cluster.DataDirectory],
-            limit: 3 * Patience
+            limit: 3 * Timeout
         );
 
         Assert.Contains(Worker, done.MustSucceed().Output, StringComparison.Ordinal);
@@ -196,7 +196,7 @@ public sealed class MachineTests(ContainerCluster fixture) : ApplicationTest(fix
         Task LogsAsync(string word) =>
             TestCluster.EventuallyAsync(
                 async () => (await KubectlAsync("logs", "app")).Contains(word, StringComparison.Ordinal),
-                Patience,
+                Timeout,
                 word
             );
     }

@@ -25,7 +25,7 @@ public sealed class ReplicaTests(ContainerCluster fixture) : ApplicationTest(fix
         var pod = await FieldAsync("pods", "{.items[0].metadata.name}");
         await TestCluster.EventuallyAsync(
             async () => (await KubectlAsync("exec", pod, "--", "wget", "-qO-", "http://127.0.0.1:8080")).Trim() == pod,
-            Patience,
+            Timeout,
             "it answers"
         );
     }

@@ -79,7 +79,7 @@ public sealed class ResourceTests(ContainerCluster fixture) : ApplicationTest(fi
         await CreatePodAsync("large", Worker, Holding(30) + " | sleep 1000");
         await SeenAsync("pods", "{.items[*].status.phase}", "Running Running Running Running");
         var pods = new Cgroup(new HostContainerd(Host).CgroupRoot);
-        await TestCluster.EventuallyAsync(() => Task.FromResult(pods.WorkingSet() > 260 << 20), Patience, "the pods have their memory");
+        await TestCluster.EventuallyAsync(() => Task.FromResult(pods.WorkingSet() > 260 << 20), Timeout, "the pods have their memory");
         var usual = await File.ReadAllTextAsync(Host.KubeletConfig, TestContext.Current.CancellationToken);
         try
         {

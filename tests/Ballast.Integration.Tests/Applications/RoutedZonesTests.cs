@@ -1,5 +1,5 @@
-using Ballast.Admin.Clusters;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Integration.Tests.Applications;
 
@@ -7,7 +7,7 @@ namespace Ballast.Integration.Tests.Applications;
 [Trait("Category", "Long")]
 public sealed class RoutedZonesTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     [Fact]
     public async Task An_application_answers_across_zones_and_a_firewall_between_them_is_named()
@@ -45,15 +45,15 @@ public sealed class RoutedZonesTests(ITestOutputHelper output)
         (
             await OnAsync("router", "nft", "table ip wall { chain c { type filter hook forward priority 0; udp dport 4789 drop; }; }")
         ).MustSucceed();
-        const string Trouble = "cannot reach the pods of control-plane-1, worker-1 through VXLAN: allow UDP port 4789";
+        const string Problem = "cannot reach the pods of control-plane-1, worker-1 through VXLAN: allow UDP port 4789";
         await TestCluster.EventuallyAsync(
-            async () => await cluster.BallastAsync("status") is { Code: 3 } status && status.Output.Contains($"node worker-2 {Trouble}"),
-            Patience,
+            async () => await cluster.BallastAsync("status") is { Code: 3 } status && status.Output.Contains($"node worker-2 {Problem}"),
+            Timeout,
             "status names the firewall"
         );
-        Assert.Contains(Trouble, (await cluster.BallastAsync("doctor", "-o", "json")).Output, StringComparison.Ordinal);
+        Assert.Contains(Problem, (await cluster.BallastAsync("doctor", "-o", "json")).Output, StringComparison.Ordinal);
         (await OnAsync("router", "nft", "delete table ip wall")).MustSucceed();
-        await TestCluster.EventuallyAsync(async () => (await cluster.BallastAsync("status")).Code == 0, Patience, "nothing is wrong");
+        await TestCluster.EventuallyAsync(async () => (await cluster.BallastAsync("status")).Code == 0, Timeout, "nothing is wrong");
 
         (await cluster.BallastAsync("node", "partition", "worker-1", "--from", "worker-2")).MustSucceed();
         Assert.Equal((false, true), (await Worker2ReachesAsync("worker-1"), await Worker2ReachesAsync("control-plane-1")));

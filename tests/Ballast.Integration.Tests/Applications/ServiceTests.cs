@@ -38,7 +38,7 @@ public sealed class ServiceTests(ContainerCluster fixture) : ApplicationTest(fix
         );
         await TestCluster.EventuallyAsync(
             async () => await web.InPodAsync("nc -w 1 kubernetes.default 443 -e true") == "nc: timed out",
-            Patience,
+            Timeout,
             "the policy blocks the API, but not DNS"
         );
 

@@ -44,7 +44,7 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
         await messages.WriteAsync(new byte[100_001], Cancel);
         await messages.WriteAsync(new byte[] { 255, 0 }, Cancel);
         using var answer = new StreamReader(messages);
-        Assert.Matches("\u0001100000\n\u0003.*Success", await answer.ReadToEndAsync(Cancel).WaitAsync(Patience, Cancel));
+        Assert.Matches("\u0001100000\n\u0003.*Success", await answer.ReadToEndAsync(Cancel).WaitAsync(Timeout, Cancel));
         Assert.Equal(
             5,
             await client.NamespacedPodExecAsync(
@@ -130,7 +130,7 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
             using var output = new StreamReader(WebSocketStream.Create(socket, WebSocketMessageType.Binary));
             Assert.EndsWith(
                 "still there",
-                await output.ReadLineAsync(Cancel).AsTask().WaitAsync(Patience, Cancel),
+                await output.ReadLineAsync(Cancel).AsTask().WaitAsync(Timeout, Cancel),
                 StringComparison.Ordinal
             );
         }
@@ -194,23 +194,15 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
                 Task.FromResult(
                     Directory.GetFiles(folder, "0.log.2*").Length == 1 && new FileInfo(folder + "/0.log") is { Exists: true, Length: > 0 }
                 ),
-            Patience,
+            Timeout,
             "the runtime writes to a second file"
         );
-        await TestCluster.EventuallyAsync(
-            async () => await KubectlAsync("logs", "app", "--tail=1") == "later\n",
-            Patience,
-            "its last line"
-        );
+        await TestCluster.EventuallyAsync(async () => await KubectlAsync("logs", "app", "--tail=1") == "later\n", Timeout, "its last line");
     }
 
     private async Task AssertUsageAsync()
     {
-        await TestCluster.EventuallyAsync(
-            async () => (await KubectlAsync("top", "pod", "web")).Length > 0,
-            Patience,
-            "the pod has metrics"
-        );
+        await TestCluster.EventuallyAsync(async () => (await KubectlAsync("top", "pod", "web")).Length > 0, Timeout, "the pod has metrics");
         Assert.Matches(@"worker-1 +[1-9]\d*m +\d+% +[1-9]\d*Mi", await KubectlAsync("top", "node", "worker-1"));
         Assert.Matches(@"etcd-control-plane-1 +\d+m +[1-9]\d*Mi", await Cluster.KubectlAsync("top", "pods", "-n", "kube-system"));
 

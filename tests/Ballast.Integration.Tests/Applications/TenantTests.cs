@@ -42,7 +42,7 @@ public sealed class TenantTests(ContainerCluster fixture) : ApplicationTest(fixt
         );
         await ReadyAsync("allowed");
         var disk = Path.Combine(Cluster.HostFolder(ControlPlane), "var/lib/kubelet/disk");
-        await TestCluster.EventuallyAsync(() => Task.FromResult(MountTable.Contains(disk)), Patience, "its mount reaches its own node");
+        await TestCluster.EventuallyAsync(() => Task.FromResult(MountTable.Contains(disk)), Timeout, "its mount reaches its own node");
     }
 
     [Fact]
@@ -73,11 +73,11 @@ public sealed class TenantTests(ContainerCluster fixture) : ApplicationTest(fixt
             spec: {ports: [{port: 80}], externalIPs: [10.244.250.1, {{neighbour}}, 203.0.113.1]}
             """
         );
-        await TestCluster.EventuallyAsync(() => ServesAsync("203.0.113.1"), Patience, "the Service has its rules");
+        await TestCluster.EventuallyAsync(() => ServesAsync("203.0.113.1"), Timeout, "the Service has its rules");
         Assert.False(await ServesAsync("10.244.250.1") || await ServesAsync(neighbour));
 
         await OnWorkerAsync("ip", "address", "add", neighbour + "/32", "dev", "lo");
-        await TestCluster.EventuallyAsync(() => ServesAsync(neighbour), Patience, "the node serves its virtual address");
+        await TestCluster.EventuallyAsync(() => ServesAsync(neighbour), Timeout, "the node serves its virtual address");
         await OnWorkerAsync("ip", "address", "delete", neighbour + "/32", "dev", "lo");
 
         async Task<bool> ServesAsync(string address) =>

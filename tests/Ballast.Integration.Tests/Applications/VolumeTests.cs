@@ -97,7 +97,7 @@ public sealed class VolumeTests(ContainerCluster fixture) : ApplicationTest(fixt
         ];
         Assert.All(folders, f => Assert.True(Directory.Exists(f), f));
         await KubectlAsync("delete", "pod", "app");
-        await TestCluster.EventuallyAsync(() => Task.FromResult(!folders.Any(Directory.Exists)), Patience, "its data is deleted");
+        await TestCluster.EventuallyAsync(() => Task.FromResult(!folders.Any(Directory.Exists)), Timeout, "its data is deleted");
     }
 
     /// <summary>The rest of those demands: a pod without an fsGroup, which would hide the modes.</summary>
@@ -161,7 +161,7 @@ public sealed class VolumeTests(ContainerCluster fixture) : ApplicationTest(fixt
         await KubectlAsync("patch", "secret", "secret", "-p", """{"stringData":{"a":"changed"}}""");
         await KubectlAsync("annotate", "pod", "app", "--overwrite", "color=changed");
         const string Changed = "grep -l changed /secret/a /fields/annotations /all/a /all/to/s /all/annotations | wc -l";
-        await TestCluster.EventuallyAsync(async () => await InAsync("app", Changed) == "5", Patience, "all five files follow");
+        await TestCluster.EventuallyAsync(async () => await InAsync("app", Changed) == "5", Timeout, "all five files follow");
         await Cluster.KubectlAsync("-n", "default", "delete", "secret", "secret");
     }
 
@@ -218,7 +218,7 @@ public sealed class VolumeTests(ContainerCluster fixture) : ApplicationTest(fixt
     {
         await AllowPrivilegedAsync();
         var variables = new Dictionary<string, string> { ["KUBECONFIG"] = Cluster.Kubeconfig, ["HOME"] = Cluster.DataDirectory };
-        (await Shell.RunAsync("bash", [AddOnTests.StorageScript, Namespace, Worker], variables, limit: 3 * Patience)).MustSucceed();
+        (await Shell.RunAsync("bash", [AddOnTests.StorageScript, Namespace, Worker], variables, limit: 3 * Timeout)).MustSucceed();
     }
 
     private async Task RunDatabaseAsync()
@@ -250,7 +250,7 @@ public sealed class VolumeTests(ContainerCluster fixture) : ApplicationTest(fixt
     private Task StartedAsync(int times) =>
         TestCluster.EventuallyAsync(
             async () => await InAsync("db-0", "wc -l </data/starts") == $"{times}",
-            Patience,
+            Timeout,
             $"start {times} is on record"
         );
 

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
-using Ballast.Admin.Clusters;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Network;
 
 namespace Ballast.Integration.Tests.Applications;
 

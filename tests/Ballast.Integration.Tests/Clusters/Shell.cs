@@ -33,16 +33,16 @@ public static class Shell
         using var process = Process.Start(start)!;
         // What starts after Ctrl+C is the cleanup, and has to finish.
         var cancel = TestContext.Current.CancellationToken;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel.IsCancellationRequested ? default : cancel);
-        patience.CancelAfter(limit ?? TimeSpan.FromMinutes(3));
-        var output = process.StandardOutput.ReadToEndAsync(patience.Token);
-        var error = process.StandardError.ReadToEndAsync(patience.Token);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel.IsCancellationRequested ? default : cancel);
+        deadline.CancelAfter(limit ?? TimeSpan.FromMinutes(3));
+        var output = process.StandardOutput.ReadToEndAsync(deadline.Token);
+        var error = process.StandardError.ReadToEndAsync(deadline.Token);
         if (input is not null)
             await process.StandardInput.WriteAsync(input);
         process.StandardInput.Close();
         try
         {
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(deadline.Token);
             return new(process.ExitCode, await output, await error);
         }
         catch (OperationCanceledException)

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Ballast.Admin.Clusters;
 using Ballast.Client;
 using Ballast.Integration.Tests.Applications;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Laboratory.Clusters;
 using k8s.Models;
 using static Ballast.Integration.Tests.Monitoring.PrometheusQueries;
 
@@ -109,7 +109,7 @@ public sealed class MonitoredClusterTests(MonitoredCluster fixture) : IClassFixt
 
         await BallastAsync("certs", "renew", "prometheus-client");
 
-        await TestCluster.EventuallyAsync(() => Task.FromResult(File.GetLastWriteTimeUtc(copy) > before), Patience, "a new copy");
+        await TestCluster.EventuallyAsync(() => Task.FromResult(File.GetLastWriteTimeUtc(copy) > before), Timeout, "a new copy");
         using var prometheus = Cluster.Prometheus().Connect();
         await prometheus.SeesAsync($"timestamp(kubernetes_healthcheck) > {DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1}");
     }

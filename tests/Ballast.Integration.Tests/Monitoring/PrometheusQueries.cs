@@ -1,11 +1,12 @@
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Laboratory.Clusters;
 using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Integration.Tests.Monitoring;
 
 internal static class PrometheusQueries
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     public static ClusterPrometheus Prometheus(this TestCluster cluster) =>
         new(new(cluster.DataDirectory, cluster.Name), TimeProvider.System);
@@ -19,6 +20,6 @@ internal static class PrometheusQueries
     {
         var cancel = TestContext.Current.CancellationToken;
         foreach (var query in queries)
-            await TestCluster.EventuallyAsync(async () => (await prometheus.QueryAsync(query, cancel)).Count > 0, Patience, query);
+            await TestCluster.EventuallyAsync(async () => (await prometheus.QueryAsync(query, cancel)).Count > 0, Timeout, query);
     }
 }

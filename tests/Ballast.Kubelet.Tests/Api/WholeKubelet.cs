@@ -111,10 +111,10 @@ public abstract class WholeKubelet : IAsyncLifetime
         );
     }
 
-    protected async Task<V1Pod?> Until(string ns, string name, Func<V1Pod?, bool> holds, string what, TimeSpan? patience = null)
+    protected async Task<V1Pod?> Until(string ns, string name, Func<V1Pod?, bool> holds, string what, TimeSpan? timeout = null)
     {
         V1Pod? pod = null;
-        await Eventually.TrueAsync(async () => holds(pod = await Pods.FindAsync(ns, name, Cancel)), what, patience);
+        await Eventually.TrueAsync(async () => holds(pod = await Pods.FindAsync(ns, name, Cancel)), what, timeout);
         return pod;
     }
 

@@ -15,12 +15,12 @@ public sealed class ReplacedPodTests : KubeletOnFakeCri
     public async Task It_is_not_started_on_old_news()
     {
         await CreateAsync();
-        var (listed, questions) = (0, 0);
+        var (listed, probes) = (0, 0);
         Server.Intercept = (request, _) =>
         {
             var path = request.RequestUri!.AbsolutePath;
             if (path == "/api/v1/namespaces/default/pods/pod" && request.Method == HttpMethod.Get)
-                Interlocked.Increment(ref questions);
+                Interlocked.Increment(ref probes);
             else if (path != "/api/v1/pods" || Interlocked.Exchange(ref listed, 1) == 0)
                 return Task.FromResult<HttpResponseMessage?>(null);
             throw new HttpRequestException("no route to host");
@@ -29,7 +29,7 @@ public sealed class ReplacedPodTests : KubeletOnFakeCri
         await Eventually.TrueAsync(() => !Fake.Containers.IsEmpty, "its container");
         await Pods.DeleteAsync("default", "pod", new() { GracePeriodSeconds = 0 }, Cancel);
 
-        await Eventually.TrueAsync(() => HasStarted || Volatile.Read(ref questions) > 3, "the kubelet's decision");
+        await Eventually.TrueAsync(() => HasStarted || Volatile.Read(ref probes) > 3, "the kubelet's decision");
         Assert.False(HasStarted);
 
         Server.Intercept = null;

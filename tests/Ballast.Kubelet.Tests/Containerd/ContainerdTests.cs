@@ -28,7 +28,7 @@ namespace Ballast.Kubelet.Tests.Containerd;
 public sealed class ContainerdTests(ContainerdHost host) : WholeKubelet, IAsyncLifetime
 {
     // Real containers are started, by programs that may wait for a busy disk.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private readonly List<string> _started = [];
     private CriRuntime _runtime = null!;
@@ -79,7 +79,7 @@ public sealed class ContainerdTests(ContainerdHost host) : WholeKubelet, IAsyncL
     {
         try
         {
-            return (await Until("default", name, p => p is not null && holds(p), name, Patience))!;
+            return (await Until("default", name, p => p is not null && holds(p), name, Timeout))!;
         }
         catch (Xunit.Sdk.XunitException)
         {
@@ -181,7 +181,7 @@ public sealed class ContainerdTests(ContainerdHost host) : WholeKubelet, IAsyncL
         );
 
         await Pods.DeleteAsync("default", "web", null, Cancel);
-        await Until("default", "web", p => p is null, "the end", Patience);
+        await Until("default", "web", p => p is null, "the end", Timeout);
         await Eventually.TrueAsync(() => !Directory.Exists(Folder["pods/" + pod.Metadata.Uid]), "its files are gone");
     }
 
@@ -391,7 +391,7 @@ public sealed class ContainerdTests(ContainerdHost host) : WholeKubelet, IAsyncL
                 File.Exists(Folder["out/seen"])
                 && (seen = File.ReadAllText(Folder["out/seen"])).EndsWith("end\n", StringComparison.Ordinal),
             "its output",
-            Patience
+            Timeout
         );
         Assert.StartsWith("1000\n", seen, StringComparison.Ordinal);
         Assert.All(

@@ -10,7 +10,7 @@ namespace Ballast.Kubelet.Tests.Cri;
 
 public sealed class PodLifecycleTests : KubeletOnFakeCri
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     [Fact]
     public async Task A_refusal_that_reads_differently_each_time_is_not_retried_in_a_loop()
@@ -224,7 +224,7 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
             evicted.Message,
             StringComparison.Ordinal
         );
-        await Eventually.TrueAsync(() => Fake.Sandboxes.Count == 1, "its containers are removed", Patience);
+        await Eventually.TrueAsync(() => Fake.Sandboxes.Count == 1, "its containers are removed", Timeout);
         await CreateAsync("late", "containers: [{name: app, image: image}]");
         var late = await UntilAsync(p => p.Status.Phase == "Failed", "late");
         Assert.Equal("Pod was rejected: The node had condition: [DiskPressure]. ", late.Status.Message);
@@ -307,5 +307,5 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
         Pods.StrategicMergePatchAsync("default", "pod", $$"""{"spec": {"containers": [{{container}}]} }""", Cancel);
 
     private async Task<V1Pod> UntilAsync(Func<V1Pod, bool> holds, string name = "pod") =>
-        (await Until("default", name, p => p?.Status is not null && holds(p), name, Patience))!;
+        (await Until("default", name, p => p?.Status is not null && holds(p), name, Timeout))!;
 }

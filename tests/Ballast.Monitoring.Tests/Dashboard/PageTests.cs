@@ -67,7 +67,7 @@ public sealed class PageTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Trouble_that_only_the_survey_sees_needs_attention()
+    public void A_problem_that_only_the_survey_sees_needs_attention()
     {
         _dashboard.Survey = _dashboard.Survey with { Problems = ["a restore is unfinished"] };
         Assert.Equal(("a restore is unfinished", Health.Warning), (Assert.Single(this["problems"]).Label, this["budget"][0].Health));

@@ -68,15 +68,15 @@ internal sealed partial class NetworkNamespace(string name) : IDisposable
 
     public static async Task<string> AskAsync(Socket socket, string target, double seconds)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
         try
         {
             if (socket.SocketType == SocketType.Stream)
-                await socket.ConnectAsync(IPEndPoint.Parse(target), patience.Token);
+                await socket.ConnectAsync(IPEndPoint.Parse(target), deadline.Token);
             else
-                await socket.SendToAsync(new byte[1], IPEndPoint.Parse(target), patience.Token);
+                await socket.SendToAsync(new byte[1], IPEndPoint.Parse(target), deadline.Token);
             var buffer = new byte[100];
-            return Encoding.ASCII.GetString(buffer, 0, await socket.ReceiveAsync(buffer, patience.Token));
+            return Encoding.ASCII.GetString(buffer, 0, await socket.ReceiveAsync(buffer, deadline.Token));
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException)
         {

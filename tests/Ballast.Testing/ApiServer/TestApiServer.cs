@@ -20,7 +20,7 @@ namespace Ballast.Testing.ApiServer;
 /// </summary>
 public sealed class TestApiServer : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly TestPki _pki;
     private readonly ILoggerFactory _logs;
@@ -82,7 +82,7 @@ public sealed class TestApiServer : IAsyncDisposable
         var server = new Ballast.ApiServer.Server.ApiServer(options, new ComponentContext(logs, time ?? TimeProvider.System));
         await server.StartAsync(CancellationToken.None);
         var started = new TestApiServer(pki, logs, server, new Uri($"https://127.0.0.1:{port}"));
-        await Eventually.TrueAsync(async () => (await started.Admin.GetAsync("/readyz")).IsSuccessStatusCode, "/readyz", Patience);
+        await Eventually.TrueAsync(async () => (await started.Admin.GetAsync("/readyz")).IsSuccessStatusCode, "/readyz", Timeout);
         return started;
     }
 
@@ -98,7 +98,7 @@ public sealed class TestApiServer : IAsyncDisposable
             BaseAddress = Address,
             DefaultRequestVersion = HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionOrLower,
-            Timeout = Patience,
+            Timeout = Timeout,
         };
         _clients.Add(client);
         return client;

@@ -14,7 +14,7 @@ namespace Ballast.Testing.Scenarios;
 /// <param name="ns">Where namespaced objects go.</param>
 public sealed partial class ScenarioPlayer(ApiClient client, string ns)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     /// <summary>What <c>$NAME</c> stands for.</summary>
     public Dictionary<string, string> Variables { get; } = new() { ["NS"] = ns };
@@ -66,7 +66,7 @@ public sealed partial class ScenarioPlayer(ApiClient client, string ns)
                 JsonArray all => answer["items"] is JsonArray items && items.Count == all.Count && Pattern.Matches(all, items),
                 _ => found && Pattern.Matches(pattern, answer),
             };
-            if (holds || waited.Elapsed > Patience)
+            if (holds || waited.Elapsed > Timeout)
                 return (holds, answer);
         }
     }

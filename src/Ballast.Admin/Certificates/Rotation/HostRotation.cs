@@ -15,10 +15,8 @@ namespace Ballast.Admin.Certificates.Rotation;
 /// Takes one host through a stage of a rotation: every file of it that holds a CA, a certificate, or the key of service-account tokens;
 /// then restarts the components that read their files only at startup. Each step is idempotent.
 /// </summary>
-/// <param name="paths">The host's files.</param>
 /// <param name="next">The new CAs.</param>
 /// <param name="keys">Their keys; empty on a host without CA keys.</param>
-/// <param name="time">The clock.</param>
 internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotationKeys keys, TimeProvider time)
 {
     /// <summary>Servers read their files again within ten seconds, and clients sooner.</summary>

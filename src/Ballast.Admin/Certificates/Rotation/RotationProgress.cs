@@ -3,7 +3,6 @@ using k8s.Models;
 namespace Ballast.Admin.Certificates.Rotation;
 
 /// <summary>A host of a cluster in a rotation.</summary>
-/// <param name="Name">The node name.</param>
 /// <param name="IsControlPlane">Whether it has the CAs' keys.</param>
 /// <param name="Done">The last stage that it has done; null for none.</param>
 public sealed record RotationHost(string Name, bool IsControlPlane, RotationStage? Done)
@@ -18,7 +17,6 @@ public sealed record RotationHost(string Name, bool IsControlPlane, RotationStag
         };
 
     /// <summary>Reads the progress that a node reports.</summary>
-    /// <param name="node">The node.</param>
     /// <param name="id">The rotation ID. Progress from other rotations is ignored.</param>
     public static RotationHost Of(V1Node node, string id)
     {

@@ -14,8 +14,8 @@ internal sealed class EtcdVersionCheck(string program = "etcd") : IPreflightChec
             return [];
         if (await InstalledEtcd.FindAsync(program, cancel) is not { Version: var version })
             return [new(Name, true, $"{program} --version does not print a version")];
-        if (Trouble(version) is { } trouble)
-            return [new(Name, true, $"the etcd of this machine {trouble}")];
+        if (Problem(version) is { } problem)
+            return [new(Name, true, $"the etcd of this machine {problem}")];
         return EtcdVersions.MinorOf(EtcdVersions.Parse(version)!) > EtcdVersions.NewestKnown
             ? [new(Name, false, $"the etcd of this machine is {version}: this build knows versions up to {EtcdVersions.NewestKnown}")]
             : [];
@@ -23,7 +23,7 @@ internal sealed class EtcdVersionCheck(string program = "etcd") : IPreflightChec
 
     /// <param name="version">As etcd names it: <c>3.5.24</c>.</param>
     /// <returns>The problem; null if the version is supported.</returns>
-    internal static string? Trouble(string version) =>
+    internal static string? Problem(string version) =>
         EtcdVersions.Parse(version) is not { } parsed ? $"has the version \"{version}\", which is not an etcd version"
         : parsed < EtcdVersions.Oldest ? $"is {version}: the API server needs {EtcdVersions.Oldest} or later"
         : null;

@@ -30,20 +30,20 @@ internal sealed class ExternalEtcdCheck : IPreflightCheck
         using var etcd = ClusterEtcd.Connect([.. external.Endpoints.Select(e => new Uri(e))], tls, context.Time);
         var findings = await Task.WhenAll(
             external.Endpoints.Select(async endpoint =>
-                await TroubleAsync(etcd, endpoint, cancel) is { } trouble
-                    ? new PreflightFinding("ExternalEtcdVersion", true, $"the etcd member {endpoint} {trouble}")
+                await ProblemAsync(etcd, endpoint, cancel) is { } problem
+                    ? new PreflightFinding("ExternalEtcdVersion", true, $"the etcd member {endpoint} {problem}")
                     : null
             )
         );
         return [.. findings.OfType<PreflightFinding>()];
     }
 
-    private static async Task<string?> TroubleAsync(EtcdClient etcd, string endpoint, CancellationToken cancel)
+    private static async Task<string?> ProblemAsync(EtcdClient etcd, string endpoint, CancellationToken cancel)
     {
         try
         {
             var status = await etcd.Maintenance.StatusAsync(new Uri(endpoint), cancel);
-            return status.Leader == 0 ? "has no leader" : EtcdVersionCheck.Trouble(status.Version);
+            return status.Leader == 0 ? "has no leader" : EtcdVersionCheck.Problem(status.Version);
         }
         catch (Exception silent) when (silent is EtcdException or RpcException)
         {

@@ -7,7 +7,7 @@ using Ballast.Admin.Setup;
 namespace Ballast.Admin.Phases.Preflight;
 
 /// <summary>Checks that the host's ports are free, or in use by its own servers.</summary>
-internal sealed class PortCheck : IPreflightCheck
+public sealed class PortCheck : IPreflightCheck
 {
     private static readonly int[] ControlPlane = [HostBalancer.Port, 10250, 10257, 10259];
     private static readonly int[] Etcd = [2379, 2380];

@@ -9,7 +9,6 @@ namespace Ballast.ApiServer.Admission.Webhooks;
 
 /// <summary>Calls a webhook and applies its failure policy. It only reads the request, so calls may run in parallel.</summary>
 /// <param name="failSafe">Null if it is turned off.</param>
-/// <param name="time">The clock.</param>
 /// <param name="log">For failed calls.</param>
 internal sealed class WebhookCaller(FailSafe? failSafe, TimeProvider time, ILogger log)
 {

@@ -24,7 +24,6 @@ internal static class ResourceFormats
 
     /// <summary>An attribute or a capacity: an identifier, in the driver's domain or another.</summary>
     /// <param name="field">The field that holds the name.</param>
-    /// <param name="name">The name.</param>
     public static void AttributeName(this Field field, string name)
     {
         switch (name.Split('/'))

@@ -17,10 +17,10 @@ internal sealed class CachedObjectStore(
 ) : IObjectStore
 {
     /// <summary>How long a read waits for the cache to reach a revision.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
     /// <summary>The same, for single-object reads.</summary>
-    private static readonly TimeSpan PatienceForOne = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan GetTimeout = TimeSpan.FromMilliseconds(250);
 
     public long Revision => Math.Max(feed.Revision, cache.Current.Version);
 
@@ -44,7 +44,7 @@ internal sealed class CachedObjectStore(
 
     public async Task<StoredObject?> GetAsync(string key, ReadConsistency consistency, CancellationToken cancel)
     {
-        if (!cache.Current.IsFilled || (consistency == ReadConsistency.Linearizable && !await CatchUpAsync(PatienceForOne, cancel)))
+        if (!cache.Current.IsFilled || (consistency == ReadConsistency.Linearizable && !await CatchUpAsync(GetTimeout, cancel)))
             return await etcd.GetAsync(key, consistency, cancel);
         var state = cache.Current;
         return state.IsFilled ? state.Objects.Find(key) : await etcd.GetAsync(key, consistency, cancel);
@@ -61,9 +61,9 @@ internal sealed class CachedObjectStore(
     {
         if (!cache.Current.IsFilled)
             return await etcd.ListAsync(query, cancel);
-        if (query.ExactVersion is null && query.Consistency == ReadConsistency.Linearizable && !await CatchUpAsync(Patience, cancel))
+        if (query.ExactVersion is null && query.Consistency == ReadConsistency.Linearizable && !await CatchUpAsync(MaxWait, cancel))
             return await etcd.ListAsync(query, cancel);
-        if (query.MinimumVersion > 0 && !await feed.WaitAsync(query.MinimumVersion, Patience, cancel))
+        if (query.MinimumVersion > 0 && !await feed.WaitAsync(query.MinimumVersion, MaxWait, cancel))
             throw EtcdObjectStore.TooLarge(query.MinimumVersion, feed.Revision);
 
         // The feed's revision first: a state that is not newer is the state at that revision.
@@ -107,7 +107,7 @@ internal sealed class CachedObjectStore(
             var least = query.MinimumVersion;
             if (query.Consistency == ReadConsistency.Linearizable)
                 least = Math.Max(least, await CurrentRevisionAsync(cancel));
-            if (!await feed.WaitAsync(least, Patience, cancel))
+            if (!await feed.WaitAsync(least, MaxWait, cancel))
                 throw EtcdObjectStore.TooLarge(least, feed.Revision);
         }
         CacheWatcher? watcher;
@@ -130,11 +130,11 @@ internal sealed class CachedObjectStore(
     }
 
     /// <summary>Waits until the cache is as new as etcd was at some moment of the call; false if that takes too long.</summary>
-    private async ValueTask<bool> CatchUpAsync(TimeSpan patience, CancellationToken cancel)
+    private async ValueTask<bool> CatchUpAsync(TimeSpan timeout, CancellationToken cancel)
     {
         var revision = await CurrentRevisionAsync(cancel);
         var started = time.GetTimestamp();
-        var reached = await feed.WaitAsync(revision, patience, cancel);
+        var reached = await feed.WaitAsync(revision, timeout, cancel);
         metrics.ReadWaited(time.GetElapsedTime(started));
         metrics.ConsistentRead(fromCache: reached);
         return reached;

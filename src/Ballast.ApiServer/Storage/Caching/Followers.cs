@@ -6,7 +6,7 @@ namespace Ballast.ApiServer.Storage.Caching;
 /// <summary>The latest watch of each <see cref="WatchQuery.Follower"/>. Safe for concurrent use.</summary>
 internal sealed class Followers(TimeProvider time)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly ConcurrentDictionary<object, CacheWatcher> _watchers = new();
@@ -18,7 +18,7 @@ internal sealed class Followers(TimeProvider time)
     /// </summary>
     public async Task CatchUpAsync(CancellationToken cancel)
     {
-        var poll = new Poll(PollInterval, Patience, time);
+        var poll = new Poll(PollInterval, Timeout, time);
         foreach (var follower in _watchers.Keys)
             await poll.UntilAsync(() => _watchers[follower].IsCaughtUp, cancel);
     }

@@ -5,7 +5,6 @@ namespace Ballast.ApiServer.Storage.Caching;
 /// before it has read what changed meanwhile. Checks run ahead of need, and only while there are callers. Safe for concurrent use.
 /// </summary>
 /// <param name="catchUp">True once everything that was written before its call has been read. It does not throw.</param>
-/// <param name="time">The clock.</param>
 internal sealed class Freshness(Func<Task<bool>> catchUp, TimeProvider time)
 {
     /// <summary>Longer than it takes to replace a stalled watch, so that one does not hold up the leaders' leases.</summary>

@@ -27,8 +27,8 @@ internal sealed class RevisionClock(TimeProvider time)
         }
     }
 
-    /// <summary>Whether <paramref name="revision"/> was reached within <paramref name="patience"/>.</summary>
-    public async ValueTask<bool> WaitAsync(long revision, TimeSpan patience, CancellationToken cancel)
+    /// <summary>Whether <paramref name="revision"/> was reached within <paramref name="timeout"/>.</summary>
+    public async ValueTask<bool> WaitAsync(long revision, TimeSpan timeout, CancellationToken cancel)
     {
         if (Revision >= revision)
             return true;
@@ -41,7 +41,7 @@ internal sealed class RevisionClock(TimeProvider time)
         }
         try
         {
-            await node.Value.Task.WaitAsync(patience, time, cancel);
+            await node.Value.Task.WaitAsync(timeout, time, cancel);
             return true;
         }
         catch (TimeoutException)

@@ -13,7 +13,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan StallInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan KeyPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan KeyTimeout = TimeSpan.FromSeconds(1);
 
     private readonly RevisionClock _clock = new(time);
 
@@ -33,8 +33,8 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
     /// <summary>Why the watch is down; null while it is running.</summary>
     public string? NotReadyBecause { get; private set; } = "the etcd watch has not started";
 
-    public ValueTask<bool> WaitAsync(long revision, TimeSpan patience, CancellationToken cancel) =>
-        _clock.WaitAsync(revision, patience, cancel);
+    public ValueTask<bool> WaitAsync(long revision, TimeSpan timeout, CancellationToken cancel) =>
+        _clock.WaitAsync(revision, timeout, cancel);
 
     public void Add(ResourceCache cache)
     {
@@ -194,7 +194,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
                 continue;
             try
             {
-                await cache.Codec.FetchKeyAsync(e.KeyValue, cancel).AsTask().WaitAsync(KeyPatience, time, cancel);
+                await cache.Codec.FetchKeyAsync(e.KeyValue, cancel).AsTask().WaitAsync(KeyTimeout, time, cancel);
             }
             catch (Exception failure) when (failure is StorageException or TimeoutException)
             {

@@ -21,7 +21,6 @@ internal sealed class EncryptionAtRest : IDisposable
 
     /// <param name="path">The file; empty for no encryption.</param>
     /// <param name="reloads">Whether changes of the file take effect without a restart.</param>
-    /// <param name="context">The clock and the log.</param>
     /// <exception cref="UsageException">The file cannot be used.</exception>
     public EncryptionAtRest(string path, bool reloads, ComponentContext context)
     {

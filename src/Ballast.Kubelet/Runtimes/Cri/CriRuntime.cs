@@ -13,7 +13,7 @@ namespace Ballast.Kubelet.Runtimes.Cri;
 /// </summary>
 internal sealed class CriRuntime : IRuntime
 {
-    private static readonly TimeSpan RelistPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RelistTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RelistInterval = TimeSpan.FromSeconds(1);
 
     // A runtime that is starting, or loading its network, will be ready any moment and cannot announce it.
@@ -72,9 +72,9 @@ internal sealed class CriRuntime : IRuntime
 
     public PodCgroups Cgroups => _settings.Cgroups;
 
-    public string? Trouble { get; private set; } = "container runtime is down";
+    public string? Error { get; private set; } = "container runtime is down";
 
-    public event Action? TroubleChanged;
+    public event Action? ErrorChanged;
 
     public event Action<string>? PodChanged;
 
@@ -260,7 +260,7 @@ internal sealed class CriRuntime : IRuntime
         {
             do
             {
-                using var deadline = new CancellationTokenSource(RelistPatience, _time);
+                using var deadline = new CancellationTokenSource(RelistTimeout, _time);
                 using var round = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, deadline.Token);
                 try
                 {
@@ -275,10 +275,10 @@ internal sealed class CriRuntime : IRuntime
                 catch (Exception e) when (!_stopping.IsCancellationRequested)
                 {
                     prepared &= e is not RuntimeException { IsOutage: true }; // It may come back as another version.
-                    SetTrouble($"container runtime is down: {(deadline.IsCancellationRequested ? "it does not answer" : e.Message)}");
+                    SetError($"container runtime is down: {(deadline.IsCancellationRequested ? "it does not answer" : e.Message)}");
                 }
                 if (_relists.Period < RelistInterval)
-                    _relists.Period = Trouble is null || _relists.Period * 2 > RelistInterval ? RelistInterval : _relists.Period * 1.5;
+                    _relists.Period = Error is null || _relists.Period * 2 > RelistInterval ? RelistInterval : _relists.Period * 1.5;
             } while (await _relists.WaitForNextTickAsync(_stopping.Token));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -312,21 +312,21 @@ internal sealed class CriRuntime : IRuntime
         var failed = status.Status.Conditions.FirstOrDefault(c => !c.Status && c.Type is "RuntimeReady" or "NetworkReady");
         if (failed is null)
         {
-            SetTrouble(null);
+            SetError(null);
             return;
         }
         var what = failed.Type == "NetworkReady" ? "container runtime network" : "container runtime";
-        SetTrouble($"{what} not ready: {failed.Type}=false reason:{failed.Reason} message:{failed.Message}");
+        SetError($"{what} not ready: {failed.Type}=false reason:{failed.Reason} message:{failed.Message}");
     }
 
-    private void SetTrouble(string? trouble)
+    private void SetError(string? error)
     {
-        if (Trouble == trouble)
+        if (Error == error)
             return;
-        if (trouble is not null)
-            _logger.LogWarning("The node cannot run pods: {Trouble}", trouble);
-        Trouble = trouble;
-        TroubleChanged?.Invoke();
+        if (error is not null)
+            _logger.LogWarning("The node cannot run pods: {Error}", error);
+        Error = error;
+        ErrorChanged?.Invoke();
     }
 
     private async Task RelistAsync(CancellationToken cancel)

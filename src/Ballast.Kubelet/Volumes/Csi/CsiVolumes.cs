@@ -21,7 +21,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
 {
     private const string ResizePending = "FileSystemResizePending";
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, bool> _busy = new();
     private readonly ConcurrentDictionary<string, bool> _published = new();
@@ -172,7 +172,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
     private async Task<T> WaitAsync<T>(Func<T?> find, string failure, CancellationToken cancel)
         where T : class
     {
-        var poll = new Poll(PollInterval, Patience, environment.Time);
+        var poll = new Poll(PollInterval, Timeout, environment.Time);
         while (true)
         {
             if (find() is { } found)

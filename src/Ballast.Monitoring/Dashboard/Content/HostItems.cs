@@ -37,7 +37,7 @@ internal sealed class HostItems(ClusterView view, Runbook runbook)
     }
 
     /// <summary>What is wrong on a host that is up.</summary>
-    public static string? Trouble(Item host) =>
+    public static string? Problem(Item host) =>
         host.Health == Health.Down
             ? host.Note
             : string.Join(", ", (host.Children ?? []).Where(c => c.Health >= Health.Warning).Select(c => $"{c.Label}: {c.Text}"));

@@ -96,14 +96,14 @@ internal sealed record Page(string Cluster, IReadOnlyDictionary<string, Item[]> 
                         Children = null,
                         Leads = false,
                         Since = null,
-                        Note = i.Children is null ? i.Note : HostItems.Trouble(i),
+                        Note = i.Children is null ? i.Note : HostItems.Problem(i),
                     }
                 ),
         ];
         // The survey mostly repeats the probes, seconds later. But some trouble, such as an unfinished restore, shows only there.
         if (sections["problems"].Length == 0 && view.Survey.Problems.Count > 0)
             sections["problems"] = sections["survey"];
-        sections["budget"] = [panels.Budget(troubled: sections["problems"].Length > 0)];
+        sections["budget"] = [panels.Budget(hasProblems: sections["problems"].Length > 0)];
         return new(view.Live.Name, sections);
     }
 }

@@ -14,11 +14,11 @@ internal sealed class PanelItems(ClusterView view, Runbook runbook, DateTimeOffs
 
     private readonly ClusterStatus _status = view.Live;
 
-    public Item Budget(bool troubled)
+    public Item Budget(bool hasProblems)
     {
         var (health, label) =
             _status.Budget.MayFail < 0 ? (Health.Down, "The control plane is down")
-            : troubled ? (Health.Warning, "Up, but needs attention")
+            : hasProblems ? (Health.Warning, "Up, but needs attention")
             : _status.Budget.MayFail == 0 ? (Health.Ok, "Healthy, but without a reserve")
             : (Health.Ok, "The control plane is healthy");
         return new("budget", label, health, $"{_status.Budget.MayFail}", [.. runbook.ForBudget(_status)]) { Note = _status.Budget.Summary };
@@ -31,7 +31,7 @@ internal sealed class PanelItems(ClusterView view, Runbook runbook, DateTimeOffs
             $"part/{part.Name}",
             part.Name,
             lost ? Health.Down
-                : part.Healthy < part.Members || (part.Name == Instance.Etcd && EtcdLinks.Trouble(_status.Etcd).Any()) ? Health.Warning
+                : part.Healthy < part.Members || (part.Name == Instance.Etcd && EtcdLinks.Problems(_status.Etcd).Any()) ? Health.Warning
                 : Health.Ok,
             $"{part.Healthy} of {part.Members} · {(lost ? "down" : $"{part.MayFail} may fail")}",
             [part.Name == Instance.Etcd ? runbook.EtcdHealth : runbook.Status]

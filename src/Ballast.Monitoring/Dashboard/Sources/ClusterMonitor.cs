@@ -1,7 +1,7 @@
 using System.Net;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Sites;
 using Ballast.Admin.Status;
 using Ballast.ComponentBase.Supervision;
 using Ballast.ComponentBase.Waiting;
@@ -22,7 +22,7 @@ internal sealed class ClusterMonitor
     private static readonly TimeSpan BackendInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BackupInterval = TimeSpan.FromMinutes(1);
 
-    private readonly Func<ISite> _site;
+    private readonly Func<IHostSet> _hostSet;
     private readonly string _kubeconfig;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
@@ -33,13 +33,12 @@ internal sealed class ClusterMonitor
     private volatile IReadOnlyList<BackendStatus> _backends;
     private volatile bool _changed;
 
-    /// <param name="site">Called again for every survey, because hosts come and go.</param>
+    /// <param name="hostSet">Called again for every survey, because hosts come and go.</param>
     /// <param name="first">The first survey.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="log">Gets the failures of watches.</param>
-    public ClusterMonitor(Func<ISite> site, ClusterStatus first, TimeProvider time, ILogger log)
+    public ClusterMonitor(Func<IHostSet> hostSet, ClusterStatus first, TimeProvider time, ILogger log)
     {
-        (_site, _kubeconfig, _time, _log) = (site, first.Kubeconfig, time, log);
+        (_hostSet, _kubeconfig, _time, _log) = (hostSet, first.Kubeconfig, time, log);
         _survey = new(first, time.GetUtcNow());
         _backends = first.Backends;
         _probes = new(time, () => _changed = true);
@@ -107,7 +106,7 @@ internal sealed class ClusterMonitor
         await WaitAsync(wait, () => _changed, cancel);
         _changed = false;
         var at = _time.GetUtcNow();
-        var read = await Fact.TryAsync("the status", () => new StatusReader(_site().StatusSource, _time).ReadAsync(cancel));
+        var read = await Fact.TryAsync("the status", () => new StatusReader(_hostSet().StatusSource, _time).ReadAsync(cancel));
         _survey = read.OrNull is { } status ? new(status, at) : _survey with { Status = _survey.Status with { Problems = [read.WhyNot] } };
     }
 
@@ -130,7 +129,7 @@ internal sealed class ClusterMonitor
     {
         var first = _survey.Status;
         var targets = Probes.TargetsOf(first);
-        using var etcd = await _site().ConnectEtcdAsync(cancel);
+        using var etcd = await _hostSet().ConnectEtcdAsync(cancel);
         using var outdated = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var probing = _probes.RunAsync(targets, etcd, _kubeconfig, _log, outdated.Token);
         while (
@@ -154,7 +153,7 @@ internal sealed class ClusterMonitor
         for (; ; await Task.Delay(BackendInterval, _time, cancel))
         {
             var front = HostsPassing(HostBalancer.Component).FirstOrDefault()?.Name;
-            var read = await Fact.AskAsync("the backends", token => _site().StatusSource.BackendsAsync(front, token), _time, cancel);
+            var read = await Fact.AskAsync("the backends", token => _hostSet().StatusSource.BackendsAsync(front, token), _time, cancel);
             _backends = read.OrNull ?? [];
         }
     }
@@ -162,7 +161,12 @@ internal sealed class ClusterMonitor
     private async Task ReadBackupsAsync(CancellationToken cancel)
     {
         var before = LastReport();
-        _backups = await Fact.AskAsync("the backup target", token => BackupHistory.ReadAsync(_site().First, _time, token), _time, cancel);
+        _backups = await Fact.AskAsync(
+            "the backup target",
+            token => BackupHistory.ReadAsync(_hostSet().First, _time, token),
+            _time,
+            cancel
+        );
         await WaitAsync(BackupInterval, () => LastReport() != before, cancel);
 
         RecentEvent? LastReport() =>

@@ -32,7 +32,6 @@ internal sealed record ProbeTarget(string Host, string Name, Uri Url);
 /// Asks every part of the control plane directly, each in a loop of its own, so that a frozen one delays no other. A part that has never
 /// answered has no result: a firewall may be in the way.
 /// </summary>
-/// <param name="time">The clock.</param>
 /// <param name="changed">Called when a part fails or recovers.</param>
 internal sealed class Probes(TimeProvider time, Action changed)
 {

@@ -15,7 +15,7 @@ internal sealed class PodNetworkCheck : ICheck
         select new Finding(
             Severity.Warning,
             $"the pods of node {partition.Node} are cut off from others",
-            $"it {partition.Trouble}",
+            $"it {partition.Problem}",
             $"kubectl describe node {UntrustedText.Argument(partition.Node)}"
         );
 }

@@ -16,14 +16,14 @@ internal sealed class QuorumCheck : ICheck
         // Members that were not asked themselves are only known by their pods.
         var count = members.Any(m => m.Endpoint.Length > 0) ? members.Count : cluster.InstancesOf(Instance.Etcd).Count;
         var size = new QuorumSize(count, members.Count(m => m.Healthy)) { Unknown = members.Count(m => m.Unknown) };
-        if (size.Trouble is { } trouble)
+        if (size.Problem is { } problem)
             yield return new(
                 size.Holds ? Severity.Warning : Severity.Critical,
-                trouble,
+                problem,
                 string.Join("; ", members.Where(m => !m.Healthy).Select(m => $"{m.Name}: {m.Error}")),
                 cluster.Remedies.EtcdHealth
             );
-        foreach (var link in EtcdLinks.Trouble(members))
+        foreach (var link in EtcdLinks.Problems(members))
             yield return new(
                 Severity.Warning,
                 link,

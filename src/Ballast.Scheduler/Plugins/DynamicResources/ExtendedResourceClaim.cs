@@ -8,7 +8,6 @@ namespace Ballast.Scheduler.Plugins.DynamicResources;
 /// <summary>The ResourceClaim that the scheduler writes for a pod's extended resources, and which container gets what. No I/O.</summary>
 internal sealed record ExtendedResourceClaim(Resourcev1ResourceClaim Claim, V1PodExtendedResourceClaimStatus Status)
 {
-    /// <param name="pod">The pod.</param>
     /// <param name="classOf">The class that supplies a resource; null if none does.</param>
     /// <returns>Null if the pod needs no claim.</returns>
     public static ExtendedResourceClaim? For(V1Pod pod, Func<string, string?> classOf)

@@ -9,7 +9,6 @@ internal readonly record struct ResourceUse(long Requested, long Capacity, long 
     /// <param name="resource">Its name.</param>
     /// <param name="pod">What the pod adds.</param>
     /// <param name="used">The CPU and memory in use.</param>
-    /// <param name="node">The node.</param>
     /// <param name="state">Knows the devices.</param>
     public static ResourceUse Of(string resource, Resources pod, Resources used, NodeInfo node, CycleState state)
     {

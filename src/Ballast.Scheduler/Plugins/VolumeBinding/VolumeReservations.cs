@@ -13,7 +13,6 @@ namespace Ballast.Scheduler.Plugins.VolumeBinding;
 /// <param name="client">For the writes.</param>
 /// <param name="informers">Informers that have not been started.</param>
 /// <param name="timeout">How long a pod waits for its volumes before it looks for a node again.</param>
-/// <param name="time">The clock.</param>
 internal sealed class VolumeReservations(ApiClient client, SharedInformerFactory informers, TimeSpan timeout, TimeProvider time)
 {
     private static readonly TimeSpan FirstLook = TimeSpan.FromMilliseconds(50);

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
+using Ballast.Laboratory.Hosts;
 
 namespace Ballast.Commands.Certs;
 
@@ -10,22 +11,22 @@ namespace Ballast.Commands.Certs;
 /// </summary>
 internal sealed class CertificateHosts
 {
-    private readonly SiteSelection _site;
+    private readonly HostSetSelection _selection;
 
     private readonly Option<string?> _host = new("--host") { Description = "Only this host of the cluster.", HelpName = "HOST" };
 
     public CertificateHosts(Command command)
     {
-        _site = new(command);
+        _selection = new(command);
         command.Options.Add(_host);
     }
 
     public IReadOnlyList<CertificateHost> Of(ParseResult result)
     {
         var name = result.GetValue(_host);
-        if (_site.Machine(result) is { } machine)
+        if (_selection.Machine(result) is { } machine)
             return [OfMachine(machine, name)];
-        var hosts = CertificateHost.Of(_site.Cluster(result));
+        var hosts = new LabHostSet(_selection.Cluster(result), Environment.ProcessPath!, TimeProvider.System).CertificateHosts;
         if (name is null)
             return hosts;
         return hosts.FirstOrDefault(h => h.Name == name) is { } found
@@ -33,7 +34,7 @@ internal sealed class CertificateHosts
             : throw new ClusterException($"the cluster has no host \"{name}\": it has {string.Join(", ", hosts.Select(h => h.Name))}", 2);
     }
 
-    /// <summary>Not by way of <see cref="ISite"/>: a load balancer in front has certificates too, and is no node.</summary>
+    /// <summary>Not by way of <see cref="IHostSet"/>: a load balancer in front has certificates too, and is no node.</summary>
     private static CertificateHost OfMachine(HostPaths paths, string? asked)
     {
         if (!Directory.Exists(paths.Kubernetes))

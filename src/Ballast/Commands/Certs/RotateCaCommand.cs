@@ -19,7 +19,7 @@ internal static class RotateCaCommand
             "ballast certs rotate-ca --until restart-accepting",
             "ballast certs rotate-ca --certificate-key …      # on further control planes, on real machines"
         );
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         var until = new Option<string?>("--until")
         {
             Description =
@@ -43,15 +43,15 @@ internal static class RotateCaCommand
         command.OnRun(
             async (result, cancel) =>
             {
-                var site = scope.Of(result);
-                var outcome = await new CaRotation(site, new ConsoleSteps(TimeProvider.System), TimeProvider.System)
+                var hostSet = scope.Of(result);
+                var outcome = await new CaRotation(hostSet, new ConsoleSteps(TimeProvider.System), TimeProvider.System)
                 {
                     Until = result.GetValue(until),
                     CertificateKey = result.GetValue(key) is { } text ? CertificateKey.Parse(text) : null,
                     Upload = result.GetValue(upload),
                     IsWanted = hosts => result.GetValue(yes) || Confirmed(hosts),
                 }.RunAsync(cancel);
-                Console.WriteLine(outcome is null ? "Nothing was touched." : new RotationReport(outcome, site.Flags).Text);
+                Console.WriteLine(outcome is null ? "Nothing was touched." : new RotationReport(outcome, hostSet.Flags).Text);
                 return 0;
             }
         );

@@ -2,9 +2,9 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Prerequisites;
-using Ballast.Admin.Sites;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.Drills;
@@ -58,7 +58,7 @@ internal sealed class DrillCommand
     };
     private readonly Option<bool> _consent = new("--i-know-what-it-breaks") { Description = "Allow the drill on a real machine." };
     private readonly ConsoleSteps _steps = new(TimeProvider.System);
-    private readonly SiteSelection _site;
+    private readonly HostSetSelection _selection;
     private readonly Output _output;
 
     private DrillCommand(Command command)
@@ -66,7 +66,7 @@ internal sealed class DrillCommand
         command.Arguments.Add(_scenarios);
         foreach (var option in new Option[] { _all, _rounds, _seed, _report, _hold, _schedule, _image, _consent })
             command.Options.Add(option);
-        (_site, _output) = (new(command), new(command));
+        (_selection, _output) = (new(command), new(command));
     }
 
     public static Command Create()
@@ -88,13 +88,13 @@ internal sealed class DrillCommand
     {
         var plan = PlanOf(result);
         var schedule = result.GetValue(_schedule) is { } cron ? BackupSchedule.Parse(cron) : null;
-        if (!_site.Of(result).IsWhole && !result.GetValue(_consent))
+        if (!_selection.Of(result).IsWhole && !result.GetValue(_consent))
             throw new ClusterException("a drill kills and freezes the components of this machine, floods the API, and blocks writes", 2)
             {
                 Hint = $"read ballast drill list, then add {_consent.Name}",
             };
 
-        if (plan.Image is not null && _site.Of(result) is { IsWhole: true } site && RuntimeSockets(site).Count == 0)
+        if (plan.Image is not null && _selection.Of(result) is { IsWhole: true } hostSet && RuntimeSockets(hostSet).Count == 0)
             throw new ClusterException("--image cannot be used, because this cluster's pods are hollow: leave it out", 2);
 
         // A dropped SSH session must not leave etcd frozen.
@@ -129,18 +129,18 @@ internal sealed class DrillCommand
 
     private async Task<int> DrillAsync(ParseResult result, DrillPlan plan, string? folder, CancellationToken cancel)
     {
-        var site = _site.Of(result);
-        plan = plan with { Image = plan.Image ?? await LoadImageAsync(site, cancel) };
+        var hostSet = _selection.Of(result);
+        plan = plan with { Image = plan.Image ?? await LoadImageAsync(hostSet, cancel) };
         if (plan.Image is null)
-            _steps.Warn($"no application is asked, because {(site.IsWhole ? "pods are hollow" : "--image is not given")}");
+            _steps.Warn($"no application is asked, because {(hostSet.IsWhole ? "pods are hollow" : "--image is not given")}");
 
         var table = _output.IsJson(result) ? Console.Error : Console.Out;
         DrillReport report;
         using (var progress = new DrillProgress(table, folder))
-            report = await ApiAnswers.OrSentenceAsync(() =>
-                new DrillRun(site, plan, progress, _steps, TimeProvider.System)
+            report = await ApiFailures.TranslateAsync(() =>
+                new DrillRun(hostSet, plan, progress, _steps, TimeProvider.System)
                 {
-                    UpdateMonitoringAsync = (steps, token) => _site.UpdateMonitoringAsync(result, steps, token),
+                    UpdateMonitoringAsync = (steps, token) => _selection.UpdateMonitoringAsync(result, steps, token),
                 }.RunAsync(cancel)
             );
         var next = folder is null ? "For timelines, add --report DIR." : $"Timelines: {Path.Combine(folder, "report.html")}";
@@ -162,7 +162,7 @@ internal sealed class DrillCommand
         if (!GoDuration.TryParse(result.GetValue(_hold) ?? "0", out var hold) || hold < TimeSpan.Zero || hold > TimeSpan.FromMinutes(30))
             throw new ClusterException($"--hold {result.GetValue(_hold)} is not a duration of up to 30m, like 90s", 2);
 
-        var flags = Again(_hold) + Again(_image) + (result.GetValue(_consent) ? $" {_consent.Name}" : "") + _site.Flags(result);
+        var flags = Again(_hold) + Again(_image) + (result.GetValue(_consent) ? $" {_consent.Name}" : "") + _selection.Flags(result);
         return new(
             named.Count > 0 ? named : Scenario.All,
             result.GetValue(_rounds),
@@ -175,14 +175,14 @@ internal sealed class DrillCommand
         string Again(Option<string?> option) => result.GetValue(option) is { } value ? $" {option.Name} {value}" : "";
     }
 
-    private static List<string> RuntimeSockets(ISite site) =>
-        [.. site.Hosts.Select(h => KubeletDaemon.CriSocket(h.Host.Paths)).OfType<string>()];
+    private static List<string> RuntimeSockets(IHostSet hostSet) =>
+        [.. hostSet.Hosts.Select(h => KubeletDaemon.CriSocket(h.Host.Paths)).OfType<string>()];
 
     /// <returns>Null if the workers are out of reach, or run no containers.</returns>
-    private async Task<string?> LoadImageAsync(ISite site, CancellationToken cancel)
+    private async Task<string?> LoadImageAsync(IHostSet hostSet, CancellationToken cancel)
     {
-        var sockets = RuntimeSockets(site);
-        if (!site.IsWhole || sockets.Count == 0)
+        var sockets = RuntimeSockets(hostSet);
+        if (!hostSet.IsWhole || sockets.Count == 0)
             return null;
         await new MachinePackages(_steps.Warn).EnsureAsync(["busybox-static"], cancel);
         var archive = Path.GetTempFileName();
@@ -196,7 +196,7 @@ internal sealed class DrillCommand
         {
             throw new ClusterException($"a drill needs a healthy cluster, but its image could not be loaded: {down.Message}")
             {
-                Hint = $"ballast status{site.Flags}",
+                Hint = $"ballast status{hostSet.Flags}",
             };
         }
         finally

@@ -12,7 +12,7 @@ internal static class AlarmCommand
     private static Command List()
     {
         var command = new Command("list", "List active alarms.").WithExamples("ballast etcd alarm list");
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var output = new Output(command);
         command.OnRun(
             (result, cancel) =>
@@ -41,7 +41,7 @@ internal static class AlarmCommand
     private static Command Disarm()
     {
         var command = new Command("disarm", "Clear all alarms.").WithExamples("ballast etcd alarm disarm");
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         command.OnRun(
             (result, cancel) =>
                 EtcdCommand.WithEtcdAsync(

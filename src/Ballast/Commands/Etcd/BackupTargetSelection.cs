@@ -9,7 +9,7 @@ namespace Ballast.Commands.Etcd;
 /// <summary>The options that say where backups are; without them it is where the cluster's schedule puts them.</summary>
 internal sealed class BackupTargetSelection
 {
-    private readonly SiteSelection _scope;
+    private readonly HostSetSelection _scope;
 
     private readonly Option<string?> _target = new("--target")
     {
@@ -27,7 +27,7 @@ internal sealed class BackupTargetSelection
         HelpName = "FILE",
     };
 
-    public BackupTargetSelection(Command command, SiteSelection scope)
+    public BackupTargetSelection(Command command, HostSetSelection scope)
     {
         _scope = scope;
         command.Options.Add(_target);

@@ -12,7 +12,7 @@ internal static class CompactCommand
             "ballast etcd compact",
             "ballast etcd compact --revision 12000"
         );
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var revision = new Option<long?>("--revision")
         {
             Description = "Discard what is older than this revision. Default: the current one.",

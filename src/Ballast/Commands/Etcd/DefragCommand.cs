@@ -11,7 +11,7 @@ internal static class DefragCommand
         var command = new Command("defrag", "Reclaim free space, one member at a time, the leader last.").WithExamples(
             "ballast etcd defrag"
         );
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         command.OnRun(
             (result, cancel) =>
                 EtcdCommand.WithEtcdAsync(

@@ -25,18 +25,18 @@ internal static class EtcdCommand
 
     /// <summary>Runs with a client of the members; etcd errors become one-sentence messages.</summary>
     public static async Task<int> WithEtcdAsync(
-        SiteSelection scope,
+        HostSetSelection scope,
         ParseResult result,
         Func<EtcdClient, Task> run,
         CancellationToken cancel
     )
     {
         using var etcd = await scope.Of(result).ConnectEtcdAsync(cancel);
-        return await OrSentenceAsync(() => run(etcd), scope.Flags(result));
+        return await TranslateAsync(() => run(etcd), scope.Flags(result));
     }
 
     /// <summary>Turns etcd errors into one-sentence messages.</summary>
-    public static async Task<int> OrSentenceAsync(Func<Task> run, string again)
+    public static async Task<int> TranslateAsync(Func<Task> run, string again)
     {
         try
         {

@@ -12,7 +12,7 @@ internal static class HealthCommand
             "health",
             "Show whether each member is healthy, and how many more may fail. Exit code 3 if one is not."
         ).WithExamples("ballast etcd health");
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var output = new Output(command);
         command.OnRun(
             async (result, cancel) =>

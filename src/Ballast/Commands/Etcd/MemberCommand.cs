@@ -7,7 +7,7 @@ namespace Ballast.Commands.Etcd;
 /// <summary><c>ballast etcd member list|add|remove|promote|replace</c>.</summary>
 internal static class MemberCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     public static Command Create() =>
         new("member", "List, add, remove, promote and replace members.") { List(), Add(), Remove(), Promote(), ReplaceCommand.Create() };
@@ -18,7 +18,7 @@ internal static class MemberCommand
             "ballast etcd member list",
             "ballast etcd member list -o json"
         );
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var output = new Output(command);
         command.OnRun(
             (result, cancel) =>
@@ -51,7 +51,7 @@ internal static class MemberCommand
         var command = new Command("add", "Add a member as a learner: it has no vote until it is promoted.").WithExamples(
             "ballast etcd member add https://127.0.10.14:2380"
         );
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var url = new Argument<string>("PEER-URL") { Description = "The URL where the other members reach it." };
         url.Validators.Add(result =>
         {
@@ -125,7 +125,7 @@ internal static class MemberCommand
                     {
                         var membership = new EtcdMembership(etcd, TimeProvider.System);
                         var found = EtcdMembership.Find(await membership.ListAsync(cancel), result.GetValue(member)!);
-                        await membership.PromoteAsync(EtcdMembership.IdOf(found), Patience, cancel);
+                        await membership.PromoteAsync(EtcdMembership.IdOf(found), Timeout, cancel);
                         Console.WriteLine($"{found.Called} now has a vote.");
                     },
                     cancel
@@ -134,9 +134,9 @@ internal static class MemberCommand
         return command;
     }
 
-    private static (SiteSelection, Argument<string>) Selection(Command command)
+    private static (HostSetSelection, Argument<string>) Selection(Command command)
     {
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var member = new Argument<string>("MEMBER") { Description = "Its name, its id, or its peer URL." };
         command.Arguments.Add(member);
         return (cluster, member);

@@ -16,7 +16,7 @@ internal static class RecoverCommand
             "ballast etcd recover --from backup.db --yes",
             "ballast etcd recover --from cp1      # on the machine cp1 itself"
         );
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         var from = new Option<string>("--from")
         {
             Description = "The host whose data to use (the most recent of those left), or a snapshot.",
@@ -27,11 +27,11 @@ internal static class RecoverCommand
         command.Options.Add(from);
         command.OnRun(
             (result, cancel) =>
-                EtcdCommand.OrSentenceAsync(
+                EtcdCommand.TranslateAsync(
                     async () =>
                     {
-                        var site = scope.Of(result);
-                        var recovery = new QuorumRecovery(site.EtcdHosts, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
+                        var hostSet = scope.Of(result);
+                        var recovery = new QuorumRecovery(hostSet.EtcdHosts, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
                         var done = await recovery.RunAsync(result.GetValue(from)!, plan => confirmation.Given(result, plan), cancel);
                         Console.WriteLine(
                             done
@@ -39,7 +39,7 @@ internal static class RecoverCommand
                                 : "Nothing was touched."
                         );
                         if (done)
-                            Output.WriteLines(site.Elsewhere(RestoreCommand.Others));
+                            Output.WriteLines(hostSet.Elsewhere(RestoreCommand.Others));
                     },
                     scope.Flags(result)
                 )

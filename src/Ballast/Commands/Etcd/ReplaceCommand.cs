@@ -11,7 +11,7 @@ internal static class ReplaceCommand
             "ballast etcd replace control-plane-3",
             "ballast etcd replace      # on the machine itself"
         );
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         var host = new Argument<string?>("HOST")
         {
             Description = "The host whose member is dead. On a real machine, leave it out.",
@@ -20,7 +20,7 @@ internal static class ReplaceCommand
         command.Arguments.Add(host);
         command.OnRun(
             (result, cancel) =>
-                EtcdCommand.OrSentenceAsync(
+                EtcdCommand.TranslateAsync(
                     async () =>
                     {
                         await scope

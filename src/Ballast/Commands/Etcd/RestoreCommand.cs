@@ -21,17 +21,17 @@ internal static class RestoreCommand
             "ballast etcd snapshot restore backup.db --yes",
             "ballast etcd snapshot restore backup.db --root-dir /      # on a real machine"
         );
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         var file = new Argument<string>("FILE") { Description = "The snapshot." };
         var confirmation = new RestoreConfirmation(command);
         command.Arguments.Add(file);
         command.OnRun(
             (result, cancel) =>
-                EtcdCommand.OrSentenceAsync(
+                EtcdCommand.TranslateAsync(
                     async () =>
                     {
-                        var site = scope.Of(result);
-                        var hosts = site.EtcdHosts;
+                        var hostSet = scope.Of(result);
+                        var hosts = hostSet.EtcdHosts;
                         if (
                             await new SnapshotRestore(hosts, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(
                                 result.GetValue(file)!,
@@ -49,7 +49,7 @@ internal static class RestoreCommand
                                 + $"{string.Join(", ", hosts.Hosts.Select(h => done.Aside(h.Paths)))}; delete it when you no "
                                 + "longer need it."
                         );
-                        Output.WriteLines(site.Elsewhere(Others));
+                        Output.WriteLines(hostSet.Elsewhere(Others));
                         Console.WriteLine($"Check with: ballast etcd health{scope.Flags(result)}");
                     },
                     scope.Flags(result)

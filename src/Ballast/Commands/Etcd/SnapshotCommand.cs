@@ -24,7 +24,7 @@ internal static class SnapshotCommand
     private static Command Save()
     {
         var command = new Command("save", "Write a snapshot of one member to a file.").WithExamples("ballast etcd snapshot save backup.db");
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var file = FileArgument(command);
         command.OnRun(
             (result, cancel) =>

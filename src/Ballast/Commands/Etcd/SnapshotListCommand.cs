@@ -13,7 +13,7 @@ internal static class SnapshotListCommand
             "ballast etcd snapshot list",
             "ballast etcd snapshot list --target /var/backups/etcd -o json"
         );
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var target = new BackupTargetSelection(command, cluster);
         var output = new Output(command);
         command.OnRun((result, cancel) => target.WithStoreAsync(result, async store =>

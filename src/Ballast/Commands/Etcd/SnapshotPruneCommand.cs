@@ -14,7 +14,7 @@ internal static class SnapshotPruneCommand
         var keep = KeepOption();
         keep.Required = true;
         command.Options.Add(keep);
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var target = new BackupTargetSelection(command, cluster);
         command.OnRun((result, cancel) => target.WithStoreAsync(result, async store =>
                 {

@@ -20,10 +20,10 @@ internal static class SnapshotRaiseCommand
         var raised = new Argument<string>("RAISED") { Description = "The file to write." };
         command.Arguments.Add(file);
         command.Arguments.Add(raised);
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         command.OnRun(
             (result, cancel) =>
-                EtcdCommand.OrSentenceAsync(
+                EtcdCommand.TranslateAsync(
                     async () =>
                     {
                         var revision = await new SnapshotRaise(

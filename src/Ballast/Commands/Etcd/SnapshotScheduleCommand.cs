@@ -29,14 +29,14 @@ internal static class SnapshotScheduleCommand
         command.Options.Add(key);
         var remove = new Option<bool>("--remove") { Description = "Stop taking backups. Existing ones are kept." };
         command.Options.Add(remove);
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         var target = new BackupTargetSelection(command, scope);
         var output = new Output(command);
         command.OnRun(
             async (result, cancel) =>
             {
-                var site = scope.Of(result);
-                var schedule = new ScheduledBackups(site, TimeProvider.System);
+                var hostSet = scope.Of(result);
+                var schedule = new ScheduledBackups(hostSet, TimeProvider.System);
                 if (result.GetValue(remove))
                 {
                     Console.WriteLine(
@@ -44,7 +44,7 @@ internal static class SnapshotScheduleCommand
                             ? "No more backups are taken. Existing ones are kept."
                             : "No backups were scheduled."
                     );
-                    Output.WriteLines(site.Elsewhere("Run on every other control plane too: ballast etcd snapshot schedule --remove"));
+                    Output.WriteLines(hostSet.Elsewhere("Run on every other control plane too: ballast etcd snapshot schedule --remove"));
                     await scope.UpdateMonitoringAsync(result, new ConsoleSteps(TimeProvider.System), cancel);
                 }
                 else if (result.GetValue(cron) is { } text)

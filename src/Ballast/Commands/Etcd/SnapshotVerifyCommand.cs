@@ -30,7 +30,7 @@ internal static class SnapshotVerifyCommand
             HelpName = "FILE",
         };
         command.Options.Add(keys);
-        var cluster = new SiteSelection(command);
+        var cluster = new HostSetSelection(command);
         var target = new BackupTargetSelection(command, cluster);
         command.OnRun(
             async (result, cancel) =>

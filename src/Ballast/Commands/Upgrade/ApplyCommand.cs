@@ -18,7 +18,7 @@ internal static class ApplyCommand
             "ballast upgrade apply --yes --extra-arg kube-apiserver:v=2",
             "ballast upgrade apply --config kubeadm.yaml"
         );
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         var configuration = new ConfigurationOptions(command);
         var yes = new Option<bool>("-y", "--yes") { Description = "Do not ask." };
         command.Options.Add(yes);
@@ -26,14 +26,19 @@ internal static class ApplyCommand
             async (result, cancel) =>
             {
                 var change = configuration.Of(result);
-                var site = scope.Of(result);
-                var upgrade = new SiteUpgrade(site, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
+                var hostSet = scope.Of(result);
+                var upgrade = new ClusterUpgrade(
+                    hostSet,
+                    Environment.ProcessPath!,
+                    new ConsoleSteps(TimeProvider.System),
+                    TimeProvider.System
+                );
                 if (!result.GetValue(yes))
                     Confirm(await upgrade.PlanAsync(change, cancel));
                 var outcome = await upgrade.ApplyAsync(change, cancel);
                 Console.WriteLine(Text(outcome));
                 Output.WriteLines(
-                    site.Elsewhere("Now run on each other control plane, one by one, then on each worker: ballast upgrade node")
+                    hostSet.Elsewhere("Now run on each other control plane, one by one, then on each worker: ballast upgrade node")
                 );
                 return 0;
             }

@@ -16,13 +16,13 @@ internal static class PlanCommand
             "ballast upgrade plan --extra-arg kube-apiserver:v=2",
             "ballast upgrade plan --config kubeadm.yaml -o json"
         );
-        var scope = new SiteSelection(command);
+        var scope = new HostSetSelection(command);
         var configuration = new ConfigurationOptions(command);
         var output = new Output(command);
         command.OnRun(
             async (result, cancel) =>
             {
-                var upgrade = new SiteUpgrade(
+                var upgrade = new ClusterUpgrade(
                     scope.Of(result),
                     Environment.ProcessPath!,
                     new ConsoleSteps(TimeProvider.System),

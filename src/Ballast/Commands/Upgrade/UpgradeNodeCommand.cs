@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Sites;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Upgrades;
 
 namespace Ballast.Commands.Upgrade;
@@ -20,8 +20,8 @@ internal static class UpgradeNodeCommand
             async (result, cancel) =>
             {
                 var machine = new HostPaths(Path.GetFullPath(result.GetValue(root)!));
-                var upgrade = new SiteUpgrade(
-                    new MachineSite(machine, Environment.ProcessPath!, TimeProvider.System),
+                var upgrade = new ClusterUpgrade(
+                    new MachineHostSet(machine, Environment.ProcessPath!, TimeProvider.System),
                     Environment.ProcessPath!,
                     new ConsoleSteps(TimeProvider.System),
                     TimeProvider.System

@@ -16,8 +16,8 @@ public sealed class EtcdVersionCheckTests : IDisposable
     [InlineData("3.6.0-rc.1", null)]
     [InlineData("3.3.27", "is 3.3.27: the API server needs 3.4 or later")]
     [InlineData("main", "has the version \"main\", which is not an etcd version")]
-    public void The_oldest_that_will_do_is_known(string version, string? trouble) =>
-        Assert.Equal(trouble, EtcdVersionCheck.Trouble(version));
+    public void The_oldest_that_will_do_is_known(string version, string? problem) =>
+        Assert.Equal(problem, EtcdVersionCheck.Problem(version));
 
     [Theory]
     [InlineData(

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Ballast.Admin.Clusters;
 using Ballast.Integration.Tests.Applications;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Integration.Tests.Hosts.Kubeadm;
 
@@ -10,7 +10,7 @@ namespace Ballast.Integration.Tests.Hosts.Kubeadm;
 public sealed class KubeadmJoinTests(ITestOutputHelper output)
 {
     private const string Node = SystemdMachine.Name;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     [Fact]
     public async Task A_node_of_kubeadm_gets_network_Services_and_DNS_from_one_command()
@@ -109,7 +109,7 @@ public sealed class KubeadmJoinTests(ITestOutputHelper output)
                         answer,
                         StringComparison.Ordinal
                     ),
-                Patience,
+                Timeout,
                 $"{command} in {pod} says {answer}"
             );
     }

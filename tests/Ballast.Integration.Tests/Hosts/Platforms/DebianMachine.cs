@@ -128,8 +128,8 @@ internal sealed class DebianMachine(string name, string root, RoutedNetwork netw
 
     private async Task OffAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(3));
-        await _nspawn!.WaitForExitAsync(patience.Token);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+        await _nspawn!.WaitForExitAsync(deadline.Token);
         _nspawn.Dispose();
         (_nspawn, _init) = (null, 0);
         Group.Remove();

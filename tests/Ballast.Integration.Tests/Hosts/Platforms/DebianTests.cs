@@ -14,7 +14,7 @@ public sealed partial class DebianTests
     /// <summary>Nothing listens there, so whatever took this proxy would fail.</summary>
     private const string Proxy = $"HTTPS_PROXY=http://{RoutedNetwork.Router}:3128 NO_PROXY=10.0.0.0/8";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     [Fact]
     public Task On_Debian_12() => RunAsync(DebianRoot.Debian12);
@@ -57,7 +57,7 @@ public sealed partial class DebianTests
             $"--backends={string.Join(',', planes.Select(plane => $"{plane.Address}:6443"))}",
             $"--certificate-authority={site.Folder}/ca.crt"
         );
-        await TestCluster.EventuallyAsync(() => site.KubectlAsync("get --raw /readyz")!, Patience, "the endpoint answers");
+        await TestCluster.EventuallyAsync(() => site.KubectlAsync("get --raw /readyz")!, Timeout, "the endpoint answers");
 
         var joins = JoinCommand().Matches(init);
         foreach (var plane in planes[1..])
@@ -67,7 +67,7 @@ public sealed partial class DebianTests
         var addresses = string.Join(' ', planes.Concat(workers).Select(machine => machine.Address));
         await TestCluster.EventuallyAsync(
             async () => await site.KubectlAsync("get nodes -o 'jsonpath={.items[*].status.addresses[0].address}'") == addresses,
-            Patience,
+            Timeout,
             $"the nodes have the addresses {addresses}"
         );
     }
@@ -90,7 +90,7 @@ public sealed partial class DebianTests
             var ask = $"wget -qO- http://{to.Name}; wget -qO- http://{to.Name}/large | wc -c";
             await TestCluster.EventuallyAsync(
                 async () => await site.KubectlAsync($"exec deployment/{from.Name} -- timeout 10 sh -ec '{ask}'") == $"{to.Name}\n1000000",
-                Patience,
+                Timeout,
                 $"the Service on {to.Name} answers a pod on {from.Name}"
             );
         }
@@ -102,10 +102,10 @@ public sealed partial class DebianTests
     {
         await planes[0].SwitchOffAsync();
         site.Tell("cp1 is off");
-        await TestCluster.EventuallyAsync(() => site.KubectlAsync("scale deployment worker-1 --replicas 2")!, Patience, "a write succeeds");
+        await TestCluster.EventuallyAsync(() => site.KubectlAsync("scale deployment worker-1 --replicas 2")!, Timeout, "a write succeeds");
         await TestCluster.EventuallyAsync(
             async () => await site.KubectlAsync("get deployment worker-1 -o 'jsonpath={.status.readyReplicas}'") == "2",
-            Patience,
+            Timeout,
             "another pod is made, scheduled and started"
         );
         await AnswersAcrossZonesAsync(site, workers);
@@ -127,7 +127,7 @@ public sealed partial class DebianTests
         );
         await TestCluster.EventuallyAsync(
             async () => (await plane.RunAsync("ls /srv/backups/*.proof.json")).Code == 0,
-            Patience,
+            Timeout,
             "the first backup has a verdict"
         );
         Assert.Matches(@"\bproven\b", await plane.MustAsync("ballast etcd snapshot list"));
@@ -145,7 +145,7 @@ public sealed partial class DebianTests
             await plane.MustAsync($"{Proxy} ballast etcd replace");
         var found = await TestCluster.EventuallyAsync(
             () => site.KubectlAsync("get configmap kept later --ignore-not-found -o name")!,
-            Patience,
+            Timeout,
             "the API is back"
         );
         Assert.Equal("configmap/kept", found);
@@ -154,11 +154,7 @@ public sealed partial class DebianTests
 
     private static async Task NothingIsWrongAsync(Datacenter site, DebianMachine plane)
     {
-        await TestCluster.EventuallyAsync(
-            () => plane.MustAsync($"{Proxy} ballast status")!,
-            Patience,
-            $"status on {plane.Name} is content"
-        );
+        await TestCluster.EventuallyAsync(() => plane.MustAsync($"{Proxy} ballast status")!, Timeout, $"status on {plane.Name} is content");
         site.Tell("nothing is wrong");
     }
 

@@ -27,7 +27,6 @@ internal sealed class CustomResourceRules
     /// <param name="found">
     /// The schema validation errors. Rules rely on types and limits, so none are evaluated if those are violated.
     /// </param>
-    /// <param name="document">The object.</param>
     /// <param name="old">The old object; null on create.</param>
     /// <returns>All errors.</returns>
     public IEnumerable<FieldError> Validate(IEnumerable<FieldError> found, JsonObject document, JsonObject? old)

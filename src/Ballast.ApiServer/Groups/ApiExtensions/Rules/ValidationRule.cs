@@ -64,7 +64,6 @@ internal sealed class ValidationRule
     /// <summary>A transition rule: it compares a value with what it was.</summary>
     public bool UsesOldSelf => Program?.Uses(OldSelf) == true;
 
-    /// <param name="self">The value.</param>
     /// <param name="oldSelf">Null if there was none.</param>
     public IReadOnlyDictionary<string, CelValue> Variables(CelValue self, CelValue? oldSelf)
     {

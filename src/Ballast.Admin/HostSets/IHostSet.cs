@@ -1,0 +1,61 @@
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Rollouts;
+using Ballast.Admin.Status;
+using Ballast.Client;
+using Ballast.Etcd;
+
+namespace Ballast.Admin.HostSets;
+
+/// <summary>
+/// The hosts reachable from here: all hosts of an <c>up</c> cluster, or just this machine. For other machines, state comes from the API and
+/// the operator is given manual steps.
+/// </summary>
+public interface IHostSet
+{
+    /// <summary>Whether these are all hosts of the cluster.</summary>
+    bool IsWhole { get; }
+
+    /// <summary>Manual steps for hosts that cannot be reached from here; empty if all can.</summary>
+    /// <param name="todo">Sentences.</param>
+    IEnumerable<string> Elsewhere(string todo) => IsWhole ? [] : [todo];
+
+    /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
+    string Flags { get; }
+
+    /// <summary>The kubeconfig that commands use.</summary>
+    string Kubeconfig { get; }
+
+    /// <summary>The files of the first control plane; of the one host, if that is all there is.</summary>
+    HostPaths First { get; }
+
+    /// <summary>In the order in which they are changed.</summary>
+    /// <exception cref="ClusterException">A host's start command is unknown.</exception>
+    IReadOnlyList<ManagedHost> Hosts { get; }
+
+    /// <summary>The hosts with etcd, for operations that change its members or their data.</summary>
+    /// <exception cref="ClusterException">Etcd is external, or there is no control plane.</exception>
+    IEtcdHosts EtcdHosts { get; }
+
+    /// <summary>The source of host status.</summary>
+    /// <exception cref="ClusterException">There is no control plane.</exception>
+    IStatusSource StatusSource { get; }
+
+    /// <summary>Whether etcd is externally managed.</summary>
+    /// <exception cref="ClusterException">There is no control plane.</exception>
+    bool HasExternalEtcd { get; }
+
+    /// <summary>A client of every etcd member, also while no API server answers; the caller disposes of it.</summary>
+    /// <exception cref="ClusterException">There is no control plane.</exception>
+    Task<EtcdClient> ConnectEtcdAsync(CancellationToken cancel);
+
+    /// <summary>Prevents other commands from changing these hosts until it is disposed.</summary>
+    /// <exception cref="ClusterException">Another command holds the lock, or a restore has to be finished first.</exception>
+    IDisposable Lock();
+
+    /// <summary>The cluster context for a rollout on these hosts.</summary>
+    Task<RolloutScope> RolloutAsync(ApiClient api, ClusterConfiguration cluster, CancellationToken cancel);
+
+    /// <summary>Remembers the cluster's configuration for hosts that are made while the API does not answer.</summary>
+    void Keep(ClusterConfiguration cluster);
+}

@@ -1,0 +1,48 @@
+using Ballast.Admin.Configuration;
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Rollouts;
+using Ballast.Admin.Status;
+using Ballast.Client;
+using Ballast.Etcd;
+
+namespace Ballast.Admin.HostSets;
+
+/// <summary>The local machine, set up by <c>init</c> or <c>join</c>.</summary>
+/// <param name="program">Full path of the ballast executable.</param>
+/// <exception cref="ClusterException">This machine is not a cluster host.</exception>
+public sealed class MachineHostSet(HostPaths paths, string program, TimeProvider time) : IHostSet
+{
+    private readonly Host _host = HostIdentity.Read(paths);
+
+    public bool IsWhole => false;
+
+    public string Flags => paths.Flags;
+
+    /// <summary>A control plane acts as an administrator; a worker has its kubelet's rights, which suffice for its own node.</summary>
+    public string Kubeconfig => paths.Kubeconfig(HostIdentity.IsControlPlane(paths) ? "admin.conf" : "kubelet.conf");
+
+    public HostPaths First => paths;
+
+    public IReadOnlyList<ManagedHost> Hosts => [new(_host, KubeletDaemon.Kept(paths, program), IsNode: true, EtcdUrls: null)];
+
+    public IEtcdHosts EtcdHosts => new MachineEtcdHosts(paths, program, time);
+
+    public IStatusSource StatusSource => new HostsOfApi(paths, time);
+
+    public bool HasExternalEtcd => Etcd.IsExternal;
+
+    private MachineEtcd Etcd => new(_host, time);
+
+    public Task<EtcdClient> ConnectEtcdAsync(CancellationToken cancel) => Etcd.ConnectAsync(cancel);
+
+    public IDisposable Lock() => HostLock.Take(paths);
+
+    public Task<RolloutScope> RolloutAsync(ApiClient api, ClusterConfiguration cluster, CancellationToken cancel) =>
+        HostIdentity.IsControlPlane(paths)
+            ? RolloutScope.OfAsync(_host, cluster, api, time, cancel)
+            : Task.FromResult(RolloutScope.OfWorker(_host));
+
+    /// <summary>The configuration is stored only in the API.</summary>
+    public void Keep(ClusterConfiguration cluster) { }
+}

@@ -1,0 +1,188 @@
+using Ballast.Admin.Configuration;
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.HostSets;
+using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
+using Ballast.Client;
+using k8s.Models;
+
+namespace Ballast.Admin.Upgrades;
+
+/// <summary>What an upgrade changed.</summary>
+/// <param name="Hosts">Hosts, by name.</param>
+/// <param name="Configuration">Whether the cluster's configuration changed.</param>
+public sealed record UpgradeOutcome(IReadOnlyList<string> Hosts, bool Configuration);
+
+/// <summary>
+/// Upgrades the reachable hosts to a new build or new flags, one at a time. The first failure stops it. The cluster's configuration changes
+/// when the first control plane is healthy with it. As with kubeadm, machines that cannot be reached are upgraded by a separate command:
+/// <see cref="FollowAsync"/>.
+/// </summary>
+/// <param name="hostSet">The hosts.</param>
+/// <param name="program">Full path of the target executable.</param>
+public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps steps, TimeProvider time)
+{
+    private static readonly Dictionary<(string, string), string> UnknownVersions = [];
+
+    private bool HasControlPlane => hostSet.Hosts.Any(h => h.IsControlPlane);
+
+    /// <summary>Every component of these hosts, and what can be determined about the others; changes nothing.</summary>
+    public Task<IReadOnlyList<ComponentChange>> PlanAsync(ConfigurationChange change, CancellationToken cancel) =>
+        ApiFailures.TranslateAsync<IReadOnlyList<ComponentChange>>(async () =>
+        {
+            using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
+            var wanted = change.On(await ClusterObjects.ConfigurationAsync(api, cancel));
+            WarnOfOwnStaticPods();
+            var versions = await VersionsAsync(api, cancel);
+            var here = hostSet.Hosts.SelectMany(host => TargetOf(host, wanted).Plan(versions)).ToList();
+            var etcd = new EtcdUpgrade(await hostSet.RolloutAsync(api, wanted, cancel), steps, time);
+            here = await etcd.PlanAsync(hostSet.Hosts.Select(h => h.Host), here, cancel);
+            return hostSet.IsWhole || !HasControlPlane
+                ? here
+                : [.. here, .. await new OtherHosts(api, [.. hostSet.Hosts.Select(h => h.Host.Name)]).PlanAsync(wanted, cancel)];
+        });
+
+    /// <summary>Upgrades these hosts and the cluster's configuration.</summary>
+    /// <exception cref="ClusterException">
+    /// A host did not become healthy, and the ones after it were not touched; or there is no control plane.
+    /// </exception>
+    public Task<UpgradeOutcome> ApplyAsync(ConfigurationChange change, CancellationToken cancel) =>
+        ApiFailures.TranslateAsync(async () =>
+        {
+            RefuseWorker();
+            using var held = hostSet.Lock();
+            return await ChangeLock.HoldAsync(
+                hostSet.Kubeconfig,
+                "ballast upgrade apply",
+                steps,
+                time,
+                async (fence, token) =>
+                {
+                    using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence);
+                    var current = await ClusterObjects.ConfigurationAsync(api, token);
+                    var wanted = change.On(current);
+                    var objects = new ClusterObjectsUpgrade(hostSet, program, steps, time);
+                    await steps.RunAsync("Create missing roles and add-ons", inner => objects.RunAsync(api, current, fence, inner), token);
+                    var first = hostSet.Hosts.First(h => h.IsControlPlane).Host.Name;
+                    var changed = await OneByOneAsync(
+                        api,
+                        wanted,
+                        host => host == first ? KeepAsync(api, wanted, token) : Task.CompletedTask,
+                        token
+                    );
+                    return new UpgradeOutcome(changed, wanted.Render() != current.Render());
+                },
+                cancel
+            );
+        });
+
+    /// <summary>Upgrades these hosts to the cluster's current configuration.</summary>
+    /// <returns>The hosts that were changed.</returns>
+    /// <exception cref="ClusterException">A host did not become healthy.</exception>
+    public Task<IReadOnlyList<string>> FollowAsync(CancellationToken cancel) =>
+        ApiFailures.TranslateAsync(async () =>
+        {
+            using var held = hostSet.Lock();
+            // A worker runs no control-plane components, and its kubelet may not hold the lock.
+            return HasControlPlane
+                ? await ChangeLock.HoldAsync(hostSet.Kubeconfig, "ballast upgrade node", steps, time, WithConfigurationAsync, cancel)
+                : await WithConfigurationAsync(null, cancel);
+
+            async Task<IReadOnlyList<string>> WithConfigurationAsync(WriteFence? fence, CancellationToken token)
+            {
+                using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence);
+                var wanted = await ClusterObjects.ConfigurationAsync(api, token);
+                return await OneByOneAsync(api, wanted, _ => Task.CompletedTask, token);
+            }
+        });
+
+    /// <param name="api">The API, fenced by the change lock if one is held.</param>
+    /// <param name="wanted">The target configuration.</param>
+    /// <param name="done">Notified of each host that is healthy.</param>
+    /// <returns>The hosts that were changed.</returns>
+    private async Task<IReadOnlyList<string>> OneByOneAsync(
+        ApiClient api,
+        ClusterConfiguration wanted,
+        Func<string, Task> done,
+        CancellationToken cancel
+    )
+    {
+        WarnOfOwnStaticPods();
+        var scope = await hostSet.RolloutAsync(api, wanted, cancel);
+        var targets = hostSet.Hosts.Select(host => TargetOf(host, wanted)).ToList();
+        var etcd = new EtcdUpgrade(scope, steps, time);
+        await etcd.CheckAsync(targets.Select(t => t.Host), cancel);
+        var changed = new List<string>();
+        foreach (var (i, target) in targets.Index())
+        {
+            cancel.ThrowIfCancellationRequested();
+            try
+            {
+                if (await new HostUpgrade(target, scope, api, steps, time).RunAsync(cancel))
+                    changed.Add(target.Host.Name);
+                if (await etcd.RunAsync(target.Host, cancel) && !changed.Contains(target.Host.Name))
+                    changed.Add(target.Host.Name);
+            }
+            catch (ClusterException failed)
+            {
+                var untouched = targets
+                    .Skip(i + 1)
+                    .Where(t => t.Plan(UnknownVersions).Any(c => c.IsNeeded))
+                    .Select(t => t.Host.Name)
+                    .ToList();
+                throw new ClusterException(
+                    untouched.Count == 0 ? failed.Message : $"{failed.Message}. Not touched: {string.Join(", ", untouched)}"
+                )
+                {
+                    Hint = failed.Hint,
+                };
+            }
+            await done(target.Host.Name);
+        }
+        return changed;
+    }
+
+    private HostTarget TargetOf(ManagedHost host, ClusterConfiguration wanted) =>
+        new(host.Host, new(host.Host, wanted, program, host.EtcdUrls, time), host.Daemon, host.IsNode);
+
+    private async Task KeepAsync(ApiClient api, ClusterConfiguration wanted, CancellationToken cancel)
+    {
+        await ClusterObjects.ChangeConfigurationAsync(api, wanted, cancel);
+        hostSet.Keep(wanted);
+    }
+
+    /// <summary>The running versions, where the files do not record them.</summary>
+    private async Task<Dictionary<(string, string), string>> VersionsAsync(ApiClient api, CancellationToken cancel)
+    {
+        var versions = new Dictionary<(string, string), string>();
+        foreach (var name in hostSet.Hosts.Where(h => h.IsNode).Select(h => h.Host.Name))
+        {
+            if (await api.Resources<V1Node>().FindAsync(null, name, cancel) is { } node)
+                versions[(name, "kubelet")] = node.Status?.NodeInfo?.KubeletVersion ?? "";
+        }
+        if (!hostSet.Hosts.Any(h => h.HasEtcd))
+            return versions;
+        using var etcd = await hostSet.ConnectEtcdAsync(cancel);
+        foreach (var member in await new EtcdMembership(etcd, time).ListAsync(cancel))
+            versions[(member.Name, "etcd")] = member.Version;
+        return versions;
+    }
+
+    private void WarnOfOwnStaticPods()
+    {
+        foreach (var warning in hostSet.Hosts.Select(h => OwnStaticPods.Warning(h.Host.Name, h.Host.Paths)).OfType<string>())
+            steps.Warn(warning);
+    }
+
+    private void RefuseWorker()
+    {
+        if (!HasControlPlane)
+            throw new ClusterException(
+                $"{hostSet.Hosts[0].Host.Name} is not a control plane: change the cluster's configuration on one, and workers follow it",
+                2
+            )
+            {
+                Hint = "ballast upgrade node",
+            };
+    }
+}

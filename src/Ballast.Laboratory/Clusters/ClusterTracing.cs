@@ -1,0 +1,41 @@
+using Ballast.Admin;
+using Ballast.Admin.Files;
+
+namespace Ballast.Laboratory.Clusters;
+
+/// <summary><c>up --tracing</c>: the API servers and the balancers in front report to a collector on this machine.</summary>
+internal static class ClusterTracing
+{
+    private const int OtlpPort = 4317;
+
+    /// <summary>The spec of a new cluster that traces. Writes nothing, because a folder with files but no spec is not a cluster.</summary>
+    public static ClusterSpec Enable(ClusterSpec spec, ClusterDirectory directory) =>
+        spec with
+        {
+            TracingEndpoint = $"{spec.MachineAddress}:{OtlpPort}",
+            ExtraArguments = new Dictionary<string, IReadOnlyList<KeyValuePair<string, string>>>
+            {
+                ["kube-apiserver"] = [new("tracing-config-file", FileIn(directory))],
+            },
+        };
+
+    /// <summary>Writes the file that all API servers read, if the cluster traces and the file is missing.</summary>
+    public static void EnsureFile(ClusterSpec spec, ClusterDirectory directory)
+    {
+        if (spec.TracingEndpoint is null || File.Exists(FileIn(directory)))
+            return;
+        AtomicFile.Write(
+            FileIn(directory),
+            $"""
+            apiVersion: apiserver.config.k8s.io/v1
+            kind: TracingConfiguration
+            endpoint: {spec.TracingEndpoint}
+            samplingRatePerMillion: 1000000
+
+            """,
+            AtomicFile.Public
+        );
+    }
+
+    private static string FileIn(ClusterDirectory directory) => Path.Combine(directory.Path, "tracing.yaml");
+}

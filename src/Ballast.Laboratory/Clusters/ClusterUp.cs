@@ -1,0 +1,321 @@
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Files;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.LoadBalancers;
+using Ballast.Admin.Manifests;
+using Ballast.Admin.Pki;
+using Ballast.Admin.Prerequisites;
+using Ballast.Admin.Rollouts;
+using Ballast.Client;
+using Ballast.Laboratory.Network;
+
+namespace Ballast.Laboratory.Clusters;
+
+/// <summary>
+/// Creates a cluster on this machine, or repairs one: its hosts run the phases of <c>init</c> and <c>join</c> in parallel, so what exists
+/// is kept, and what is missing or stopped is created and started. Returns when every control-plane pod and every node is Ready and the
+/// load balancer answers.
+/// </summary>
+/// <param name="program">Full path of the ballast executable, which the hosts' daemons run.</param>
+public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps steps, TimeProvider time)
+{
+    /// <param name="options">The requested options.</param>
+    /// <param name="given">Names of the options that the user gave: an existing cluster must agree with those.</param>
+    /// <param name="wait">The total timeout for all waits.</param>
+    /// <param name="cancel">Cancels the operation; a later <c>up</c> continues from there.</param>
+    /// <exception cref="ClusterException">The cluster cannot be brought up. The message says why.</exception>
+    public async Task<ClusterSpec> RunAsync(ClusterOptions options, IReadOnlySet<string> given, TimeSpan wait, CancellationToken cancel)
+    {
+        foreach (var warning in options.Check())
+            steps.Warn(warning);
+        if (!directory.Exists)
+            options.CheckEndpoint();
+        using var held = directory.Lock();
+        ClusterSpec spec = null!;
+        await steps.RunAsync(
+            "Check this machine",
+            async token =>
+            {
+                var packages = new MachinePackages(steps.Warn);
+                spec = directory.Exists ? await ExistingAsync(options, given, token) : await NewAsync(options, packages, token);
+                await packages.EnsureAsync(
+                    ["etcd-server", "etcd-client", .. spec.LoadBalancer == LoadBalancerKind.Haproxy ? HAProxyFront.Packages : []],
+                    token
+                );
+                return "";
+            },
+            cancel
+        );
+        using var hosts = PhasesOf(spec.Settled);
+        await steps.RunAsync("Write certificates, kubeconfigs and manifests", token => WriteFilesAsync(spec.Settled, hosts, token), cancel);
+        await steps.RunAsync("Start the hosts", token => StartHostsAsync(spec.Settled, hosts, token), cancel);
+
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(wait);
+        using var readiness = new ClusterReadiness(spec.Settled, directory, time);
+        try
+        {
+            await steps.RunAsync("Wait for the API servers", token => readiness.ApiServersAsync(hosts, token), deadline.Token);
+            await steps.RunAsync("Set up access and roles", token => SetUpAsync(hosts, token), deadline.Token);
+            if (spec.Settled.Hosts.Count != spec.Hosts.Count)
+            {
+                deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+                readiness.Spec = spec = await ApiFailures.TranslateAsync(() =>
+                    new ClusterScaling(directory, program, steps, time).RunAsync(spec, cancel)
+                );
+                deadline.CancelAfter(wait);
+            }
+            await steps.RunAsync("Wait for the nodes", readiness.NodesAsync, deadline.Token);
+            await steps.RunAsync("Wait for the control-plane pods", readiness.ControlPlanePodsAsync, deadline.Token);
+            if (spec.Front is null && !await readiness.EndpointAnswersAsync(cancel))
+                steps.Warn(
+                    $"nothing answers at {spec.Endpoint} yet: forward it to {string.Join(", ", spec.ApiServers)}; ballast lb config "
+                        + $"haproxy{directory.Flags} writes the configuration of HAProxy"
+                );
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new ClusterException($"not ready after {wait.TotalSeconds:0} s: {readiness.Waiting}")
+            {
+                Hint =
+                    $"check ballast status{directory.Flags}, or allow more time with --wait 10m; up keeps what it has done and can be run "
+                    + "again",
+            };
+        }
+        return spec;
+    }
+
+    private ClusterPhases PhasesOf(ClusterSpec spec) => new(spec, spec.Hosts, directory, program, steps, time);
+
+    private async Task<string> SetUpAsync(ClusterPhases hosts, CancellationToken cancel)
+    {
+        await hosts.FinishAsync(cancel);
+        directory.MarkFormed();
+        return "";
+    }
+
+    private async Task<ClusterSpec> NewAsync(ClusterOptions options, MachinePackages packages, CancellationToken cancel)
+    {
+        if (options.RoutedZones)
+            RoutedZones.RequireRoom(options.Zones, options.Workers);
+        var network = await NetworkAsync(options.RoutedZones ? HostNetworkKind.Namespaces : options.Network, packages, cancel);
+        var obstacle = network == HostRange.Loopback ? "hosts that are loopback addresses have no network for pods" : null;
+        var wanted = options.DualStack ? PodRuntime.Containerd : options.Runtime;
+        var runtime = await new ContainerSupport(steps).ChooseAsync(wanted, obstacle, directory.Path, cancel);
+        var spec = ClusterSpec.Create(options, SubnetClaims.OfThisMachine().Claim(directory.Path), network).Running(runtime);
+        await RefuseForeignListenersAsync(spec, cancel);
+        if (options.Tracing)
+            spec = ClusterTracing.Enable(spec, directory);
+        directory.Save(spec);
+        return spec;
+    }
+
+    /// <summary>Checks, before creating anything, whether hosts can have a network.</summary>
+    /// <returns>The first two octets of the hosts' addresses.</returns>
+    private async Task<string> NetworkAsync(HostNetworkKind? asked, MachinePackages packages, CancellationToken cancel)
+    {
+        var why = "--network loopback";
+        if (asked != HostNetworkKind.Loopback)
+        {
+            if (Environment.IsPrivilegedProcess)
+                await packages.EnsureAsync(["iproute2"], cancel);
+            if (ClusterNetwork.Refusal() is not { } refusal)
+                return ClusterNetwork.FreeRange();
+            if (asked == HostNetworkKind.Namespaces)
+                throw new ClusterException($"this machine allows no network namespaces: {refusal}");
+            why = refusal;
+        }
+        steps.Warn($"hosts are loopback addresses, so they cannot be cut off or slowed down ({why})");
+        return HostRange.Loopback;
+    }
+
+    private async Task<ClusterSpec> ExistingAsync(ClusterOptions options, IReadOnlySet<string> given, CancellationToken cancel)
+    {
+        var spec = directory.Load();
+        RefuseChanges(spec, options, given);
+        SubnetClaims.OfThisMachine().Renew(spec.Subnet, directory.Path);
+        if (directory.WasFormed)
+            RefuseLostData(spec.Settled);
+        var scaled = spec.Scaled(
+            given.Contains("--control-planes") ? options.ControlPlanes : spec.ControlPlanes,
+            given.Contains("--workers") ? options.Workers : spec.Workers
+        ) with
+        {
+            LoadBalancer = given.Contains("--load-balancer") ? options.LoadBalancer : spec.LoadBalancer,
+        };
+        foreach (var host in scaled.LeavingHosts.Except(spec.LeavingHosts))
+            RefuseToDeleteVolumes(host);
+        await RefuseForeignListenersAsync(scaled, cancel);
+        if (!directory.WasFormed && scaled.Settled.Hosts.Count != scaled.Hosts.Count)
+            throw new ClusterException($"the cluster \"{spec.Name}\" has never been ready, so hosts cannot be added or removed yet")
+            {
+                Hint = $"ballast up{directory.Flags}",
+            };
+        directory.Save(scaled);
+        return scaled;
+    }
+
+    private void RefuseChanges(ClusterSpec spec, ClusterOptions options, IReadOnlySet<string> given)
+    {
+        var traces = spec.TracingEndpoint is not null;
+        // Certificates and kubeconfigs name the endpoint: its backends may change, but its address must not.
+        var moves = options.LoadBalancer != spec.LoadBalancer && (options.LoadBalancer == LoadBalancerKind.External || spec.Front is null);
+        foreach (
+            var (option, has, asked, differs) in new (string, object, object?, bool)[]
+            {
+                ("--topology", spec.Topology, options.Topology, spec.Topology != options.Topology),
+                ("--encrypt-secrets", spec.EncryptSecrets, options.EncryptSecrets, spec.EncryptSecrets != options.EncryptSecrets),
+                ("--dual-stack", spec.DualStack, options.DualStack, spec.DualStack != options.DualStack),
+                ("--routed-zones", spec.HasRoutedZones, options.RoutedZones, spec.HasRoutedZones != options.RoutedZones),
+                ("--tracing", traces, options.Tracing, traces != options.Tracing),
+                ("--zones", spec.Zones, options.Zones, spec.Zones != options.Zones),
+                ("--key-algorithm", spec.KeyAlgorithm, options.KeyAlgorithm, spec.KeyAlgorithm != options.KeyAlgorithm),
+                ("--network", spec.NetworkKind, options.Network, spec.NetworkKind != options.Network),
+                ("--runtime", spec.Runtime, options.Runtime, spec.Runtime != options.Runtime),
+                ("--load-balancer", spec.LoadBalancer, options.LoadBalancer, moves),
+                (
+                    "--control-plane-endpoint",
+                    spec.Endpoint["https://".Length..],
+                    options.ControlPlaneEndpoint,
+                    spec.ControlPlaneEndpoint != options.ControlPlaneEndpoint
+                ),
+            }
+        )
+        {
+            if (given.Contains(option) && differs)
+            {
+                throw new ClusterException(
+                    $"the cluster \"{spec.Name}\" was created with {option} {Words(has)}, not {Words(asked)}: up can only change the "
+                        + "number of hosts, and switch the load balancer between builtin and haproxy",
+                    2
+                )
+                {
+                    Hint = $"leave out {option}, choose another --name, or delete this cluster first: ballast down{directory.Flags}",
+                };
+            }
+        }
+
+        static string Words(object? value) => value?.ToString()!.ToLowerInvariant() ?? "none";
+    }
+
+    /// <summary>A member that comes back with an empty folder under its old name would vote without the log it once acknowledged.</summary>
+    private void RefuseLostData(ClusterSpec spec)
+    {
+        var lost = spec.EtcdHosts.Where(h => !Directory.Exists(Path.Combine(directory.Paths(h).EtcdData, "member"))).ToArray();
+        if (lost.Length > 0)
+        {
+            throw new ClusterException(
+                $"the etcd data of {string.Join(", ", lost.Select(h => h.Name))} is gone from {directory.Paths(lost[0]).EtcdData}: a "
+                    + "member must not come back under its old name without its data"
+            )
+            {
+                Hint =
+                    lost.Length <= (spec.EtcdHosts.Count() - 1) / 2
+                        ? "put the folder back, or give the host a new member while the others are running: ballast etcd replace "
+                            + $"{lost[0].Name}{directory.Flags}"
+                    : spec.EtcdHosts.Except(lost).FirstOrDefault() is { } left
+                        ? $"put the folder back, or continue with what is left: ballast etcd recover --from {left.Name}{directory.Flags}"
+                    : $"put the folder back, or restore a snapshot: ballast etcd snapshot restore FILE{directory.Flags}",
+            };
+        }
+        var first = spec.ControlPlaneHosts.First();
+        var shared = spec.EncryptSecrets ? ControlPlanePki.SharedFiles.Append(EncryptionKeys.FileName) : ControlPlanePki.SharedFiles;
+        foreach (var file in shared.Where(f => !File.Exists(directory.Paths(first).Pki(f))))
+        {
+            if (spec.ControlPlaneHosts.FirstOrDefault(h => File.Exists(directory.Paths(h).Pki(file))) is not { } other)
+                throw new ClusterException(
+                    $"{directory.Paths(first).Pki(file)} is gone, and no other control plane has a copy: the cluster's "
+                        + (file == EncryptionKeys.FileName ? "Secrets cannot be read" : "certificates cannot be verified")
+                        + " without it; put the file back"
+                );
+            new ControlPlanePki(directory.Paths(first), spec.KeyAlgorithm, time).CopyShared(directory.Paths(other), f => f == file);
+        }
+    }
+
+    /// <summary>The claims would stay Bound, and be empty when a host of that name returns.</summary>
+    private void RefuseToDeleteVolumes(ClusterHost leaving)
+    {
+        var folder = Path.Combine(directory.Paths(leaving).KubeletData, LocalPath.Folder);
+        if (Directory.Exists(folder) && Directory.GetDirectories(folder) is [var volume, ..])
+            throw new ClusterException($"{leaving.Name} cannot be removed: it has the only copy of the volume {Path.GetFileName(volume)}")
+            {
+                Hint = $"delete the claims of its volumes (kubectl get pv shows them), or move their data out of {folder}",
+            };
+    }
+
+    /// <summary>In a network of their own nobody else has the hosts' addresses.</summary>
+    private async Task RefuseForeignListenersAsync(ClusterSpec spec, CancellationToken cancel)
+    {
+        if (spec.HasNetwork)
+            return;
+        foreach (var front in spec.Fronts.Where(f => directory.Processes(f).List().Count == 0))
+        {
+            foreach (var port in new[] { ClusterConfiguration.DefaultPort, HostBalancer.StatusPort })
+            {
+                if (!ListeningPort.IsFree(front.IPAddress, port))
+                    throw new ClusterException($"{front.Name} cannot start: {front.Address}:{port} is in use by another program")
+                    {
+                        Hint = "stop that program first",
+                    };
+            }
+        }
+        using var hosts = PhasesOf(spec);
+        await hosts.CheckPortsAsync(cancel);
+    }
+
+    private async Task<string> WriteFilesAsync(ClusterSpec spec, ClusterPhases hosts, CancellationToken cancel)
+    {
+        if (spec.EncryptSecrets)
+            EncryptionKeys.Ensure(directory.Paths(spec.ControlPlaneHosts.First()));
+        ClusterTracing.EnsureFile(spec, directory);
+        await hosts.WriteAsync(cancel);
+        foreach (var host in spec.Hosts)
+        {
+            MendPrograms(spec, host);
+            foreach (var sentence in OpenKeys.On(directory.Paths(host)))
+                steps.Warn(sentence);
+        }
+        return $"{spec.Hosts.Count} hosts in {directory.Path}";
+    }
+
+    /// <summary>
+    /// A manifest names the build that an upgrade took its component to; if that build is gone, this one takes its place.
+    /// </summary>
+    private void MendPrograms(ClusterSpec spec, ClusterHost host)
+    {
+        var self = directory.HostOf(host);
+        foreach (var (component, file) in HostRollout.Components.Select(c => (c, self.Paths.Manifest(c))).Where(m => File.Exists(m.Item2)))
+        {
+            var current = File.ReadAllText(file);
+            if (ManifestDifference.ProgramOf(ManifestDifference.Parse(current)) is { } named && !File.Exists(named))
+                AtomicFile.Write(
+                    file,
+                    new UpgradedManifests(self, spec.Configuration, program, spec.EtcdUrls, time).Of(component, current),
+                    AtomicFile.Secret
+                );
+        }
+    }
+
+    private async Task<string> StartHostsAsync(ClusterSpec spec, ClusterPhases hosts, CancellationToken cancel)
+    {
+        foreach (var front in spec.Fronts)
+            await new FrontChange(spec, front, directory, program, time).RunAsync(cancel);
+        // Processes in a namespace that has lost its name are unreachable.
+        var lost = spec.Hosts.Where(h => new FileInfo(directory.Paths(h).NetworkNamespace).LinkTarget is { } name && !File.Exists(name));
+        await Task.WhenAll(lost.Select(h => directory.Processes(h).KillAsync(time, cancel)));
+        if (spec.HasNetwork)
+            new ClusterNetwork(spec).PlugIn([.. spec.Hosts.Select(h => (h, directory.Paths(h)))]);
+        if (spec.RunsContainers && new ServiceAccess(spec) is var access && !access.TryOpen())
+            steps.Warn($"this machine already uses {access.Range}, so it reaches Services only by their node ports");
+        foreach (var fault in spec.HasNetwork ? new ClusterNetwork(spec).Faults.All : [])
+            steps.Warn($"{fault}, until: ballast node heal{directory.Flags}");
+        var running = spec.Hosts.Count(h => directory.Processes(h).List().Any(p => p.Component == "supervisor"));
+        foreach (var front in spec.Fronts)
+            new HostDaemons(spec, front, directory.Paths(front), program).StartPluggedIn();
+        await hosts.StartAsync(cancel);
+        foreach (var host in spec.HasNetwork ? spec.Hosts : [])
+            new ClusterNetwork(spec).HoldToFaults(directory.HostOf(host));
+        return running == 0 ? $"{spec.Hosts.Count} started" : $"{spec.Hosts.Count - running} started, {running} were running";
+    }
+}

@@ -1,0 +1,88 @@
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
+using Ballast.Admin.Rollouts;
+using Ballast.Admin.Status;
+using Ballast.Client;
+using Ballast.Etcd;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Faults;
+
+namespace Ballast.Laboratory.Hosts;
+
+/// <summary>A cluster of <c>up</c>: every host can be reached.</summary>
+/// <param name="program">Full path of the ballast executable.</param>
+/// <exception cref="ClusterException">There is no such cluster.</exception>
+public sealed class LabHostSet(ClusterDirectory directory, string program, TimeProvider time) : IHostSet
+{
+    private readonly ClusterSpec _spec = directory.Load();
+
+    public ClusterDirectory Directory => directory;
+
+    /// <summary>Breaks and repairs its hosts.</summary>
+    public ClusterHosts Faults => new(directory, program, time);
+
+    public bool IsWhole => true;
+
+    public string Flags => directory.Flags;
+
+    public string Kubeconfig => directory.OperatorKubeconfig(_spec);
+
+    public HostPaths First => directory.Paths(_spec.ControlPlaneHosts.First());
+
+    /// <summary>In order: etcd-only hosts, control planes, workers, the load balancer.</summary>
+    public IReadOnlyList<ManagedHost> Hosts =>
+        [
+            .. _spec
+                .Hosts.OrderBy(h =>
+                    h.Role switch
+                    {
+                        HostRole.Etcd => 0,
+                        HostRole.ControlPlane => 1,
+                        HostRole.Worker => 2,
+                        _ => 3,
+                    }
+                )
+                .Select(h => new ManagedHost(
+                    new(h.Name, h.IPAddress, directory.Paths(h)),
+                    new HostDaemons(_spec, h, directory.Paths(h), program).Daemon(),
+                    h.Role is HostRole.ControlPlane or HostRole.Worker,
+                    _spec.EtcdUrls
+                )),
+        ];
+
+    /// <summary>The CAs' keys are on the first control plane.</summary>
+    public IReadOnlyList<CertificateHost> CertificateHosts =>
+        [.. _spec.Hosts.Select(h => new CertificateHost(h.Name, directory.Paths(h), First))];
+
+    public IEtcdHosts EtcdHosts => new ClusterEtcdHosts(directory, program, time);
+
+    public IStatusSource StatusSource => new LabStatusSource(directory, time);
+
+    /// <summary>etcd-only hosts are part of the cluster too.</summary>
+    public bool HasExternalEtcd => false;
+
+    public Task<EtcdClient> ConnectEtcdAsync(CancellationToken cancel) => Task.FromResult(directory.ConnectEtcd(_spec, time));
+
+    public IDisposable Lock() => directory.Lock();
+
+    public Task<RolloutScope> RolloutAsync(ApiClient api, ClusterConfiguration cluster, CancellationToken cancel) =>
+        Task.FromResult(
+            new RolloutScope(
+                Kubeconfig,
+                First.Pki("ca.crt"),
+                [.. _spec.ControlPlaneHosts.Select(h => h.IPAddress)],
+                () => directory.ConnectEtcd(_spec, time),
+                $"ballast status{Flags}"
+            )
+        );
+
+    public void Keep(ClusterConfiguration cluster) =>
+        directory.Save(
+            directory.Load() with
+            {
+                ExtraArguments = ClusterConfiguration.Components.ToDictionary(c => c, cluster.ArgumentsOf),
+            }
+        );
+}

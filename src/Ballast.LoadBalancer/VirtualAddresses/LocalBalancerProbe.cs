@@ -1,0 +1,41 @@
+namespace Ballast.LoadBalancer.VirtualAddresses;
+
+/// <summary>The health of the load balancer on the same host, whichever program it is.</summary>
+/// <param name="http">The client for its status.</param>
+/// <param name="readyz">Green while it reaches a ready API server.</param>
+internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvider time)
+{
+    // While etcd elects a leader no API server is ready, and some balancer is the first to see them recover. That must not move the
+    // address, because a move breaks every connection. A balancer that does not answer at all gets no such grace.
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+
+    private bool _isReady;
+    private long? _lastReady;
+    private Task<bool> _question = Task.FromResult(false);
+
+    /// <summary>Returns the last result without waiting, and starts the next check.</summary>
+    public bool IsReady()
+    {
+        if (_question.IsCompleted)
+        {
+            _isReady = _question.Result;
+            _question = AskAsync();
+        }
+        return _isReady;
+    }
+
+    internal async Task<bool> AskAsync()
+    {
+        try
+        {
+            using var answer = await http.GetAsync(readyz);
+            if (answer.IsSuccessStatusCode)
+                _lastReady = time.GetTimestamp();
+            return _lastReady is { } ready && time.GetElapsedTime(ready) < Grace;
+        }
+        catch (Exception silent) when (silent is HttpRequestException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+}
