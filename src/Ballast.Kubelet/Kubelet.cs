@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.ComponentBase.Commands;
@@ -34,6 +35,9 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         : null;
     private readonly TaskCompletionSource _shutDown = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>False if the API's pods take nothing of the node, so that there is nothing to admit or evict.</summary>
+    private bool RunsContainers => runtimes.Ordinary is CriRuntime;
+
     /// <summary>Runs until cancelled, until the node has shut down, or until a part of it fails for good.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -43,28 +47,8 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             : new EventRecorder(api, "kubelet", options.NodeName, _time, _logs.CreateLogger<EventRecorder>());
         using var prober = new ProbeRunner();
         var statuses = new PodStatuses();
-        var objects = api is not null && runtimes.All.Any(r => r.Isolates) ? new ClusterObjects(api, _time, _logs) : null;
-        var environment = new PodEnvironment(
-            options.NodeName,
-            [.. options.NodeIPs.Select(ip => ip.ToString())],
-            options.PodLogsFolder,
-            recorder is null ? new NoPodEvents() : new PodEvents(recorder),
-            _time,
-            _logs
-        )
-        {
-            Objects = objects ?? (IClusterObjects)new NoClusterObjects(),
-            ApiPods = runtimes.Ordinary.Isolates ? api?.Resources<V1Pod>() : null,
-            Folders = new PodFolders(options.RootFolder),
-            HostPaths = new HostPaths(options.HostRoot),
-            Network = options.ManifestPath is null ? null : new(statuses),
-            ClusterDomain = options.ClusterDomain,
-            Containers = options.Containers,
-            Pulls = runtimes.All.Any(r => r.Isolates) ? Pulls.NodePulls.For(options, _time, _logs) : null,
-            Admission = runtimes.Ordinary.Isolates
-                ? new(new NodeResources(options).Allocatable, options.Resources.AllowedUnsafeSysctls, _node)
-                : null,
-        };
+        var objects = api is not null && runtimes.Containers is not null ? new ClusterObjects(api, _time, _logs) : null;
+        var environment = CreateEnvironment(recorder, objects, statuses);
         environment.Folders.Protect();
         if (objects is not null)
         {
@@ -96,18 +80,11 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         if (runtimes.All.OfType<ProcessRuntime>().FirstOrDefault() is { } processes)
             _ = supervisor.Start("leases of dead leaders", new ReapedLeader(processes, _time, _logs.CreateLogger<ReapedLeader>()).RunAsync);
         if (api is not null)
-            _ = supervisor.Start(
-                "eviction",
-                new EvictionManager(
-                    options,
-                    runtimes.Ordinary,
-                    workers,
-                    stats,
-                    _node,
-                    _time,
-                    _logs.CreateLogger<EvictionManager>()
-                ).RunAsync
-            );
+            {
+            var logger = _logs.CreateLogger<EvictionManager>();
+            var eviction = new EvictionManager(options, runtimes.Ordinary, workers, stats, _node, _time, logger);
+            _ = supervisor.Start("eviction", RunsContainers ? eviction.RunAsync : eviction.ReportAsync);
+        }
         if (objects is not null)
             _ = supervisor.Start("cluster objects", objects.RunAsync);
         if (api is not null && recorder is not null)
@@ -123,6 +100,27 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             await workers.WhenStopped().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    private PodEnvironment CreateEnvironment(EventRecorder? recorder, IClusterObjects? objects, PodStatuses statuses) =>
+        new(
+            options.NodeName,
+            [.. options.NodeIPs.Select(ip => ip.ToString())],
+            options.PodLogsFolder,
+            recorder is null ? new NoPodEvents() : new PodEvents(recorder),
+            _time,
+            _logs
+        )
+        {
+            Objects = objects ?? new NoClusterObjects(),
+            ApiPods = api?.Resources<V1Pod>(),
+            Folders = new PodFolders(options.RootFolder),
+            HostPaths = new HostPaths(options.HostRoot),
+            Network = options.ManifestPath is null ? null : new(statuses),
+            ClusterDomain = options.ClusterDomain,
+            Containers = options.Containers,
+            Pulls = runtimes.Containers is null ? null : Pulls.NodePulls.For(options, _time, _logs),
+            Admission = RunsContainers ? new(new NodeResources(options).Allocatable, options.Resources.AllowedUnsafeSysctls, _node) : null,
+        };
 
     private async Task FollowApiAsync(
         ApiClient client,

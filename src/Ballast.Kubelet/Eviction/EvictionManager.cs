@@ -11,7 +11,7 @@ namespace Ballast.Kubelet.Eviction;
 
 /// <summary>
 /// Keeps the node from running out of memory, disk or process ids: it reports the pressure, removes unused images, and then evicts one pod
-/// at a time. A hollow node only reports.
+/// at a time.
 /// </summary>
 internal sealed class EvictionManager(
     KubeletOptions options,
@@ -35,9 +35,10 @@ internal sealed class EvictionManager(
     private long _collected = time.GetTimestamp();
 
     public Task RunAsync(CancellationToken cancel) =>
-        runtime.Isolates
-            ? Task.WhenAll(EveryAsync(SignalsInterval, RelieveAsync, cancel), EveryAsync(LimitsInterval, EnforceLimitsAsync, cancel))
-            : EveryAsync(LimitsInterval, _ => Task.FromResult(Observe()), cancel);
+        Task.WhenAll(EveryAsync(SignalsInterval, RelieveAsync, cancel), EveryAsync(LimitsInterval, EnforceLimitsAsync, cancel));
+
+    /// <summary>Only reports the pressure, for a node where evicting a pod would free nothing.</summary>
+    public Task ReportAsync(CancellationToken cancel) => EveryAsync(LimitsInterval, _ => Task.FromResult(Observe()), cancel);
 
     /// <summary>The lowest goes first: pods above their request, then by priority, then by how far they are above it.</summary>
     public static (bool WithinRequest, int Priority, long Headroom) Rank(V1Pod pod, string resource, long usage)

@@ -59,7 +59,7 @@ internal sealed class NodeReporter(
                 else
                     await RegisterAsync(cancel);
                 _last.Remember(_node!);
-                if (runtime.Isolates && options.DefaultPodNetwork && !await TryTellPodCidrAsync(cancel))
+                if (options.DefaultPodNetwork && !await TryTellPodCidrAsync(cancel))
                     wait = RetryInterval;
                 await ReportAsync(cancel);
             }
@@ -128,8 +128,8 @@ internal sealed class NodeReporter(
             return true;
         try
         {
-            await runtime.UsePodCidrAsync(string.Join(',', ranges), cancel);
-            foreach (var lost in _podCidrs.Except(ranges))
+            var isUsed = await runtime.UsePodCidrAsync(string.Join(',', ranges), cancel);
+            foreach (var lost in isUsed ? _podCidrs.Except(ranges) : [])
                 PodRangeLost?.Invoke(IPNetwork.Parse(lost));
             _podCidrs = ranges;
             return true;

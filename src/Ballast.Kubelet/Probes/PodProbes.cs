@@ -1,3 +1,4 @@
+using Ballast.Client.Events;
 using System.Collections.Concurrent;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
@@ -12,15 +13,9 @@ namespace Ballast.Kubelet.Probes;
 /// until it has passed.
 /// </summary>
 /// <param name="changed">Called, from any thread, after a verdict changed.</param>
-/// <param name="unhealthy">Called with the container and the message for each probe that failed.</param>
-internal sealed class PodProbes(
-    IProbeRunner runner,
-    IRuntime runtime,
-    TimeProvider time,
-    Action changed,
-    Action<V1Container, string> unhealthy
-) : IProbeResults
+internal sealed class PodProbes(IProbeRunner runner, IRuntime runtime, PodEnvironment environment, Action changed) : IPodProbes
 {
+    private readonly TimeProvider _time = environment.Time;
     private readonly ConcurrentDictionary<(string ContainerId, ProbeKind Kind), ProbeVerdict> _verdicts = new();
     private readonly ConcurrentDictionary<string, CancellationTokenSource> _probed = new();
     private readonly Lock _lock = new();
@@ -28,13 +23,12 @@ internal sealed class PodProbes(
 
     public ProbeVerdict Verdict(string containerId, ProbeKind kind) =>
         _verdicts.TryGetValue((containerId, kind), out var verdict) ? verdict
-        : _probed.ContainsKey(containerId) || !runtime.RunsWorkloads ? ProbeVerdict.Success // Without such a probe.
+        : _probed.ContainsKey(containerId) ? ProbeVerdict.Success // Without such a probe.
         : ProbeVerdict.Unknown;
 
-    /// <summary>Starts probing running containers and stops probing the others. Called by the pod's worker only.</summary>
     public void Follow(V1Pod pod, PodState state)
     {
-        if (!runtime.RunsWorkloads || state.Sandbox is not { } sandbox)
+        if (state.Sandbox is not { } sandbox)
             return;
         var running = state.Running.ToDictionary(c => c.Id);
         foreach (var gone in _probed.Keys.Where(id => !running.ContainsKey(id)).ToList())
@@ -46,7 +40,6 @@ internal sealed class PodProbes(
         }
     }
 
-    /// <summary>Stops all probes of a terminating pod, since nothing may be restarted.</summary>
     public void Stop()
     {
         foreach (var (_, stop) in _probed)
@@ -116,9 +109,9 @@ internal sealed class PodProbes(
         try
         {
             var delay =
-                TimeSpan.FromSeconds(probe.InitialDelaySeconds ?? 0) - (time.GetUtcNow() - (container.StartedAt ?? time.GetUtcNow()));
+                TimeSpan.FromSeconds(probe.InitialDelaySeconds ?? 0) - (_time.GetUtcNow() - (container.StartedAt ?? _time.GetUtcNow()));
             if (delay > TimeSpan.Zero)
-                await Task.Delay(delay, time, cancel);
+                await Task.Delay(delay, _time, cancel);
             while (true)
             {
                 if (kind == ProbeKind.Startup || Verdict(container.Id, ProbeKind.Startup) == ProbeVerdict.Success)
@@ -129,7 +122,7 @@ internal sealed class PodProbes(
                         cancel
                     );
                     if (failure is not null)
-                        unhealthy(target.Container, $"{kind} probe failed: {failure}");
+                        environment.Events.Record(pod, target.Container, EventType.Warning, "Unhealthy", $"{kind} probe failed: {failure}");
                     if (
                         counter.Add(failure is null) is { } verdict
                         && _verdicts.TryUpdate((container.Id, kind), verdict, Other(container.Id, kind, verdict))
@@ -146,7 +139,7 @@ internal sealed class PodProbes(
                     && counter.Verdict != ProbeVerdict.Success
                     && pod.Spec.PriorityClassName == "system-node-critical";
                 var pause = awaited ? TimeSpan.FromSeconds(1) : period;
-                await Task.Delay(waiting ? TimeSpan.FromMilliseconds(200) : pause, time, cancel);
+                await Task.Delay(waiting ? TimeSpan.FromMilliseconds(200) : pause, _time, cancel);
             }
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -166,7 +159,7 @@ internal sealed class PodProbes(
             catch (RuntimeException e) when (e.IsOutage)
             {
                 // That says nothing about the container, so the last verdict stands.
-                await Task.Delay(TimeSpan.FromSeconds(1), time, cancel);
+                await Task.Delay(TimeSpan.FromSeconds(1), _time, cancel);
             }
             catch (RuntimeException e)
             {

@@ -1,3 +1,5 @@
+using Ballast.Kubelet.Probes;
+using Ballast.Kubelet.Pods;
 using System.Text.Json.Serialization;
 using k8s.Models;
 
@@ -15,17 +17,9 @@ internal interface IRuntime : IAsyncDisposable
 
     string Version { get; }
 
-    /// <summary>
-    /// False if nothing real runs: probes and lifecycle hooks are then taken as passed, because there is nothing to ask, and containers get
-    /// no environment, because nobody reads it.
-    /// </summary>
-    bool RunsWorkloads { get; }
-
-    /// <summary>
-    /// True if a container has a root folder of its own, made from an image: it then gets images, volumes and all that the pod's
-    /// spec says of isolation.
-    /// </summary>
-    bool Isolates => Images is not null;
+    /// <summary>Gives a pod's worker the steps that are this runtime's own.</summary>
+    /// <param name="changed">To be called, from any thread, when the pod needs a sync.</param>
+    IRuntimePod Open(PodEnvironment environment, IProbeRunner prober, Action changed);
 
     /// <summary>Null if no images are used.</summary>
     IImageService? Images => null;
@@ -58,8 +52,8 @@ internal interface IRuntime : IAsyncDisposable
         remove { }
     }
 
-    /// <summary>The node's range of pod addresses is known now.</summary>
-    Task UsePodCidrAsync(string range, CancellationToken cancel) => Task.CompletedTask;
+    /// <summary>The node's range of pod addresses is known now. False if the runtime's addresses do not depend on it.</summary>
+    Task<bool> UsePodCidrAsync(string range, CancellationToken cancel) => Task.FromResult(false);
 
     /// <summary>
     /// Raised with the pod's uid after something about its containers changed on its own. A hint: the receiver reads the state again, and

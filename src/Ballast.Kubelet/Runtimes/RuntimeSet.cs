@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes.Processes;
 using k8s.Models;
@@ -16,6 +17,9 @@ internal sealed class RuntimeSet(IRuntime staticPods, IRuntime ordinaryPods) : I
     public IRuntime StaticPods => staticPods;
 
     public IEnumerable<IRuntime> All => staticPods == ordinaryPods ? [staticPods] : [staticPods, ordinaryPods];
+
+    /// <summary>The one that runs real containers; null if none does.</summary>
+    public CriRuntime? Containers => All.OfType<CriRuntime>().FirstOrDefault();
 
     public IRuntime For(V1Pod pod) => pod.IsStatic && (staticPods as ProcessRuntime)?.Takes(pod) != false ? staticPods : ordinaryPods;
 

@@ -1,3 +1,4 @@
+using Ballast.Client.Events;
 using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
@@ -31,12 +32,13 @@ internal sealed record MountedVolume(string Path, bool ReadOnly = false)
 
 /// <summary>The volumes of one pod: sets them up, keeps them up to date, and says where containers see them.</summary>
 /// <remarks>Called by the pod's worker only. <see cref="VolumeManager"/> releases the volumes when the pod has ended.</remarks>
-internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, ILogger logger)
+internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
 {
     /// <summary>How long a change of a ConfigMap or a Secret may take to be seen; upstream's period.</summary>
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
     private readonly VolumeContent _content = new(environment.Objects, environment.Time, environment.Admission?.Allocatable);
+    private readonly ILogger _logger = environment.Logs.CreateLogger<PodWorker>();
     private readonly ConcurrentDictionary<string, MountedVolume> _mounted = [];
     private ImagePuller? _puller;
     private (long At, string? Pod) _refreshed;
@@ -67,7 +69,15 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
         var missing = (pod.Spec.Volumes ?? []).Where(v => !_mounted.ContainsKey(v.Name)).ToList();
         if (missing.Count > 0 && _mounted.IsEmpty)
             _refreshed = (environment.Time.GetTimestamp(), VersionOf(pod));
-        await PrepareAllAsync(pod, missing, cancel);
+        try
+        {
+            await PrepareAllAsync(pod, missing, cancel);
+        }
+        catch (RuntimeException e)
+        {
+            environment.Events.Record(pod, null, EventType.Warning, "FailedMount", e.Message);
+            throw;
+        }
     }
 
     /// <summary>Updates what may have changed, if that is due. A volume for which that fails keeps its content.</summary>
@@ -85,8 +95,8 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
         return RefreshInterval;
     }
 
-    /// <param name="expand">Replaces <c>$(NAME)</c> by the container's variables.</param>
-    public IReadOnlyList<VolumeMount> MountsOf(V1Pod pod, V1Container container, Func<string, string> expand)
+    /// <param name="variables">The container's, for <c>subPathExpr</c>.</param>
+    public IReadOnlyList<VolumeMount> MountsOf(V1Pod pod, V1Container container, IReadOnlyDictionary<string, string> variables)
     {
         var mounts = (container.VolumeMounts ?? []).Select(Mount).ToList();
         AddNestedMountPoints(pod, mounts);
@@ -96,7 +106,8 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
         {
             var volume = Find(mount.Name, isDevice: false);
             var (source, readOnly) = volume;
-            if ((mount.SubPathExpr is { Length: > 0 } expression ? expand(expression) : mount.SubPath) is { Length: > 0 } path)
+            var subPath = mount.SubPathExpr is { Length: > 0 } expression ? ContainerConfigs.Expand(expression, variables) : mount.SubPath;
+            if (subPath is { Length: > 0 } path)
             {
                 try
                 {
@@ -221,7 +232,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
             if (!_mounted.ContainsKey(volume.Name))
                 throw new RuntimeException($"MountVolume.SetUp failed for volume \"{volume.Name}\" : {e.ApiMessage}", e);
             // Its containers keep the old content, even across restarts.
-            logger.LogWarning("Failed to refresh volume {Volume} of pod {Pod}: {Error}", volume.Name, pod.Metadata.Name, e.ApiMessage);
+            _logger.LogWarning("Failed to refresh volume {Volume} of pod {Pod}: {Error}", volume.Name, pod.Metadata.Name, e.ApiMessage);
         }
 
         void Record(string status) =>
@@ -234,7 +245,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime, I
     {
         return volume switch
         {
-            { HostPath: { } host } => (runtime.Isolates ? environment.HostPaths : HostPaths.OfMachine).SetUp(host),
+            { HostPath: { } host } => environment.HostPaths.SetUp(host),
             { EmptyDir: { } empty } => SetUpEmptyDir(pod, empty, Folder("empty-dir")),
             { ConfigMap: not null } => await WriteAsync(pod, volume, Folder("configmap"), cancel),
             { Secret: not null } => await WriteAsync(pod, volume, Folder("secret"), cancel),

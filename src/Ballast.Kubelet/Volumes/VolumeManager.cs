@@ -151,7 +151,7 @@ internal sealed class VolumeManager
         foreach (var folder in _folders.Volumes(uid, PodFolders.Csi))
             await _csi.TearDownAsync(folder, cancel);
         foreach (var folder in _folders.Volumes(uid, PodFolders.Image))
-            await _runtimes.All.First(r => r.Isolates).ImageMounts!.UnmountAsync(folder, cancel);
+            await _runtimes.Containers!.ImageMounts!.UnmountAsync(folder, cancel);
         // A pod that has ended keeps its termination messages, but not its volumes.
         PodFolders.Delete(status is null ? _folders.Of(uid) : Path.Combine(_folders.Of(uid), "volumes"));
         Released?.Invoke(uid);

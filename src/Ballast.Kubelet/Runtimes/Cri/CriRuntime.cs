@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Probes;
 using System.Collections.Concurrent;
 using System.Globalization;
 using Ballast.Kubelet.Pods;
@@ -58,8 +59,6 @@ internal sealed class CriRuntime : IRuntime
 
     public string Version { get; private set; } = "";
 
-    public bool RunsWorkloads => true;
-
     public IImageService? Images { get; }
 
     public IStreamingRuntime Streams => new CriStreams(_connection);
@@ -80,13 +79,16 @@ internal sealed class CriRuntime : IRuntime
 
     public Task ReadyAsync(CancellationToken cancel) => _listed.Task.WaitAsync(cancel);
 
-    public async Task UsePodCidrAsync(string range, CancellationToken cancel)
+    public async Task<bool> UsePodCidrAsync(string range, CancellationToken cancel)
     {
         var request = new Wire.UpdateRuntimeConfigRequest { RuntimeConfig = new() { NetworkConfig = new() { PodCidr = range } } };
         await _connection.Runtime.UpdateRuntimeConfigAsync(request, cancellationToken: cancel).Answer(cancel);
         await Containerd.DefaultNetwork.UpdateAsync(_connection, range.Split(','), cancel);
         _relists.Period = EagerInterval;
+        return true;
     }
+
+    public IRuntimePod Open(PodEnvironment environment, IProbeRunner prober, Action changed) => new CriPod(this, environment, prober, changed);
 
     public async Task<PodSandbox> RunPodSandboxAsync(PodSandboxConfig config, CancellationToken cancel)
     {

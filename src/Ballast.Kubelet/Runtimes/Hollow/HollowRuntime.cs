@@ -1,3 +1,5 @@
+using Ballast.Kubelet.Probes;
+using Ballast.Kubelet.Pods;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
@@ -34,9 +36,9 @@ internal sealed class HollowRuntime(IPNetwork? podCidr, string nodeIP, TimeProvi
 
     public string Version => "0.1.0";
 
-    public bool RunsWorkloads => false;
-
     public event Action<string>? PodChanged;
+
+    public IRuntimePod Open(PodEnvironment environment, IProbeRunner prober, Action changed) => new HollowPod(environment);
 
     public Task<PodSandbox> RunPodSandboxAsync(PodSandboxConfig config, CancellationToken cancel)
     {

@@ -1,3 +1,5 @@
+using Ballast.Kubelet.Probes;
+using Ballast.Kubelet.Pods;
 using System.Collections.Concurrent;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Processes;
@@ -60,8 +62,6 @@ internal sealed class ProcessRuntime : IRuntime
 
     public string Version => "0.1.0";
 
-    public bool RunsWorkloads => true;
-
     public IRuntimeStats Stats => new ProcessStats(_containers.Select(c => c.Value.Record), _time);
 
     public event Action<string>? PodChanged;
@@ -95,6 +95,8 @@ internal sealed class ProcessRuntime : IRuntime
             await RemovePodSandboxAsync(sandbox.Id, cancel);
         }
     }
+
+    public IRuntimePod Open(PodEnvironment environment, IProbeRunner prober, Action changed) => new ProcessPod(this, environment, prober, changed);
 
     public Task<PodSandbox> RunPodSandboxAsync(PodSandboxConfig config, CancellationToken cancel)
     {

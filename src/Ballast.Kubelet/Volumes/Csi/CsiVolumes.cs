@@ -41,7 +41,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         var calls = new CsiCalls(volume, driver, record.StagingPath, TargetIn(folder), environment.HostPaths, environment.Objects);
         var expands = !volume.IsInline && driver.Capabilities.Contains(Wire.Capability.ExpandVolume);
 
-        using var turn = await TurnAsync(record, cancel);
+        using var locked = await LockAsync(record, cancel);
         if (!_published.ContainsKey(folder))
         {
             records.Add(folder, record);
@@ -70,7 +70,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         if (records.Find(folder) is not { } record)
             return;
         var driver = await DriverAsync(record.DriverName, cancel);
-        using var turn = await TurnAsync(record, cancel);
+        using var locked = await LockAsync(record, cancel);
         _published.TryRemove(folder, out _);
         await UndoAsync(driver.CallAsync((plugin, options) => plugin.NodeUnpublishVolumeAsync(At(TargetIn(folder)), options), cancel));
         if (record.StagingPath.Length > 0 && records.All.Count(r => r.UniqueName == record.UniqueName) == 1)
@@ -162,9 +162,9 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         WaitAsync(() => drivers.Find(name), $"driver name {name} not found in the list of registered CSI drivers", cancel);
 
     /// <summary>CSI allows only one call at a time for a volume.</summary>
-    private Task<Turn> TurnAsync(CsiRecord record, CancellationToken cancel) =>
+    private Task<VolumeLock> LockAsync(CsiRecord record, CancellationToken cancel) =>
         WaitAsync(
-            () => _busy.TryAdd(record.UniqueName, true) ? new Turn(_busy, record.UniqueName) : null,
+            () => _busy.TryAdd(record.UniqueName, true) ? new VolumeLock(_busy, record.UniqueName) : null,
             "another operation on the volume is in progress",
             cancel
         );
@@ -182,7 +182,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         }
     }
 
-    private sealed class Turn(ConcurrentDictionary<string, bool> busy, string volume) : IDisposable
+    private sealed class VolumeLock(ConcurrentDictionary<string, bool> busy, string volume) : IDisposable
     {
         public void Dispose() => busy.TryRemove(volume, out _);
     }

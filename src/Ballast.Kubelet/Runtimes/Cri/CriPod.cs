@@ -1,0 +1,84 @@
+using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Probes;
+using Ballast.Kubelet.Volumes;
+using k8s.Models;
+
+namespace Ballast.Kubelet.Runtimes.Cri;
+
+/// <summary>A pod of real containers: it gets images, volumes, the API's objects, and all that its spec says of isolation.</summary>
+internal sealed class CriPod : IRuntimePod
+{
+    private readonly CriRuntime _runtime;
+    private readonly PodEnvironment _environment;
+    private readonly PodVolumes _volumes;
+    private readonly ImagePuller _images;
+    private readonly FirstStartGate? _gate;
+
+    public CriPod(CriRuntime runtime, PodEnvironment environment, IProbeRunner prober, Action changed)
+    {
+        var logger = environment.Logs.CreateLogger<PodWorker>();
+        _runtime = runtime;
+        _environment = environment with { Objects = new LastKnownObjects(environment.Objects, environment.Time, logger) };
+        _volumes = new(environment, runtime);
+        _images = new(_environment, runtime.Images!);
+        _gate = environment.ApiPods is { } pods ? new(pods, runtime, environment.Time, logger) : null;
+        Probes = new PodProbes(prober, runtime, environment, changed);
+        Hooks = new(prober, environment.Time);
+    }
+
+    public IPodProbes Probes { get; }
+
+    public LifecycleHooks Hooks { get; }
+
+    public IReadOnlyDictionary<string, MountedVolume> Volumes => _volumes.Mounted;
+
+    public bool HasPodNetwork => true;
+
+    public bool IsLost(V1Pod pod) =>
+        pod is { Spec.RestartPolicy: RestartPolicy.Never, Status.Phase: PodPhase.Running } && _runtime.ListContainers(pod.Uid()).Count == 0;
+
+    public WaitingReason? Reserve(V1Pod pod) => _environment.Admission?.Resize(pod);
+
+    public Task<PodFailure?> RefusalAsync(V1Pod pod, CancellationToken cancel) =>
+        PodSupport.RefusalAsync(pod, _runtime, _environment.Node, cancel);
+
+    public Task PrepareAsync(V1Pod pod, CancellationToken cancel) => _volumes.PrepareAsync(pod, cancel);
+
+    public async Task<PodSandboxConfig> ConfigureAsync(V1Pod pod, PodSandboxConfig sandbox, CancellationToken cancel)
+    {
+        if (_environment.Network is { } network)
+            await network.PassAsync(pod, _environment.Events, cancel);
+        _gate?.AskAhead(pod, cancel);
+        var handler = pod.Spec.RuntimeClassName is { Length: > 0 } name ? await _environment.Objects.RuntimeHandlerAsync(name, cancel) : "";
+        return sandbox with { Pod = pod, RuntimeHandler = handler };
+    }
+
+    public Task<(Image? Image, WaitingReason? Missing)> GetImageAsync(V1Pod pod, V1Container spec, CancellationToken cancel) =>
+        _images.GetAsync(pod, spec, cancel);
+
+    public async Task<ContainerConfig> ConfigureAsync(NewContainer container, CancellationToken cancel)
+    {
+        var (pod, spec, config, state, image) = container;
+        var addresses = _environment.AddressesOf(state.Sandbox!);
+        var inputs = await ContainerInputs.ReadAsync(_environment.Objects, pod, spec, _environment.Admission?.Allocatable, cancel);
+        inputs.FromFile = _volumes.ReadVariable;
+        config = ContainerConfigs.Resolve(config, pod, spec, addresses, inputs);
+        var mounts = _volumes.MountsOf(pod, spec, config.Environment);
+        ContainerUsers.Verify(pod, spec, image!);
+        var files = new ContainerFiles(_environment.Folders.Of(pod.Uid()), _environment.ClusterDomain);
+        return config with
+        {
+            Mounts = [.. mounts, .. files.Write(pod, spec, config.Attempt, addresses.PodIPs)],
+            Source = new(pod, spec, image!, TargetOf(spec, state)),
+        };
+    }
+
+    public Task WaitToStartAsync(V1Pod pod, CancellationToken cancel) => _gate?.PassAsync(pod, cancel) ?? Task.CompletedTask;
+
+    public Task<TimeSpan?> RefreshAsync(V1Pod pod, CancellationToken cancel) => _volumes.RefreshAsync(pod, cancel);
+
+    private static string? TargetOf(V1Container spec, PodState state) =>
+        spec is EphemeralContainer { Target: { Length: > 0 } target }
+            ? state.Current(target)?.Id ?? throw new RuntimeException($"unable to find target container {target}")
+            : null;
+}
