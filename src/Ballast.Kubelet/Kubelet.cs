@@ -1,4 +1,3 @@
-using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.ComponentBase.Commands;
@@ -11,6 +10,7 @@ using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Probes;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Runtimes.Processes;
 using Ballast.Kubelet.Serving;
 using Ballast.Kubelet.StaticPods;
@@ -80,7 +80,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         if (runtimes.All.OfType<ProcessRuntime>().FirstOrDefault() is { } processes)
             _ = supervisor.Start("leases of dead leaders", new ReapedLeader(processes, _time, _logs.CreateLogger<ReapedLeader>()).RunAsync);
         if (api is not null)
-            {
+        {
             var logger = _logs.CreateLogger<EvictionManager>();
             var eviction = new EvictionManager(options, runtimes.Ordinary, workers, stats, _node, _time, logger);
             _ = supervisor.Start("eviction", RunsContainers ? eviction.RunAsync : eviction.ReportAsync);

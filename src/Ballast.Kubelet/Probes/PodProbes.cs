@@ -1,5 +1,5 @@
-using Ballast.Client.Events;
 using System.Collections.Concurrent;
+using Ballast.Client.Events;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Serving;

@@ -1,6 +1,6 @@
-using Ballast.Kubelet.Probes;
-using Ballast.Kubelet.Pods;
 using System.Text.Json.Serialization;
+using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Probes;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Runtimes;

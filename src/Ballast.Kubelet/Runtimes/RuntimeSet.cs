@@ -1,5 +1,5 @@
-using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Runtimes.Processes;
 using k8s.Models;
 

@@ -1,6 +1,6 @@
-using Ballast.Client.Events;
 using System.Collections.Concurrent;
 using Ballast.Client;
+using Ballast.Client.Events;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;

@@ -1,7 +1,7 @@
-using Ballast.Kubelet.Probes;
 using System.Collections.Concurrent;
 using System.Globalization;
 using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Probes;
 using k8s.Models;
 using Prometheus;
 using Wire = global::Cri.V1;
@@ -88,7 +88,8 @@ internal sealed class CriRuntime : IRuntime
         return true;
     }
 
-    public IRuntimePod Open(PodEnvironment environment, IProbeRunner prober, Action changed) => new CriPod(this, environment, prober, changed);
+    public IRuntimePod Open(PodEnvironment environment, IProbeRunner prober, Action changed) =>
+        new CriPod(this, environment, prober, changed);
 
     public async Task<PodSandbox> RunPodSandboxAsync(PodSandboxConfig config, CancellationToken cancel)
     {

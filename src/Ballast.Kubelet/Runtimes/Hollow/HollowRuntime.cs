@@ -1,10 +1,10 @@
-using Ballast.Kubelet.Probes;
-using Ballast.Kubelet.Pods;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text;
 using Ballast.ComponentBase.Flags;
+using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Probes;
 
 namespace Ballast.Kubelet.Runtimes.Hollow;
 

@@ -1,8 +1,8 @@
-using Ballast.Kubelet.Probes;
-using Ballast.Kubelet.Pods;
 using System.Collections.Concurrent;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Processes;
+using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.Probes;
 using Ballast.Kubelet.Runtimes.Logs;
 using k8s.Models;
 
@@ -96,7 +96,8 @@ internal sealed class ProcessRuntime : IRuntime
         }
     }
 
-    public IRuntimePod Open(PodEnvironment environment, IProbeRunner prober, Action changed) => new ProcessPod(this, environment, prober, changed);
+    public IRuntimePod Open(PodEnvironment environment, IProbeRunner prober, Action changed) =>
+        new ProcessPod(this, environment, prober, changed);
 
     public Task<PodSandbox> RunPodSandboxAsync(PodSandboxConfig config, CancellationToken cancel)
     {
