@@ -61,7 +61,7 @@ internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Ex
 
     private static V1ObjectMeta Identity(ArraySegment<byte> json)
     {
-        var metadata = JsonParts.Fields(JsonParts.Fields(json).GetValueOrDefault("metadata"));
+        var metadata = RawJson.Fields(RawJson.Fields(json).GetValueOrDefault("metadata"));
         return new()
         {
             Name = Text("name"),

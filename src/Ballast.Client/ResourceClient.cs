@@ -75,11 +75,11 @@ public sealed class ResourceClient<T>
             cancel
         );
         await using var body = await Json.BufferAsync(response, cancel);
-        var list = JsonParts.Fields(new(body.GetBuffer(), 0, (int)body.Length));
+        var list = RawJson.Fields(new(body.GetBuffer(), 0, (int)body.Length));
         return new()
         {
             Metadata = Json.Read<V1ListMeta>(list["metadata"]),
-            Items = [.. JsonParts.Elements(list.GetValueOrDefault("items")).Select(i => Identify(Received<T>.From(i)))],
+            Items = [.. RawJson.Elements(list.GetValueOrDefault("items")).Select(i => Identify(Received<T>.From(i)))],
         };
     }
 

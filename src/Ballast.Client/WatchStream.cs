@@ -44,7 +44,7 @@ internal static class WatchStream
     private static WatchEvent<Received<T>> Decode<T>(ReadOnlySequence<byte> line)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        var frame = JsonParts.Fields(line.ToArray());
+        var frame = RawJson.Fields(line.ToArray());
         var type = Json.Read<string>(frame["type"]);
         if (type == "ERROR")
         {

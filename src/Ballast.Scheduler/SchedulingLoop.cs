@@ -83,7 +83,7 @@ internal sealed class SchedulingLoop(
             {
                 Release(profile, state, pod, node);
                 queued.UnschedulablePlugins.Add(rejection.Plugin);
-                await background.StartAsync(() => TurnAwayAsync(queued, node, rejection, cancel), cancel);
+                await background.StartAsync(() => UnreserveAndRequeueAsync(queued, node, rejection, cancel), cancel);
                 Observe(profile, SchedulerMetrics.Unschedulable, started);
             }
             else if (profile.NeedsPreBind(state, pod, node))
@@ -169,7 +169,7 @@ internal sealed class SchedulingLoop(
                 return;
             }
             Release(profile, state, pod, node);
-            await TurnAwayAsync(queued, node, rejection, cancel);
+            await UnreserveAndRequeueAsync(queued, node, rejection, cancel);
             Observe(profile, SchedulerMetrics.Unschedulable, started);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -291,7 +291,7 @@ internal sealed class SchedulingLoop(
     }
 
     /// <summary>The chosen node turned out to be unsuitable.</summary>
-    private Task TurnAwayAsync(QueuedPod queued, string node, Status rejection, CancellationToken cancel)
+    private Task UnreserveAndRequeueAsync(QueuedPod queued, string node, Status rejection, CancellationToken cancel)
     {
         var message = new FitError(1, new Dictionary<string, Status> { [node] = rejection }).Message;
         return RequeueAsync(queued, "Unschedulable", message, cancel);

@@ -17,7 +17,7 @@ public sealed class FieldSet
     internal FieldSet(bool isMember, Dictionary<string, FieldSet> children)
     {
         (IsMember, _children) = (isMember, children);
-        LongWork.Step(); // every set operation passes through here
+        CancellationScope.ThrowIfCanceled(); // every set operation passes through here
     }
 
     public static FieldSet Empty { get; } = new(false, []);

@@ -100,7 +100,7 @@ public static class DocumentExtensions
         {
             foreach (var (name, value) in document.TakeAll())
             {
-                LongWork.Step();
+                CancellationScope.ThrowIfCanceled();
                 if (!goes(name))
                     document.Add(name, value);
             }

@@ -35,7 +35,7 @@ public static partial class Durations
         decimal? total = null;
         for (var part = Part().Match(text); part.Success; part = part.NextMatch())
         {
-            LongWork.Step();
+            CancellationScope.ThrowIfCanceled();
             var (number, name) = (part.Groups[1].Value, part.Groups[2].Value);
             var unit = Array
                 .Find(Units, u => u.Abbreviations.Contains(name) || name.StartsWith(u.Word, StringComparison.Ordinal))

@@ -37,7 +37,7 @@ public static class JsonPatch
         var limits = new PatchLimits();
         foreach (var node in operations)
         {
-            LongWork.Step();
+            CancellationScope.ThrowIfCanceled();
             var operation =
                 node as JsonObject
                 ?? throw StatusException.BadRequest(

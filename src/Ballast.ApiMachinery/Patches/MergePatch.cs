@@ -12,7 +12,7 @@ public static class MergePatch
         HashSet<string> gone = [];
         foreach (var (name, value) in patch)
         {
-            LongWork.Step();
+            CancellationScope.ThrowIfCanceled();
             if (value is null)
                 _ = gone.Add(name);
             else if (value is JsonObject inner)

@@ -31,7 +31,7 @@ internal static class PatchDirectives
     /// </summary>
     public static JsonNode? Drop(JsonNode? value)
     {
-        LongWork.Step();
+        CancellationScope.ThrowIfCanceled();
         switch (value)
         {
             case JsonObject map:

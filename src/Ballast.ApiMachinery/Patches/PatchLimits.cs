@@ -45,7 +45,7 @@ internal sealed class PatchLimits
 
     private void Walk(JsonNode? value, int depth)
     {
-        LongWork.Step();
+        CancellationScope.ThrowIfCanceled();
         if (value is not (JsonObject or JsonArray))
             return;
         Check(depth < JsonText.MaxDepth);

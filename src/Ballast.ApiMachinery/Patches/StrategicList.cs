@@ -161,7 +161,7 @@ internal static class StrategicList
 
     private static string Text(JsonNode? value)
     {
-        LongWork.Step(); // everything here compares items by their texts
+        CancellationScope.ThrowIfCanceled(); // everything here compares items by their texts
         return value?.ToJsonString() ?? "null";
     }
 }

@@ -25,7 +25,7 @@ public static class StrategicMergePatch
         HashSet<string> gone = [];
         foreach (var (key, value) in patch.TakeAll())
         {
-            LongWork.Step();
+            CancellationScope.ThrowIfCanceled();
             if (key.StartsWith(PatchDirectives.DeleteFromPrimitiveList, StringComparison.Ordinal))
                 DeletePrimitives(original, key[PatchDirectives.DeleteFromPrimitiveList.Length..], value);
             else if (value is null)

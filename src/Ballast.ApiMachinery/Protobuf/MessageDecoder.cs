@@ -15,7 +15,7 @@ internal sealed class MessageDecoder(ValueCount? count)
         var reader = new WireReader(bytes);
         while (reader.ReadTag())
         {
-            LongWork.Step();
+            CancellationScope.ThrowIfCanceled();
             // A field of a later version is dropped, as a JSON decoder drops one it does not know.
             if (type.Find(reader.Number) is not { } field)
                 reader.Skip();

@@ -126,7 +126,7 @@ public sealed class TypedForm
 
     private JsonNode? VisitValue(JsonNode? value, MessageField field)
     {
-        LongWork.Step();
+        CancellationScope.ThrowIfCanceled();
         switch (field.Type, value ??= ZeroOf(field))
         {
             case (FieldType.Message, JsonObject) when field.Message.IsOneOf:

@@ -2,7 +2,7 @@ namespace Ballast.ApiMachinery.RegularExpressions;
 
 /// <summary>
 /// A compiled regular expression that matches as RE2 does. Safe for concurrent use. Every search is charged to the current request, and
-/// throws what <see cref="Objects.LongWork.SpendOnPatterns"/> throws.
+/// throws what <see cref="Objects.CancellationScope.ChargeRegexSteps"/> throws.
 /// </summary>
 public sealed class Pattern
 {

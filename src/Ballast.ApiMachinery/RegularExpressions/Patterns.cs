@@ -29,7 +29,7 @@ public static class Patterns
         }
         catch (FormatException wrong)
         {
-            LongWork.SpendOnPatterns(CostOfException);
+            CancellationScope.ChargeRegexSteps(CostOfException);
             problem = $"error parsing regexp: {wrong.Message}";
             return false;
         }

@@ -422,6 +422,6 @@ internal sealed class Re2
         if (_cost + steps > MaxCost)
             throw new FormatException("expression too large");
         _cost += (int)steps;
-        LongWork.SpendOnPatterns((int)steps);
+        CancellationScope.ChargeRegexSteps((int)steps);
     }
 }

@@ -51,7 +51,7 @@ internal ref struct Search
                 break;
             if ((steps += _next.Count + 1) >= StepsBetweenCharges)
             {
-                LongWork.SpendOnPatterns(steps);
+                CancellationScope.ChargeRegexSteps(steps);
                 steps = 0;
             }
             var character = CharacterAt(_text, at);
@@ -59,7 +59,7 @@ internal ref struct Search
                 match = (start, at);
             at += character.Utf16SequenceLength;
         }
-        LongWork.SpendOnPatterns(steps);
+        CancellationScope.ChargeRegexSteps(steps);
         return match;
     }
 

@@ -55,7 +55,7 @@ public static class DecodedValues
     /// <summary>Null if the value stays.</summary>
     private static JsonNode? Replacement(JsonNode? value, Schema schema)
     {
-        LongWork.Step();
+        CancellationScope.ThrowIfCanceled();
         if (IsQuantity(schema))
         {
             var text = value switch

@@ -19,7 +19,7 @@ public static class DuplicateFields
         var reader = new Utf8JsonReader(utf8, JsonText.SentReader);
         while (reader.Read())
         {
-            LongWork.Step();
+            CancellationScope.ThrowIfCanceled();
             switch (reader.TokenType)
             {
                 case JsonTokenType.StartObject or JsonTokenType.StartArray:

@@ -169,7 +169,7 @@ public sealed class Schema
     /// <summary>The schema of a field of an object; null if the schema does not know the field.</summary>
     public Schema? Field(string name)
     {
-        LongWork.Step(); // every walk along a schema comes here
+        CancellationScope.ThrowIfCanceled(); // every walk along a schema comes here
         return Properties.TryGetValue(name, out var found) ? found : AdditionalProperties;
     }
 }

@@ -18,7 +18,7 @@ public sealed class FieldPath
         _parent = parent;
         _step = step;
         _inBrackets = inBrackets;
-        LongWork.Step(); // every validation comes here
+        CancellationScope.ThrowIfCanceled(); // every validation comes here
     }
 
     /// <summary>The object itself; its text is empty.</summary>

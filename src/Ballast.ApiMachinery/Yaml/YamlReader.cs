@@ -192,7 +192,7 @@ internal sealed class YamlReader
     // Also for what an alias repeats: aliases inside anchors add up to any depth.
     private void Count(int depth)
     {
-        LongWork.Step();
+        CancellationScope.ThrowIfCanceled();
         if (depth > JsonText.MaxDepth)
             throw new YamlSyntaxException(Line, "exceeded max depth");
         if (++_values > MaxValues)

@@ -24,7 +24,7 @@ public static class YamlWriter
 
     private static void WriteNode(Emitter emitter, JsonNode? node)
     {
-        LongWork.Step();
+        CancellationScope.ThrowIfCanceled();
         switch (node)
         {
             case JsonObject map:

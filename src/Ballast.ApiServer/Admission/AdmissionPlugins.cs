@@ -107,16 +107,16 @@ public static class AdmissionPlugins
         if (enable.Intersect(disable).FirstOrDefault() is { } both)
             throw new UsageException($"[{both}] in enable-admission-plugins and disable-admission-plugins overlapped");
         configuration ??= AdmissionConfiguration.None(time);
-        var parts = new Parts(new AdmissionObjects(catalog), authorization, time, configuration, dynamic ?? []);
+        var dependencies = new Dependencies(new AdmissionObjects(catalog), authorization, time, configuration, dynamic ?? []);
         IAdmissionPlugin[] plugins =
         [
             .. allowPrivileged ? [] : new IAdmissionPlugin[] { new DenyPrivileged() },
             new RbacEscalation(authorization.Authorizer, authorization.Rules, new RoleRules(catalog)),
             new Policies.ParameterAccess(catalog, authorization.Authorizer),
-            new DeviceAdminAccess(parts.Objects),
+            new DeviceAdminAccess(dependencies.Objects),
             .. Ordered
                 .Where(e => (e.OnByDefault || enable.Contains(e.Name)) && !disable.Contains(e.Name))
-                .Select(e => e.Make?.Invoke(parts))
+                .Select(e => e.Make?.Invoke(dependencies))
                 .OfType<IAdmissionPlugin>(),
         ];
         CheckKnown("admission-control-config-file", configuration.Unread);
@@ -133,7 +133,7 @@ public static class AdmissionPlugins
             throw new UsageException($"{flag} plugin \"{unknown}\" is unknown");
     }
 
-    private sealed record Parts(
+    private sealed record Dependencies(
         AdmissionObjects Objects,
         ServerAuthorization Authorization,
         TimeProvider Time,
@@ -144,5 +144,5 @@ public static class AdmissionPlugins
     /// <param name="Name">Upstream's.</param>
     /// <param name="OnByDefault">Upstream's default.</param>
     /// <param name="Make">Null if the plugin has nothing to check in this server.</param>
-    private sealed record Entry(string Name, bool OnByDefault, Func<Parts, IAdmissionPlugin?>? Make);
+    private sealed record Entry(string Name, bool OnByDefault, Func<Dependencies, IAdmissionPlugin?>? Make);
 }

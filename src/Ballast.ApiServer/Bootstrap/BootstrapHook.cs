@@ -14,10 +14,10 @@ namespace Ballast.ApiServer.Bootstrap;
 /// </summary>
 /// <param name="Name">Upstream's post-start hook: <c>rbac/bootstrap-roles</c>.</param>
 /// <param name="Objects">Independent of each other, each with what happens if it exists.</param>
-public sealed record BootstrapPart(string Name, IReadOnlyList<(BootstrapObject Object, IReconciliation Reconciliation)> Objects);
+public sealed record PostStartHook(string Name, IReadOnlyList<(BootstrapObject Object, IReconciliation Reconciliation)> Objects);
 
 /// <summary>Runs the parts in order, each until it succeeded once, and reports that to readiness.</summary>
-public sealed class BootstrapHooks(IReadOnlyList<BootstrapPart> parts, TimeProvider time, ILogger log)
+public sealed class BootstrapHooks(IReadOnlyList<PostStartHook> parts, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private volatile int _done;

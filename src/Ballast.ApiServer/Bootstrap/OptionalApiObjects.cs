@@ -12,7 +12,7 @@ internal static class OptionalApiObjects
 {
     private const string Certificates = "certificates.k8s.io";
 
-    public static IReadOnlyList<BootstrapPart> For(IReadOnlyList<ResourceDefinition> served) =>
+    public static IReadOnlyList<PostStartHook> For(IReadOnlyList<ResourceDefinition> served) =>
         served.Count == 0 ? [] : [new("rbac/optional-api-roles", [.. served.SelectMany(RolesOf), .. served.Select(ApiServiceOf)])];
 
     private static (BootstrapObject, IReconciliation) ApiServiceOf(ResourceDefinition resource) =>

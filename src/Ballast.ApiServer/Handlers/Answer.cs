@@ -50,7 +50,7 @@ internal static class Answer
         Begin(request, code, contentType);
 
         // The work is done; the client may take its time to read.
-        request.Turn?.Dispose();
+        request.Permit?.Dispose();
         if (WantsGzip(request.Http.Request, body.Length))
         {
             await using var compressed = Compress(response);

@@ -25,8 +25,8 @@ public sealed class ApiRequest(HttpContext http)
     /// <summary>Rejects a client that may not create the object. An update or apply can turn out to be a create.</summary>
     public Func<Task> AuthorizeCreation { get; set; } = () => Task.CompletedTask;
 
-    /// <summary>The turn for processing a large object, sent or stored. Taken by the first stage that encounters one.</summary>
-    public LargeObjects.Turn? Turn { get; set; }
+    /// <summary>The permit to process a large object, sent or stored. Acquired by the first stage that encounters one.</summary>
+    public LargeObjectLimiter.Permit? Permit { get; set; }
 
     /// <summary>The Lease that the client acts under, if it names one.</summary>
     public LeaseFence? Fence { get; set; }

@@ -112,7 +112,7 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
             AuditAnnotations = request.AuditAnnotations,
             ApiVersion = scope.GroupVersion.ToString(),
             Fence = request.Fence,
-            Turn = request.Turn,
+            Permit = request.Permit,
             Waits = request.Waits,
         };
 

@@ -83,14 +83,14 @@ internal sealed class ObjectResponder(TimeProvider time)
         CancellationToken cancel
     )
     {
-        const int BytesPerTurn = 128 * 1024;
+        const int BytesBetweenYields = 128 * 1024;
         var body = new ArrayBufferWriter<byte>(4096);
         view.WriteListStart(body, meta);
         for (var (i, done) = (0, 0); i < objects.Count; i++)
         {
             cancel.ThrowIfCancellationRequested();
             view.WriteItem(body, objects[i], i == 0);
-            if ((done += objects[i].Json.Length) < BytesPerTurn)
+            if ((done += objects[i].Json.Length) < BytesBetweenYields)
                 continue;
             done = 0;
             await Task.Yield();

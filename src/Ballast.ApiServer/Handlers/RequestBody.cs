@@ -31,7 +31,7 @@ public static class RequestBody
     // JSON has at least about this many bytes for each value, unless it was made to do harm.
     private const int BytesPerValue = 8;
 
-    /// <summary>A large body is returned when the request has its turn.</summary>
+    /// <summary>A large body is returned when the request has its permit.</summary>
     /// <exception cref="StatusException">RequestEntityTooLarge; TooManyRequests.</exception>
     public static async ValueTask<ReadOnlyMemory<byte>> ReadAsync(ApiRequest request)
     {
@@ -51,22 +51,22 @@ public static class RequestBody
             {
                 var body = read.Buffer.ToArray();
                 reader.AdvanceTo(read.Buffer.End);
-                if (request.Turn is { } turn)
-                    await turn.TakeAsync(body.Length, request.Cancel);
+                if (request.Permit is { } permit)
+                    await permit.AcquireAsync(body.Length, request.Cancel);
                 return body;
             }
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
     }
 
-    /// <summary>Decodes an object or a patch. A short body that expands to a large document waits for its turn too.</summary>
+    /// <summary>Decodes an object or a patch. A short body that expands to a large document waits for its permit too.</summary>
     /// <inheritdoc cref="Decode"/>
     public static async ValueTask<DecodedBody> DecodeAsync(ApiRequest request, ReadOnlyMemory<byte> body, BodyFormat format)
     {
         var count = new ValueCount();
         var decoded = Decode(body, format, count);
-        if (request.Turn is { } turn)
-            await turn.TakeAsync(count.Values * BytesPerValue, request.Cancel);
+        if (request.Permit is { } permit)
+            await permit.AcquireAsync(count.Values * BytesPerValue, request.Cancel);
         return decoded;
     }
 
@@ -116,7 +116,7 @@ public static class RequestBody
     /// <summary>Short JSON cannot reach a limit, so most writes are spared a second pass.</summary>
     private static void CountIfLarge(ReadOnlySpan<byte> json, ValueCount count)
     {
-        if (json.Length >= LargeObjects.LargeFrom)
+        if (json.Length >= LargeObjectLimiter.LargeFrom)
             count.AddJson(json);
     }
 

@@ -146,7 +146,7 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
             Warnings = request.Warnings,
             AuditAnnotations = request.AuditAnnotations,
             ApiVersion = scope.GroupVersion.ToString(),
-            Turn = request.Turn,
+            Permit = request.Permit,
             Waits = request.Waits,
         };
 }

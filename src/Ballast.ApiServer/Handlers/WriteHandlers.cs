@@ -130,7 +130,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
             ApiVersion = scope.GroupVersion.ToString(),
             AuthorizeCreation = request.AuthorizeCreation,
             Fence = request.Fence,
-            Turn = request.Turn,
+            Permit = request.Permit,
             Waits = request.Waits,
         };
 

@@ -41,9 +41,6 @@ public sealed record AdmissionAttributes(
     /// <summary>Set by validating admission if the write uses quota.</summary>
     public IWriteCharge? Charge { get; set; }
 
-    /// <summary>The request to make the write with, once admission has allowed it.</summary>
-    public ResourceRequest AdmittedRequest => Charge is null ? Request : Request with { Charge = Charge };
-
     public bool Is(string group, string resource, string subresource = "") =>
         Definition.Resource == resource && Definition.Group == group && Request.Subresource == subresource;
 

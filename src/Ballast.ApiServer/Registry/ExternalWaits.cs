@@ -11,7 +11,14 @@ public sealed class ExternalWaits
 
     public void Add(TimeSpan wait) => Interlocked.Add(ref _ticks, wait.Ticks);
 
-    public async Task<T> MeasureAsync<T>(Task<T> answer)
+    /// <summary>Waits for a webhook's answer. Other large objects are processed meanwhile.</summary>
+    public static Task<T> WaitAsync<T>(ResourceRequest request, Task<T> answer, CancellationToken cancel)
+    {
+        answer = request.Waits?.MeasureAsync(answer) ?? answer;
+        return request.Permit?.ReleaseUntilAsync(answer, cancel) ?? answer;
+    }
+
+    private async Task<T> MeasureAsync<T>(Task<T> answer)
     {
         var started = Stopwatch.GetTimestamp();
         try

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Storage;
 
@@ -15,42 +16,19 @@ public sealed class LeaseFence(IResourceStore leases, string ns, string name, st
 {
     private readonly string _key = $"{ns}/{name}";
 
-    /// <summary>Makes a write of <paramref name="objects"/> while the Lease has its holder.</summary>
-    /// <param name="objects">What is written.</param>
-    /// <param name="conditions">Additional preconditions.</param>
-    /// <param name="write">Called again if the Lease was renewed in between.</param>
-    /// <param name="cancel">Cancels the wait, not the write.</param>
+    /// <summary>The condition that the Lease is still as it was read, with its holder. Only the newest Lease can refuse.</summary>
     /// <exception cref="StatusException">412 <c>LeaseLost</c>.</exception>
-    public async Task<T> WriteAsync<T>(
-        IObjectStore objects,
-        IReadOnlyList<WriteCondition> conditions,
-        Func<IObjectWriter, Task<T>> write,
-        CancellationToken cancel
-    )
+    public async ValueTask<WriteCondition> ConditionAsync(ReadConsistency consistency, CancellationToken cancel)
     {
-        var consistency = ReadConsistency.Any;
-        while (true)
-        {
-            var lease = await leases.Objects.GetAsync(_key, consistency, cancel).ConfigureAwait(false);
-            if (lease is not null && HolderOf(lease) == holder)
-            {
-                var held = new WriteCondition($"{leases.Definition.StoragePrefix}/{_key}", lease.Version);
-                try
-                {
-                    return await write(objects.While([held, .. conditions])).ConfigureAwait(false);
-                }
-                catch (StorageException changed) when (changed.Error == StorageError.ConditionFailed && changed.Condition == held)
-                {
-                    // Usually the Lease was just renewed.
-                }
-            }
-            else if (consistency == ReadConsistency.Linearizable)
-            {
-                throw StatusException.LeaseLost(ns, name, holder);
-            }
-            consistency = ReadConsistency.Linearizable;
-        }
+        var lease = await leases.Objects.GetAsync(_key, consistency, cancel).ConfigureAwait(false);
+        if (!IsHeld(lease) && consistency != ReadConsistency.Linearizable)
+            lease = await leases.Objects.GetAsync(_key, ReadConsistency.Linearizable, cancel).ConfigureAwait(false);
+        return IsHeld(lease)
+            ? new($"{leases.Definition.StoragePrefix}/{_key}", lease.Version)
+            : throw StatusException.LeaseLost(ns, name, holder);
     }
+
+    private bool IsHeld([NotNullWhen(true)] StoredObject? lease) => lease is not null && HolderOf(lease) == holder;
 
     /// <summary>Read from the bytes once per renewal.</summary>
     private static string HolderOf(StoredObject lease) =>

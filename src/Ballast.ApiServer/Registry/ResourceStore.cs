@@ -8,8 +8,12 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ApiServer.Registry;
 
 /// <summary>
-/// The store of every resource: what is particular to one comes from its strategy. An update or deletion is first tried on the object as
-/// the cache has it; what fails on that is retried on the newest, so that a stale cache costs a retry and never a wrong answer.
+/// The store of every resource: what is particular to one comes from its strategy. A write takes these steps:
+/// <code>
+/// default → track managed fields → mutating admission → prepare → validate → validating admission → allocate → commit
+/// </code>
+/// An update or deletion is first tried on the object as the cache has it; what fails on that is retried on the newest, so that a stale
+/// cache costs a retry and never a wrong answer. A creation is retried if its generated name is taken, or its namespace has changed.
 /// </summary>
 public sealed partial class ResourceStore(
     ResourceDefinition definition,
@@ -22,6 +26,7 @@ public sealed partial class ResourceStore(
 {
     private static readonly GroupResource NamespaceResource = new("", "namespaces");
 
+    private readonly WritePreparation _preparation = new(definition, time);
     private readonly FieldOwnership _ownership = new(definition, catalog, time, log);
 
     public ResourceDefinition Definition => definition;
@@ -32,41 +37,24 @@ public sealed partial class ResourceStore(
 
     public async Task<StoredObject> CreateAsync(ResourceRequest request, JsonObject document, CancellationToken cancel)
     {
-        var strategy = definition.Strategy;
-        if (document.ResourceVersion is not ("" or "0"))
-            throw StatusException.BadRequest("resourceVersion should not be set on objects to be created");
-        if (definition.Namespaced)
-            document.Namespace = request.Namespace;
-        else
-            document.Metadata.Remove("namespace");
-        strategy.Default(TypedForm.Apply(document));
-        ObjectMetadata.Wipe(document);
-        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: false));
+        _preparation.DefaultCreate(request, document);
         // Here and on updates before the server adds anything: that belongs to nobody.
         await _ownership.TrackAsync(request, null, document, cancel);
-        var place = await PlaceAsync(request, cancel);
+        var sameNamespace = await NamespaceConditionAsync(request, cancel);
         await admission.MutateAsync(new(AdmissionOperation.Create, definition, request, document, null), cancel);
-        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: true));
-        ObjectMetadata.PrepareForCreate(document, strategy.HasGeneration, time);
-        Warn(request, strategy.ReplaceDeprecated(document));
-        var gated = definition.DisabledFeatures.Enforce(request, document, null);
-        strategy.PrepareForCreate(document);
-        strategy.StampRequester(document, request);
+        var gated = _preparation.PrepareCreate(request, document);
 
         var prefix = document.Name.Length == 0 ? document.Metadata.StringAt("generateName") ?? "" : "";
         for (var attempt = 1; ; )
         {
             if (prefix.Length > 0)
                 document.Name = NameGenerator.Generate(prefix);
-            strategy.PrepareForName(document);
-            TypedForm.Apply(document);
-            Refuse(request, document, MetadataValidation.Validate(document, definition).Concat(gated).Concat(strategy.Validate(document)));
-            Warn(request, strategy.Warnings(document, null));
+            _preparation.ValidateCreate(request, document, gated);
             var write = new AdmissionAttributes(AdmissionOperation.Create, definition, request, document, null);
             await admission.ValidateAsync(write, cancel);
             try
             {
-                return await WriteNewAsync(write.AdmittedRequest, strategy, document, place, cancel);
+                return await CommitCreateAsync(write, sameNamespace, cancel);
             }
             catch (StorageException taken)
                 when (taken.Error == StorageError.KeyExists && prefix.Length > 0 && attempt < NameGenerator.MaxTries)
@@ -77,7 +65,7 @@ public sealed partial class ResourceStore(
             {
                 // The namespace changed since admission saw it, so rerun admission. Webhooks and policies must not mutate twice.
                 _ = await Namespaces.GetAsync(request.Namespace, ReadConsistency.Linearizable, cancel);
-                place = await PlaceAsync(request, cancel);
+                sameNamespace = await NamespaceConditionAsync(request, cancel);
                 await admission.MutateAsync(
                     new(AdmissionOperation.Create, definition, request with { SkipsDynamicAdmission = true }, document, null),
                     cancel
@@ -100,7 +88,7 @@ public sealed partial class ResourceStore(
         var (current, isNewest) = (await ReadAsync(request, ReadConsistency.Any, cancel), false);
         while (true)
         {
-            await TakeTurnAsync(request, current, cancel);
+            await AcquirePermitAsync(request, current, cancel);
             if (current is null && isNewest)
             {
                 if (!(strategy.AllowCreateOnUpdate || request.IsApply) || request.Subresource.Length > 0)
@@ -149,7 +137,7 @@ public sealed partial class ResourceStore(
         var (current, isNewest) = (await ReadAsync(request, ReadConsistency.Any, cancel), false);
         while (true)
         {
-            await TakeTurnAsync(request, current, cancel);
+            await AcquirePermitAsync(request, current, cancel);
             try
             {
                 if (current is not null && await TryDeleteAsync(request, current, isNewest, options, cancel) is { } done)
@@ -187,26 +175,10 @@ public sealed partial class ResourceStore(
     {
         var old = TypedForm.Apply(current.ToDocument());
         var document = await change(current.ToDocument());
-        CheckPreconditions(request, strategy, document, old);
-        // Differences caused only by a change to the kind itself are not the client's.
-        strategy.BringUpToDate(old);
-        strategy.Default(TypedForm.Apply(document));
-        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: false));
+        _preparation.DefaultUpdate(request, strategy, document, old);
         await _ownership.TrackAsync(request, old, document, cancel);
         await admission.MutateAsync(new(AdmissionOperation.Update, definition, request, document, old), cancel);
-        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: true));
-        ObjectMetadata.PrepareForUpdate(document, old);
-        var gated = definition.DisabledFeatures.Enforce(request, document, old);
-        strategy.PrepareForUpdate(document, old);
-        TypedForm.Apply(document);
-        if (strategy.HasGeneration && strategy.IsNewGeneration(document, old))
-            document.Generation = old.Generation + 1;
-        Refuse(
-            request,
-            document,
-            MetadataValidation.ValidateUpdate(document, old, definition).Concat(gated).Concat(strategy.ValidateUpdate(document, old))
-        );
-        Warn(request, strategy.Warnings(document, old));
+        _preparation.PrepareAndValidateUpdate(request, strategy, document, old);
         var write = new AdmissionAttributes(AdmissionOperation.Update, definition, request, document, old);
         await admission.ValidateAsync(write, cancel);
 
@@ -222,26 +194,45 @@ public sealed partial class ResourceStore(
             return isNewest || await IsNewestAsync(request, current, cancel) ? current : null;
         if (request.DryRun)
             return current with { Json = Documents.Encode(WithVersion(document, current)) };
-        if (definition.Effects is not { } effects)
-            return await PutAsync(write.AdmittedRequest, current, json, strategy, cancel);
-        var written = await WriteAsync(
-            () => effects.BeforeUpdateAsync(document, old, request.DryRun, cancel),
-            () => PutAsync(write.AdmittedRequest, current, StoredUpdates.Encode(document), strategy, cancel)
+        return await (
+            definition.Effects is { } effects
+                ? CommitUpdateWithEffectsAsync(write, effects, current, strategy, cancel)
+                : CommitUpdateAsync(write, current, json, strategy, cancel)
         );
-        await GiveBackAsync(() => effects.AfterUpdateAsync(document, old, cancel));
+    }
+
+    private async Task<StoredObject> CommitUpdateWithEffectsAsync(
+        AdmissionAttributes write,
+        IWriteEffects effects,
+        StoredObject current,
+        IResourceStrategy strategy,
+        CancellationToken cancel
+    )
+    {
+        var (document, old) = (write.Document!, write.Old!);
+        var undo = await effects.BeforeUpdateAsync(document, old, write.Request.DryRun, cancel);
+        StoredObject written;
+        try
+        {
+            written = await CommitUpdateAsync(write, current, StoredUpdates.Encode(document), strategy, cancel);
+        }
+        catch (Exception failure) when (undo is not null && WroteNothing(failure))
+        {
+            await ReleaseAsync(undo);
+            throw;
+        }
+        await ReleaseAsync(() => effects.AfterUpdateAsync(document, old, cancel));
         return written;
     }
 
-    private Task<StoredObject> PutAsync(
-        ResourceRequest request,
+    private Task<StoredObject> CommitUpdateAsync(
+        AdmissionAttributes write,
         StoredObject current,
         ReadOnlyMemory<byte> json,
         IResourceStrategy strategy,
         CancellationToken cancel
     ) =>
-        request.WriteAsync(
-            objects,
-            [],
+        new WriteTransaction(objects, write.Request) { Charge = write.Charge }.CommitAsync(
             writer => writer.UpdateAsync(current.Key, current.Version, json, strategy.TimeToLive, cancel),
             cancel
         );
@@ -256,7 +247,7 @@ public sealed partial class ResourceStore(
     )
     {
         var document = current.ToDocument();
-        CheckPreconditions(options, document);
+        _preparation.CheckPreconditions(options, document);
         if (definition.Versions[0].CustomSchema is not null)
             DocumentTypes.Repair(document); // for the webhooks that are asked
         var write = new AdmissionAttributes(AdmissionOperation.Delete, definition, request, null, document) { DeleteOptions = options };
@@ -270,7 +261,7 @@ public sealed partial class ResourceStore(
                 return (current with { Json = Documents.Encode(document) }, false);
             case DeletionStep.Update:
                 ObjectMetadata.Tidy(document);
-                return (await PutAsync(request, current, StoredUpdates.Encode(document), definition.Strategy, cancel), false);
+                return (await CommitUpdateAsync(write, current, StoredUpdates.Encode(document), definition.Strategy, cancel), false);
             default:
                 return isNewest || await IsNewestAsync(request, current, cancel) ? (current, false) : null;
         }
@@ -286,16 +277,16 @@ public sealed partial class ResourceStore(
         var removed = current;
         if (!request.DryRun)
         {
-            var removal = await request.WriteAsync(objects, [], writer => writer.DeleteAsync(current.Key, current.Version, cancel), cancel);
+            var removal = await new WriteTransaction(objects, request).CommitAsync(writer => writer.DeleteAsync(current.Key, current.Version, cancel), cancel);
             removed = current with { Version = removal }; // as watches report it
             if (definition.Effects is { } effects)
-                await GiveBackAsync(() => effects.AfterDeleteAsync(document, cancel));
+                await ReleaseAsync(() => effects.AfterDeleteAsync(document, cancel));
         }
         return removed with { Json = Documents.Encode(WithVersion(document, removed)) };
     }
 
     /// <summary>The namespace as admission is about to see it: a creation holds only while it is still that one.</summary>
-    private async Task<IReadOnlyList<WriteCondition>> PlaceAsync(ResourceRequest request, CancellationToken cancel)
+    private async Task<IReadOnlyList<WriteCondition>> NamespaceConditionAsync(ResourceRequest request, CancellationToken cancel)
     {
         if (!definition.Namespaced)
             return [];
@@ -305,68 +296,53 @@ public sealed partial class ResourceStore(
         return found is null ? [] : [new($"namespaces/{name}", found.Version)];
     }
 
-    private async Task<StoredObject> WriteNewAsync(
-        ResourceRequest request,
-        IResourceStrategy strategy,
-        JsonObject document,
-        IReadOnlyList<WriteCondition> place,
+    private async Task<StoredObject> CommitCreateAsync(
+        AdmissionAttributes write,
+        IReadOnlyList<WriteCondition> conditions,
         CancellationToken cancel
     )
     {
+        var (request, document) = (write.Request, write.Document!);
         ObjectMetadata.Tidy(document);
         var key = KeyOf(document.Namespace, document.Name);
-        return await WriteAsync(
-            definition.Effects is { } effects ? () => effects.BeforeCreateAsync(document, request.DryRun, cancel) : null,
-            async () =>
-            {
-                var json = definition.Effects is null ? Documents.Encode(document) : StoredUpdates.Encode(document);
-                if (!request.DryRun)
-                    return await request.WriteAsync(
-                        objects,
-                        place,
-                        writer => writer.CreateAsync(key, json, strategy.TimeToLive, cancel),
-                        cancel
-                    );
-                if (await objects.GetAsync(key, ReadConsistency.Any, cancel) is not null)
-                    throw new StorageException(StorageError.KeyExists, key);
-                return new StoredObject(key, 0, json);
-            }
-        );
-    }
-
-    /// <summary>Runs the side effects, then the write. Rolls them back if the write definitely failed.</summary>
-    private async Task<StoredObject> WriteAsync(Func<Task<Func<Task>?>>? effects, Func<Task<StoredObject>> write)
-    {
-        var undo = effects is null ? null : await effects();
+        var undo = definition.Effects is { } effects ? await effects.BeforeCreateAsync(document, request.DryRun, cancel) : null;
         try
         {
-            return await write();
+            var json = definition.Effects is null ? Documents.Encode(document) : StoredUpdates.Encode(document);
+            if (request.DryRun)
+                return await objects.GetAsync(key, ReadConsistency.Any, cancel) is null
+                    ? new StoredObject(key, 0, json)
+                    : throw new StorageException(StorageError.KeyExists, key);
+            var transaction = new WriteTransaction(objects, request) { Conditions = conditions, Charge = write.Charge };
+            return await transaction.CommitAsync(writer => writer.CreateAsync(key, json, definition.Strategy.TimeToLive, cancel), cancel);
         }
-        catch (Exception failure)
-            when (undo is not null && failure is StatusException or StorageException { Error: not StorageError.Unknown })
+        catch (Exception failure) when (undo is not null && WroteNothing(failure))
         {
-            await GiveBackAsync(undo);
+            await ReleaseAsync(undo);
             throw;
         }
     }
 
+    private static bool WroteNothing(Exception failure) =>
+        failure is StatusException or StorageException { Error: not StorageError.Unknown };
+
     /// <summary>
     /// The write's outcome is final. Anything that cannot be released now is left to a repair loop and does not fail the request.
     /// </summary>
-    private async Task GiveBackAsync(Func<Task> giveBack)
+    private async Task ReleaseAsync(Func<Task> release)
     {
         try
         {
-            await giveBack();
+            await release();
         }
         catch (Exception failure) when (failure is StatusException or StorageException or OperationCanceledException)
         {
-            LogNotGivenBack(definition.GroupResource, failure.Message);
+            LogNotReleased(definition.GroupResource, failure.Message);
         }
     }
 
     [LoggerMessage(LogLevel.Warning, "{Resource}: failed to release an allocation, leaving it to the repair loop: {Reason}")]
-    private partial void LogNotGivenBack(GroupResource resource, string reason);
+    private partial void LogNotReleased(GroupResource resource, string reason);
 
     private async Task<StoredObject?> ReadAsync(ResourceRequest request, ReadConsistency consistency, CancellationToken cancel)
     {
@@ -386,8 +362,8 @@ public sealed partial class ResourceStore(
         && newest.Json.Span.SequenceEqual(cached.Json.Span);
 
     /// <summary>A patch of a few bytes may be for a large object.</summary>
-    private static Task TakeTurnAsync(ResourceRequest request, StoredObject? current, CancellationToken cancel) =>
-        current is null || request.Turn is not { } turn ? Task.CompletedTask : turn.TakeAsync(current.Json.Length, cancel);
+    private static Task AcquirePermitAsync(ResourceRequest request, StoredObject? current, CancellationToken cancel) =>
+        current is null || request.Permit is not { } permit ? Task.CompletedTask : permit.AcquireAsync(current.Json.Length, cancel);
 
     private string KeyOf(string ns, string name) => definition.Namespaced ? $"{ns}/{name}" : name;
 
@@ -397,64 +373,6 @@ public sealed partial class ResourceStore(
         && found.Handler is FieldSubresource fields
             ? fields.Strategy
             : definition.Strategy;
-
-    private void CheckPreconditions(ResourceRequest request, IResourceStrategy strategy, JsonObject document, JsonObject old)
-    {
-        var asked = document.ResourceVersion;
-        if (asked.Length == 0 && !strategy.AllowUnconditionalUpdate)
-            Refuse(
-                request,
-                document,
-                [
-                    ApiMachinery.Validation.FieldError.Invalid(
-                        ApiMachinery.Validation.FieldPath.Of("metadata").Child("resourceVersion"),
-                        0,
-                        "must be specified for an update"
-                    ),
-                ]
-            );
-        if (document.Uid.Length > 0 && document.Uid != old.Uid)
-            throw StatusException.Conflict(
-                definition.GroupResource,
-                request.Name,
-                $"Precondition failed: UID in precondition: {document.Uid}, UID in object meta: {old.Uid}"
-            );
-        if (asked.Length > 0 && asked != "0" && asked != old.ResourceVersion)
-            throw StatusException.Modified(definition.GroupResource, request.Name);
-    }
-
-    private void CheckPreconditions(DeleteOptions options, JsonObject document)
-    {
-        if (options.PreconditionUid is { } uid && uid != document.Uid)
-            throw StatusException.Conflict(
-                definition.GroupResource,
-                document.Name,
-                $"the UID in the precondition ({uid}) does not match the UID in record ({document.Uid}). The object might have been "
-                    + "deleted and then recreated"
-            );
-        if (options.PreconditionResourceVersion is { } version && version != document.ResourceVersion)
-            throw StatusException.Conflict(
-                definition.GroupResource,
-                document.Name,
-                $"the ResourceVersion in the precondition ({version}) does not match the ResourceVersion in record "
-                    + $"({document.ResourceVersion}). The object might have been modified"
-            );
-    }
-
-    private void Refuse(ResourceRequest request, JsonObject document, IEnumerable<ApiMachinery.Validation.FieldError> errors)
-    {
-        var all = errors.ToArray();
-        Warn(request, all.Where(e => e.IsTolerated).Select(e => e.ToString()));
-        var found = all.Where(e => !e.IsTolerated).ToArray();
-        if (found.Length > 0)
-            throw StatusException.Invalid(definition.GroupKind, document.Name, found);
-    }
-
-    private static void Warn(ResourceRequest request, IEnumerable<string> warnings)
-    {
-        foreach (var warning in warnings)
-            request.Warnings.Add(warning);
-    }
 
     private static JsonObject WithVersion(JsonObject document, StoredObject current)
     {

@@ -37,10 +37,8 @@ internal static class StoredUpdates
                 var document = change(current?.ToDocument());
                 if (request.DryRun)
                     return document;
-                var stored = await request
-                    .WriteAsync(
-                        store,
-                        [],
+                var stored = await new WriteTransaction(store, request)
+                    .CommitAsync(
                         writer =>
                             current is null
                                 ? writer.CreateAsync(key, Encode(document), null, cancel)

@@ -29,7 +29,7 @@ internal sealed class VersionConverter(
             GroupVersion.Parse(apiVersion).Version,
             cancel
         );
-        return await request.WaitForAsync(conversion, cancel);
+        return await ExternalWaits.WaitAsync(request, conversion, cancel);
     }
 
     private JsonObject Convert(JsonObject document, string apiVersion)

@@ -153,7 +153,7 @@ public sealed class ApiServer : IAsyncDisposable
         );
 
         _bootstrap = new BootstrapHooks(
-            [.. BootstrapParts.All(options.ServiceClusterIpRanges, context.Time.GetUtcNow()), .. OptionalApiObjects.For(optional)],
+            [.. DefaultHooks.All(options.ServiceClusterIpRanges, context.Time.GetUtcNow()), .. OptionalApiObjects.For(optional)],
             context.Time,
             context.Logs.CreateLogger<BootstrapHooks>()
         );

@@ -77,7 +77,7 @@ public sealed class HandlerChain(
             // Set a deadline before any work is done: only long-running requests may run indefinitely.
             deadline = Deadline(request);
             request.Cancel = deadline.Token;
-            using var work = LongWork.EndWith(deadline.Token);
+            using var work = CancellationScope.Begin(deadline.Token);
 
             // A server that was away catches up before it decides anything. If it cannot, the refusal comes after the audit has begun.
             var isBehind = Freshness is not null && resources.NeedsEtcd(request) && !await Freshness.EnsureAsync(request.Cancel);
@@ -101,10 +101,10 @@ public sealed class HandlerChain(
 
             // A place among those in flight, before authorization: deciding costs too, and a flood must not get that far.
             using var ticket = request.Ticket = FlowControl is null ? null : await AdmitAsync(FlowControl, request);
-            using var place = limits.Enter(request);
+            using var inFlight = limits.Enter(request);
 
-            // Taken by the first stage that encounters a large object.
-            using var turn = request.Turn = limits.LargeObjects.TurnFor(request.Info.Namespace);
+            // Acquired by the first stage that encounters a large object.
+            using var permit = request.Permit = limits.LargeObjects.CreatePermit(request.Info.Namespace);
 
             // Authorize before routing, so that unauthorized users cannot learn what exists.
             await AuthorizeAsync(request, request.Info.Verb);

@@ -14,7 +14,7 @@ namespace Ballast.ApiServer.Server;
 public sealed class InFlightLimits(int maxReads, int maxWrites)
 {
     /// <summary>Half of the processors stay free for small objects.</summary>
-    public LargeObjects LargeObjects { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
+    public LargeObjectLimiter LargeObjects { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     private int _reads;
     private int _writes;

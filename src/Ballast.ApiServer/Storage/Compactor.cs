@@ -35,7 +35,7 @@ public sealed partial class Compactor(IKeyValues etcd, TimeSpan interval, TimePr
             await Task.Delay(interval, time, stop);
             try
             {
-                await TakeTurnAsync(stop);
+                await TryCompactAsync(stop);
             }
             catch (EtcdException e)
             {
@@ -45,7 +45,7 @@ public sealed partial class Compactor(IKeyValues etcd, TimeSpan interval, TimePr
     }
 
     /// <summary>One round. Returns the revision compacted to; null if it was another server's turn, or in the first round.</summary>
-    public async Task<long?> TakeTurnAsync(CancellationToken cancel)
+    public async Task<long?> TryCompactAsync(CancellationToken cancel)
     {
         var value = Encoding.ASCII.GetBytes(_revision.ToString(CultureInfo.InvariantCulture));
         var result = await etcd.PutIfVersionAsync(Key, _turn, value, cancel);

@@ -49,23 +49,23 @@ internal sealed class RangePool
     public bool TryTake(IPNetwork part)
     {
         Skipped = 0;
-        return part.PrefixLength == _partPrefix && PartsOf(part).Any(_taken.Add);
+        return part.PrefixLength == _partPrefix && SubnetsOf(part).Any(_taken.Add);
     }
 
     /// <summary>Marks every part that <paramref name="other"/> has an address of; nothing if it is of another range.</summary>
     public void Occupy(IPNetwork other)
     {
-        foreach (var part in PartsOf(other))
+        foreach (var part in SubnetsOf(other))
             _taken.Add(part);
     }
 
     public void Release(IPNetwork other)
     {
-        foreach (var part in PartsOf(other))
+        foreach (var part in SubnetsOf(other))
             _taken.Remove(part);
     }
 
-    private IEnumerable<long> PartsOf(IPNetwork other)
+    private IEnumerable<long> SubnetsOf(IPNetwork other)
     {
         if (other.BaseAddress.AddressFamily != _range.BaseAddress.AddressFamily)
             yield break;

@@ -99,7 +99,7 @@ public sealed class Snapshot
 
     private void Reorder()
     {
-        _nodes = TakeZonesInTurn();
+        _nodes = InterleaveZones();
         for (var i = 0; i < _nodes.Length; i++)
             _nodes[i].Place = i;
         ForgetChanges();
@@ -128,7 +128,7 @@ public sealed class Snapshot
                 ImageSpread.Remove(image);
     }
 
-    private NodeInfo[] TakeZonesInTurn()
+    private NodeInfo[] InterleaveZones()
     {
         var zones = _byName
             .Values.GroupBy(ZoneOf)

@@ -137,7 +137,7 @@ public sealed class GrowthTests
     public void Work_ends_with_its_request(string what)
     {
         var run = All[what](Few * Times);
-        using var left = LongWork.EndWith(new CancellationToken(canceled: true));
+        using var left = CancellationScope.Begin(new CancellationToken(canceled: true));
         Assert.Throws<OperationCanceledException>(run);
     }
 

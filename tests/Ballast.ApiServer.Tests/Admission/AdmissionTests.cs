@@ -112,7 +112,10 @@ public abstract class AdmissionTests
         if (chosen.Handles(operation) && chosen is IValidatingAdmission validating)
             await validating.ValidateAsync(attributes, TestContext.Current.CancellationToken);
         if (attributes.Charge is { } charge)
-            await charge.CommitAsync(quotas => Task.WhenAll(quotas.Select(ReplaceAsync)), TestContext.Current.CancellationToken);
+        {
+            using var locked = await charge.LockAsync(TestContext.Current.CancellationToken);
+            await Task.WhenAll((await charge.PrepareAsync(TestContext.Current.CancellationToken)).Select(ReplaceAsync));
+        }
         return document ?? old!;
     }
 

@@ -8,19 +8,19 @@ namespace Ballast.ApiServer.Tests.Attacks;
 /// <summary>A tenant sends large objects, one after the other on many connections, and each takes a processor for a second.</summary>
 public sealed class LargeObjectFloodTests(ApiServerFixture fixture)
 {
-    private readonly LargeObjects _objects = new(1);
+    private readonly LargeObjectLimiter _objects = new(1);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Another_namespace_is_next_and_what_is_small_does_not_wait()
     {
-        var evil = Enumerable.Range(0, 3).Select(_ => TurnOf("attacker")).ToArray();
-        var taken = evil.Select(t => t.TakeAsync(LargeObjects.LargeFrom, Cancel)).ToArray();
-        using var victim = TurnOf("victim");
-        var served = victim.TakeAsync(LargeObjects.LargeFrom, Cancel);
-        using var small = TurnOf("attacker");
-        await small.TakeAsync(LargeObjects.LargeFrom - 1, Cancel);
+        var evil = Enumerable.Range(0, 3).Select(_ => PermitFor("attacker")).ToArray();
+        var taken = evil.Select(t => t.AcquireAsync(LargeObjectLimiter.LargeFrom, Cancel)).ToArray();
+        using var victim = PermitFor("victim");
+        var served = victim.AcquireAsync(LargeObjectLimiter.LargeFrom, Cancel);
+        using var small = PermitFor("attacker");
+        await small.AcquireAsync(LargeObjectLimiter.LargeFrom - 1, Cancel);
         Assert.Equal((true, false, false), (taken[0].IsCompleted, taken[1].IsCompleted, served.IsCompleted));
 
         evil[0].Dispose();
@@ -37,16 +37,16 @@ public sealed class LargeObjectFloodTests(ApiServerFixture fixture)
     [Fact]
     public async Task One_namespace_has_only_so_many_waiting()
     {
-        var turns = Enumerable.Range(0, LargeObjects.MostWaiting + 1).Select(_ => TurnOf("attacker")).ToArray();
-        foreach (var turn in turns)
-            _ = turn.TakeAsync(LargeObjects.LargeFrom, Cancel);
-        using var more = TurnOf("attacker");
-        var refused = await Assert.ThrowsAsync<StatusException>(() => more.TakeAsync(LargeObjects.LargeFrom, Cancel));
+        var permits = Enumerable.Range(0, LargeObjectLimiter.QueueLimit + 1).Select(_ => PermitFor("attacker")).ToArray();
+        foreach (var permit in permits)
+            _ = permit.AcquireAsync(LargeObjectLimiter.LargeFrom, Cancel);
+        using var more = PermitFor("attacker");
+        var refused = await Assert.ThrowsAsync<StatusException>(() => more.AcquireAsync(LargeObjectLimiter.LargeFrom, Cancel));
         Assert.Equal((429, 1), (refused.Code, refused.RetryAfterSeconds));
-        using var victim = TurnOf("victim");
-        var served = victim.TakeAsync(LargeObjects.LargeFrom, Cancel);
-        foreach (var turn in turns)
-            turn.Dispose();
+        using var victim = PermitFor("victim");
+        var served = victim.AcquireAsync(LargeObjectLimiter.LargeFrom, Cancel);
+        foreach (var permit in permits)
+            permit.Dispose();
         await served;
     }
 
@@ -64,7 +64,7 @@ public sealed class LargeObjectFloodTests(ApiServerFixture fixture)
             Assert.Equal(HttpStatusCode.Created, (await fixture.Server.SendAsync(HttpMethod.Post, path, large)).Code);
         var answers = await Task.WhenAll(
             Enumerable
-                .Range(0, 2 * (LargeObjects.MostWaiting + Environment.ProcessorCount))
+                .Range(0, 2 * (LargeObjectLimiter.QueueLimit + Environment.ProcessorCount))
                 .Select(_ =>
                     fixture.Server.SendAsync(
                         new(method),
@@ -80,5 +80,5 @@ public sealed class LargeObjectFloodTests(ApiServerFixture fixture)
         );
     }
 
-    private LargeObjects.Turn TurnOf(string ns) => _objects.TurnFor(ns);
+    private LargeObjectLimiter.Permit PermitFor(string ns) => _objects.CreatePermit(ns);
 }

@@ -37,7 +37,7 @@ public sealed class RepeatedTextTests
     public void A_text_that_is_YAML_itself_is_not_followed()
     {
         var document = new JsonObject { ["a"] = $"[{string.Concat(Enumerable.Repeat("x,", 3_000))}]" };
-        using var left = LongWork.EndWith(new CancellationToken(canceled: true));
+        using var left = CancellationScope.Begin(new CancellationToken(canceled: true));
         Exception? ended = null;
         // A thread of its own counts its steps from 0: who takes as few as the document has values is not ended.
         var thread = new Thread(() => ended = Record.Exception(() => YamlWriter.Write(document)));

@@ -40,7 +40,7 @@ public sealed class BootstrapTests
         Assert.Equal("""["10.96.0.0/16","fd00::/112"]""", await RangesAsync());
 
         Task RunWithAsync(params string[] ranges) =>
-            new BootstrapHooks(BootstrapParts.All(ranges, DateTimeOffset.UnixEpoch), TimeProvider.System, NullLogger.Instance).RunAsync(
+            new BootstrapHooks(DefaultHooks.All(ranges, DateTimeOffset.UnixEpoch), TimeProvider.System, NullLogger.Instance).RunAsync(
                 _catalog,
                 TestContext.Current.CancellationToken
             );
@@ -139,7 +139,7 @@ public sealed class BootstrapTests
     }
 
     private static BootstrapHooks Hooks() =>
-        new(BootstrapParts.All(["10.96.0.0/16"], DateTimeOffset.UnixEpoch), TimeProvider.System, NullLogger.Instance);
+        new(DefaultHooks.All(["10.96.0.0/16"], DateTimeOffset.UnixEpoch), TimeProvider.System, NullLogger.Instance);
 
     private Task RunAsync() => Task.Run(() => Hooks().RunAsync(_catalog, TestContext.Current.CancellationToken));
 

@@ -43,7 +43,7 @@ public sealed class DeadlineTests
     {
         var started = Stopwatch.StartNew();
         while (started.Elapsed < Timeout / 2)
-            LongWork.Step();
+            CancellationScope.ThrowIfCanceled();
         _workedToTheEnd = true;
         return Answer.TextAsync(request, StatusCodes.Status200OK, "done");
     }

@@ -217,14 +217,14 @@ public sealed class WatchCacheTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
         var log = Microsoft.Extensions.Logging.Abstractions.NullLogger<Compactor>.Instance;
         var one = new Compactor(client.KeyValues, TimeSpan.FromMinutes(5), TimeProvider.System, log);
         var two = new Compactor(client.KeyValues, TimeSpan.FromMinutes(5), TimeProvider.System, log);
-        Assert.Null(await one.TakeTurnAsync(Cancel));
-        Assert.Null(await two.TakeTurnAsync(Cancel)); // learns that it was the other's turn
+        Assert.Null(await one.TryCompactAsync(Cancel));
+        Assert.Null(await two.TryCompactAsync(Cancel)); // learns that it was the other's turn
         var store = NewEtcdStore(client, "pods");
         var first = await store.CreateAsync("a", Json("a"), null, Cancel);
         await store.UpdateAsync("a", first.Version, Json("a", "2"), null, Cancel);
-        var compacted = new[] { await one.TakeTurnAsync(Cancel), await two.TakeTurnAsync(Cancel) };
+        var compacted = new[] { await one.TryCompactAsync(Cancel), await two.TryCompactAsync(Cancel) };
         Assert.Single(compacted, c => c is not null);
-        Assert.NotNull(await two.TakeTurnAsync(Cancel));
+        Assert.NotNull(await two.TryCompactAsync(Cancel));
         await FailsAsync(StorageError.Compacted, () => store.ListAsync(new ListQuery("") { ExactVersion = first.Version - 1 }, Cancel));
         Assert.Single((await store.ListAsync(new ListQuery(""), Cancel)).Objects);
     }
@@ -262,7 +262,7 @@ public sealed class WatchCacheTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
             Microsoft.Extensions.Logging.Abstractions.NullLogger<Compactor>.Instance
         ).RunAsync(stop.Token);
         time.Advance(TimeSpan.FromMinutes(9));
-        await Eventually.TrueAsync(async () => await TurnsAsync() is not null, "the turn that is late");
+        await Eventually.TrueAsync(async () => await CompactionKeyAsync() is not null, "the turn that is late");
         time.Advance(TimeSpan.FromMinutes(1)); // the second would be due by now
         var store = NewEtcdStore(client, "pods");
         var last = await store.CreateAsync("a", Json("a"), null, Cancel);
@@ -272,15 +272,15 @@ public sealed class WatchCacheTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
             async () =>
             {
                 time.Advance(TimeSpan.FromSeconds(30));
-                return (await TurnsAsync())!.Version == 2;
+                return (await CompactionKeyAsync())!.Version == 2;
             },
             "the second turn"
         );
-        Assert.True((await TurnsAsync())!.ModRevision > last.Version);
+        Assert.True((await CompactionKeyAsync())!.ModRevision > last.Version);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
 
-        Task<EtcdKeyValue?> TurnsAsync() => client.KeyValues.GetAsync("compact_rev_key", Cancel);
+        Task<EtcdKeyValue?> CompactionKeyAsync() => client.KeyValues.GetAsync("compact_rev_key", Cancel);
     }
 
     [Fact]

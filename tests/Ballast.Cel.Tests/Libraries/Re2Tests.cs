@@ -92,7 +92,7 @@ public sealed class Re2Tests
     [InlineData("lists.range(20000).map(i, 'aaaa').join().matches('(a?){1000}b')")]
     public void A_request_has_one_budget_for_compiling_and_matching(string expression)
     {
-        using var request = LongWork.EndWith(TestContext.Current.CancellationToken);
+        using var request = CancellationScope.Begin(TestContext.Current.CancellationToken);
         Assert.Equal(413, Assert.Throws<StatusException>(() => Expressions.Evaluate(expression)).Code);
     }
 
@@ -101,7 +101,7 @@ public sealed class Re2Tests
     {
         Assert.False(Patterns.TryGet(string.Concat(Enumerable.Repeat(@"\pL", 500)), out _, out _));
 
-        using var ended = LongWork.EndWith(new CancellationToken(canceled: true));
+        using var ended = CancellationScope.Begin(new CancellationToken(canceled: true));
         Assert.Throws<OperationCanceledException>(() => Patterns.TryGet("never compiled before", out _, out _));
     }
 

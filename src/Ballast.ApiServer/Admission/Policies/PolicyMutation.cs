@@ -65,7 +65,7 @@ internal sealed class PolicyMutation(JsonObject mutation, ExpressionCompiler com
 
     private static JsonNode? ToJson(CelValue value, int depth, ref int room)
     {
-        LongWork.Step();
+        CancellationScope.ThrowIfCanceled();
         room -=
             4
             + value.Kind switch

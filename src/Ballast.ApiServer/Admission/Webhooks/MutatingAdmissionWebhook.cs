@@ -42,7 +42,7 @@ internal sealed class MutatingAdmissionWebhook(
     private async Task InvokeAsync(Webhook webhook, VersionedRequest versioned, string call, CancellationToken cancel)
     {
         var request = versioned.Attributes.Request;
-        var verdict = await request.WaitForAsync(caller.CallAsync(webhook, versioned, cancel), cancel);
+        var verdict = await ExternalWaits.WaitAsync(request, caller.CallAsync(webhook, versioned, cancel), cancel);
         verdict.Report(request, call);
         var isMutated = verdict.Patch is { } patch && await versioned.ReplaceAsync(Patched(webhook, versioned.Object, patch), cancel);
         if (request.AuditAnnotations is { } audit)

@@ -38,7 +38,8 @@ internal sealed class ValidatingAdmissionWebhook(
         CancellationToken cancel
     )
     {
-        var verdicts = await request.WaitForAsync(
+        var verdicts = await ExternalWaits.WaitAsync(
+            request,
             Task.WhenAll(matches.Select(m => caller.CallAsync(m.Webhook, m.Request, cancel))),
             cancel
         );

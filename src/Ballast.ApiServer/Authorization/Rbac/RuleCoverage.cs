@@ -5,7 +5,7 @@ public static class RuleCoverage
 {
     /// <summary>The parts of <paramref name="wanted"/> that no rule of <paramref name="held"/> grants; empty if all are held.</summary>
     public static IReadOnlyList<PolicyRule> Missing(IReadOnlyList<PolicyRule> held, IReadOnlyList<PolicyRule> wanted) =>
-        [.. wanted.SelectMany(Parts).Where(part => !held.Any(rule => Covers(rule, part)))];
+        [.. wanted.SelectMany(BreakDown).Where(part => !held.Any(rule => Covers(rule, part)))];
 
     /// <summary>Joins parts that differ only in their verbs, so that they read as a person would write them.</summary>
     public static IReadOnlyList<PolicyRule> Compact(IReadOnlyList<PolicyRule> rules)
@@ -31,7 +31,7 @@ public static class RuleCoverage
         return joined;
     }
 
-    private static IEnumerable<PolicyRule> Parts(PolicyRule rule)
+    private static IEnumerable<PolicyRule> BreakDown(PolicyRule rule)
     {
         foreach (var group in rule.ApiGroups)
         {

@@ -60,7 +60,7 @@ internal sealed class ConversionCache(IVersionConversion conversion, GroupVersio
     /// </summary>
     private async Task FillAsync(List<Slot> slots)
     {
-        using var work = LongWork.EndWith(CancellationToken.None);
+        using var work = CancellationScope.Begin(CancellationToken.None);
         try
         {
             var others = new List<(Slot Slot, JsonObject Document)>();

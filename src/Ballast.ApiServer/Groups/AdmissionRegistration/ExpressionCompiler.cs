@@ -78,7 +78,7 @@ internal sealed class ExpressionCompiler
     private static AdmissionExpression Compile(CelEnvironment environment, string text, params string[] resultTypes)
     {
         using var timer = CelMetrics.Compilation.NewTimer();
-        ApiMachinery.Objects.LongWork.Cancel.ThrowIfCancellationRequested();
+        ApiMachinery.Objects.CancellationScope.Token.ThrowIfCancellationRequested();
         text = text.Trim();
         try
         {

@@ -19,7 +19,7 @@ internal static class StructuralSchema
         SchemaKeywords.Check(schema);
         CheckRoot(schema);
         CheckStructure(schema, "must not be empty at the root", isRoot: true);
-        foreach (var part in PartsOf(schema))
+        foreach (var part in SubschemasOf(schema))
             CheckComplete(part, schema);
         if (schema.Errors.Count == count)
             CheckDefaults(schema);
@@ -48,7 +48,7 @@ internal static class StructuralSchema
         if (isRoot || Flag(schema, "embedded-resource"))
             CheckEnvelope(schema, isRoot);
         var isIntOrString = Flag(schema, "int-or-string") || IsIntOrString(schema) || schema["allOf"].Items.Take(1).Any(IsIntOrString);
-        foreach (var part in PartsOf(schema))
+        foreach (var part in SubschemasOf(schema))
             CheckNested(part, isIntOrString);
         foreach (var (_, property) in schema["properties"].Entries)
             CheckStructure(property, "must not be empty for specified object fields", isRoot: false);
@@ -108,7 +108,7 @@ internal static class StructuralSchema
         }
     }
 
-    private static IEnumerable<Field> PartsOf(Field schema) =>
+    private static IEnumerable<Field> SubschemasOf(Field schema) =>
         Combinations.SelectMany(combination => schema[combination].Items).Append(schema["not"]).Where(part => part.IsPresent);
 
     private static bool IsIntOrString(Field schema) =>
@@ -145,7 +145,7 @@ internal static class StructuralSchema
         }
         if (nested["items"].IsPresent)
             CheckNested(nested["items"], isIntOrString: false);
-        foreach (var part in PartsOf(nested))
+        foreach (var part in SubschemasOf(nested))
             CheckNested(part, isIntOrString);
     }
 
@@ -165,7 +165,7 @@ internal static class StructuralSchema
                 CheckComplete(property, structure["properties"][name].At(structure.Path.Child("properties").Key(name)));
         if (nested["items"].IsPresent)
             CheckComplete(nested["items"], structure["items"]);
-        foreach (var part in PartsOf(nested))
+        foreach (var part in SubschemasOf(nested))
             CheckComplete(part, structure);
     }
 

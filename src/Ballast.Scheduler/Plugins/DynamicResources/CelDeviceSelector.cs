@@ -21,7 +21,7 @@ internal sealed class CelDeviceSelector : IDeviceSelector
     public bool Matches(string expression, string driver, V1Device device)
     {
         // A tenant writes the patterns, and no other pod is scheduled meanwhile. They get the budget of one API request.
-        using var work = LongWork.EndWith(CancellationToken.None);
+        using var work = CancellationScope.Begin(CancellationToken.None);
         try
         {
             return Evaluate(expression, driver, device);

@@ -189,7 +189,7 @@ public sealed class RuleTests
     public void Rules_end_with_the_request()
     {
         using var gone = new CancellationTokenSource();
-        using var work = Ballast.ApiMachinery.Objects.LongWork.EndWith(gone.Token);
+        using var work = Ballast.ApiMachinery.Objects.CancellationScope.Begin(gone.Token);
         var things = Of("{type: array, items: {type: integer}, x-kubernetes-validations: [{rule: 'self.all(a, self.all(b, a == b))'}]}");
         Assert.Empty(RuledResource.Define(Rule("self > 3")));
         Assert.Empty(things.Write("{x: [1]}"));

@@ -6,7 +6,7 @@ namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 
 /// <summary>
 /// Charges writes to the quotas of their namespace, by compare-and-swap in the write's own transaction. Of two concurrent writes only one
-/// could win, so those of a namespace take turns, and race only with other servers.
+/// could win, so those of a namespace run one at a time, and race only with other servers.
 /// </summary>
 internal sealed class QuotaLedger(AdmissionObjects objects)
 {
@@ -20,43 +20,21 @@ internal sealed class QuotaLedger(AdmissionObjects objects)
     public async Task<IWriteCharge?> AdmitAsync(Charge charge, CancellationToken cancel) =>
         await ChargedAsync(charge, cancel) is [] ? null : new Admitted(this, charge);
 
-    private async Task<T> CommitAsync<T>(Charge charge, Func<IReadOnlyList<WriteCondition>, Task<T>> write, CancellationToken cancel)
+    private async Task<IReadOnlyList<WriteCondition>> PrepareAsync(Charge charge, CancellationToken cancel)
     {
-        var (done, before) = JoinLine(charge.Namespace);
-        try
+        while (true)
         {
-            await before.WaitAsync(cancel);
-            while (true)
+            var quotas = await ChargedAsync(charge, cancel);
+            var prepared = new List<WriteCondition>();
+            foreach (var quota in quotas)
             {
-                if (await TryPrepareAsync(charge, cancel) is not { } quotas)
-                    continue;
-                try
-                {
-                    return await write(quotas);
-                }
-                catch (StorageException lost) when (lost.Error == StorageError.ConditionFailed && quotas.Contains(lost.Condition))
-                {
-                    // Another server or the controller has written a quota meanwhile.
-                }
+                if (await objects.TryPrepareStatusAsync(Quotas, quota.ToDocument(), cancel) is not { } condition)
+                    break; // the quota has changed meanwhile
+                prepared.Add(condition);
             }
+            if (prepared.Count == quotas.Count)
+                return prepared;
         }
-        finally
-        {
-            _ = LeaveLineAsync(charge.Namespace, done, before);
-        }
-    }
-
-    /// <summary>Null if a quota changed meanwhile.</summary>
-    private async Task<List<WriteCondition>?> TryPrepareAsync(Charge charge, CancellationToken cancel)
-    {
-        var prepared = new List<WriteCondition>();
-        foreach (var quota in await ChargedAsync(charge, cancel))
-        {
-            if (await objects.TryPrepareStatusAsync(Quotas, quota.ToDocument(), cancel) is not { } condition)
-                return null;
-            prepared.Add(condition);
-        }
-        return prepared;
     }
 
     /// <summary>The quotas that the write uses, as they would be after it.</summary>
@@ -90,9 +68,27 @@ internal sealed class QuotaLedger(AdmissionObjects objects)
         done.SetResult();
     }
 
-    private sealed class Admitted(QuotaLedger ledger, Charge charge) : IWriteCharge
+    private sealed class Admitted(QuotaLedger ledger, Charge charge) : IWriteCharge, IDisposable
     {
-        public Task<T> CommitAsync<T>(Func<IReadOnlyList<WriteCondition>, Task<T>> write, CancellationToken cancel) =>
-            ledger.CommitAsync(charge, write, cancel);
+        private (TaskCompletionSource Done, Task Before) _position;
+
+        public async ValueTask<IDisposable> LockAsync(CancellationToken cancel)
+        {
+            _position = ledger.JoinLine(charge.Namespace);
+            try
+            {
+                await _position.Before.WaitAsync(cancel);
+                return this;
+            }
+            catch (OperationCanceledException)
+            {
+                Dispose();
+                throw;
+            }
+        }
+
+        public Task<IReadOnlyList<WriteCondition>> PrepareAsync(CancellationToken cancel) => ledger.PrepareAsync(charge, cancel);
+
+        public void Dispose() => _ = ledger.LeaveLineAsync(charge.Namespace, _position.Done, _position.Before);
     }
 }

@@ -75,11 +75,11 @@ internal static class RuleChecks
     {
         public Context Below(Schema schema, FieldPath path) =>
             new(
-                MaxCount is { } count && MaxParts(schema) is { } parts ? Multiply(count, parts) : null,
+                MaxCount is { } count && MaxElements(schema) is { } parts ? Multiply(count, parts) : null,
                 Uncorrelatable ?? (schema is { Type: "array", ListType: not "map" } ? path : null)
             );
 
-        private static ulong? MaxParts(Schema schema)
+        private static ulong? MaxElements(Schema schema)
         {
             var limit = schema switch
             {

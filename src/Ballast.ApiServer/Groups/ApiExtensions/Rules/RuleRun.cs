@@ -20,7 +20,7 @@ internal sealed class RuleRun
     private const string OutOfBudget = "failed due to running out of cost budget, no further validation rules will be run";
 
     private readonly FieldErrors _errors;
-    private readonly CancellationToken _cancel = LongWork.Cancel;
+    private readonly CancellationToken _cancel = CancellationScope.Token;
     private ulong _left = MaxCost;
     private bool _isOver;
 

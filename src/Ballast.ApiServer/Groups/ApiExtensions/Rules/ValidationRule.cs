@@ -15,7 +15,7 @@ internal sealed class ValidationRule
     /// <param name="type">The type of that value.</param>
     public ValidationRule(JsonObject json, JsonObject schema, CelType type)
     {
-        LongWork.Cancel.ThrowIfCancellationRequested();
+        CancellationScope.Token.ThrowIfCancellationRequested();
         Json = json;
         Text = json.Text("rule").Trim();
         Message = json.Text("message").Trim();

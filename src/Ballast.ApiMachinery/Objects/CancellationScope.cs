@@ -1,11 +1,11 @@
 namespace Ballast.ApiMachinery.Objects;
 
 /// <summary>
-/// Work that a client's input can make long. It ends soon after its request does, so that nobody keeps the processor busy by sending large
-/// bodies and leaving. Code that walks a document takes a <see cref="Step"/> for each value; <c>Schema.Field</c> and <c>FieldPath</c> take
-/// it for the walks that use them.
+/// The request's token for synchronous code, so that nobody keeps the processor busy by sending large bodies and leaving. Code that walks a
+/// document calls <see cref="ThrowIfCanceled"/> for each value; <c>Schema.Field</c> and <c>FieldPath</c> call it for the walks that use
+/// them. It is ambient because a walk cannot forget it then. Whatever awaits takes the token as a parameter.
 /// </summary>
-public static class LongWork
+public static class CancellationScope
 {
     // Takes under a millisecond, yet makes the cost of cancellation checks negligible.
     private const int StepsBetweenLooks = 1024;
@@ -19,13 +19,14 @@ public static class LongWork
     private static int _steps;
 
     /// <summary>All work that the caller starts from here on ends with <paramref name="cancel"/>, until the result is disposed.</summary>
-    public static IDisposable EndWith(CancellationToken cancel) => Current.Value = new Scope(cancel);
+    public static IDisposable Begin(CancellationToken cancel) => Current.Value = new Scope(cancel);
 
     /// <summary>For work that checks for cancellation itself.</summary>
-    public static CancellationToken Cancel => Current.Value?.Cancel ?? CancellationToken.None;
+    public static CancellationToken Token => Current.Value?.Cancel ?? CancellationToken.None;
 
+    /// <summary>Looks at the token on every 1024th call.</summary>
     /// <exception cref="OperationCanceledException">The work was cancelled.</exception>
-    public static void Step()
+    public static void ThrowIfCanceled()
     {
         if (++_steps % StepsBetweenLooks == 0)
             Current.Value?.Cancel.ThrowIfCancellationRequested();
@@ -37,7 +38,7 @@ public static class LongWork
     /// </summary>
     /// <exception cref="OperationCanceledException">The work was cancelled.</exception>
     /// <exception cref="StatusException">RequestEntityTooLarge: the budget is used up.</exception>
-    public static void SpendOnPatterns(int steps) => Current.Value?.SpendOnPatterns(steps);
+    public static void ChargeRegexSteps(int steps) => Current.Value?.ChargeRegexSteps(steps);
 
     // Anything that a request starts and that outlives it (a connection, a timer) still has its scope, which then limits nothing.
     private sealed class Scope(CancellationToken cancel) : IDisposable
@@ -46,7 +47,7 @@ public static class LongWork
 
         public CancellationToken Cancel { get; private set; } = cancel;
 
-        public void SpendOnPatterns(int steps)
+        public void ChargeRegexSteps(int steps)
         {
             Cancel.ThrowIfCancellationRequested();
             if (Interlocked.Add(ref _patternStepsLeft, -steps) < 0)

@@ -4,7 +4,7 @@ using Ballast.ApiServer.Groups.ApiRegistration;
 namespace Ballast.ApiServer.Bootstrap;
 
 /// <summary>Everything a server ensures at startup, in order.</summary>
-public static class BootstrapParts
+public static class DefaultHooks
 {
     private static readonly GroupResource ApiServices = new("apiregistration.k8s.io", "apiservices");
     private static readonly KeepExisting KeepExisting = new();
@@ -14,7 +14,7 @@ public static class BootstrapParts
 
     /// <param name="serviceRanges"><c>--service-cluster-ip-range</c>.</param>
     /// <param name="now">The time of this start.</param>
-    public static IReadOnlyList<BootstrapPart> All(IReadOnlyList<string> serviceRanges, DateTimeOffset now) =>
+    public static IReadOnlyList<PostStartHook> All(IReadOnlyList<string> serviceRanges, DateTimeOffset now) =>
         [
             new("start-system-namespaces-controller", [.. DefaultObjects.Namespaces.Select(o => (o, (IReconciliation)KeepExisting))]),
             new("rbac/bootstrap-roles", [.. RbacObjects()]),

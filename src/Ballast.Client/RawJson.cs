@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Ballast.Client;
 
 /// <summary>Splits a JSON document without decoding its parts, so that a malformed one does not affect the others.</summary>
-internal static class JsonParts
+internal static class RawJson
 {
     /// <summary>Skipping a part uses no stack, however deeply it nests. Decoding has its own limit.</summary>
     private static readonly JsonReaderOptions AnyDepth = new() { MaxDepth = int.MaxValue };

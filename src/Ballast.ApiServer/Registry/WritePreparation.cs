@@ -1,0 +1,133 @@
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Protobuf;
+using Ballast.ApiMachinery.Validation;
+
+namespace Ballast.ApiServer.Registry;
+
+/// <summary>The steps of a write that need no I/O, in their order. They change the document, and throw what refuses it.</summary>
+internal sealed class WritePreparation(ResourceDefinition definition, TimeProvider time)
+{
+    /// <summary>Before mutating admission.</summary>
+    public void DefaultCreate(ResourceRequest request, JsonObject document)
+    {
+        if (document.ResourceVersion is not ("" or "0"))
+            throw StatusException.BadRequest("resourceVersion should not be set on objects to be created");
+        if (definition.Namespaced)
+            document.Namespace = request.Namespace;
+        else
+            document.Metadata.Remove("namespace");
+        definition.Strategy.Default(TypedForm.Apply(document));
+        ObjectMetadata.Wipe(document);
+        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: false));
+    }
+
+    /// <summary>After mutating admission. Returns the errors of features that are off, for <see cref="ValidateCreate"/>.</summary>
+    public IReadOnlyList<FieldError> PrepareCreate(ResourceRequest request, JsonObject document)
+    {
+        var strategy = definition.Strategy;
+        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: true));
+        ObjectMetadata.PrepareForCreate(document, strategy.HasGeneration, time);
+        Warn(request, strategy.ReplaceDeprecated(document));
+        var gated = definition.DisabledFeatures.Enforce(request, document, null);
+        strategy.PrepareForCreate(document);
+        strategy.StampRequester(document, request);
+        return gated;
+    }
+
+    /// <summary>Once for each name that is tried.</summary>
+    public void ValidateCreate(ResourceRequest request, JsonObject document, IReadOnlyList<FieldError> gated)
+    {
+        var strategy = definition.Strategy;
+        strategy.PrepareForName(document);
+        TypedForm.Apply(document);
+        Refuse(request, document, MetadataValidation.Validate(document, definition).Concat(gated).Concat(strategy.Validate(document)));
+        Warn(request, strategy.Warnings(document, null));
+    }
+
+    /// <summary>Before mutating admission.</summary>
+    public void DefaultUpdate(ResourceRequest request, IResourceStrategy strategy, JsonObject document, JsonObject old)
+    {
+        CheckPreconditions(request, strategy, document, old);
+        // Differences caused only by a change to the kind itself are not the client's.
+        strategy.BringUpToDate(old);
+        strategy.Default(TypedForm.Apply(document));
+        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: false));
+    }
+
+    /// <summary>After mutating admission.</summary>
+    public void PrepareAndValidateUpdate(ResourceRequest request, IResourceStrategy strategy, JsonObject document, JsonObject old)
+    {
+        Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: true));
+        ObjectMetadata.PrepareForUpdate(document, old);
+        var gated = definition.DisabledFeatures.Enforce(request, document, old);
+        strategy.PrepareForUpdate(document, old);
+        TypedForm.Apply(document);
+        if (strategy.HasGeneration && strategy.IsNewGeneration(document, old))
+            document.Generation = old.Generation + 1;
+        Refuse(
+            request,
+            document,
+            MetadataValidation.ValidateUpdate(document, old, definition).Concat(gated).Concat(strategy.ValidateUpdate(document, old))
+        );
+        Warn(request, strategy.Warnings(document, old));
+    }
+
+    private void CheckPreconditions(ResourceRequest request, IResourceStrategy strategy, JsonObject document, JsonObject old)
+    {
+        var asked = document.ResourceVersion;
+        if (asked.Length == 0 && !strategy.AllowUnconditionalUpdate)
+            Refuse(
+                request,
+                document,
+                [
+                    FieldError.Invalid(
+                        FieldPath.Of("metadata").Child("resourceVersion"),
+                        0,
+                        "must be specified for an update"
+                    ),
+                ]
+            );
+        if (document.Uid.Length > 0 && document.Uid != old.Uid)
+            throw StatusException.Conflict(
+                definition.GroupResource,
+                request.Name,
+                $"Precondition failed: UID in precondition: {document.Uid}, UID in object meta: {old.Uid}"
+            );
+        if (asked.Length > 0 && asked != "0" && asked != old.ResourceVersion)
+            throw StatusException.Modified(definition.GroupResource, request.Name);
+    }
+
+    public void CheckPreconditions(DeleteOptions options, JsonObject document)
+    {
+        if (options.PreconditionUid is { } uid && uid != document.Uid)
+            throw StatusException.Conflict(
+                definition.GroupResource,
+                document.Name,
+                $"the UID in the precondition ({uid}) does not match the UID in record ({document.Uid}). The object might have been "
+                    + "deleted and then recreated"
+            );
+        if (options.PreconditionResourceVersion is { } version && version != document.ResourceVersion)
+            throw StatusException.Conflict(
+                definition.GroupResource,
+                document.Name,
+                $"the ResourceVersion in the precondition ({version}) does not match the ResourceVersion in record "
+                    + $"({document.ResourceVersion}). The object might have been modified"
+            );
+    }
+
+    private void Refuse(ResourceRequest request, JsonObject document, IEnumerable<FieldError> errors)
+    {
+        var all = errors.ToArray();
+        Warn(request, all.Where(e => e.IsTolerated).Select(e => e.ToString()));
+        var found = all.Where(e => !e.IsTolerated).ToArray();
+        if (found.Length > 0)
+            throw StatusException.Invalid(definition.GroupKind, document.Name, found);
+    }
+
+    private static void Warn(ResourceRequest request, IEnumerable<string> warnings)
+    {
+        foreach (var warning in warnings)
+            request.Warnings.Add(warning);
+    }
+}

@@ -1,0 +1,56 @@
+using Ballast.ApiServer.Storage;
+
+namespace Ballast.ApiServer.Registry;
+
+/// <summary>
+/// The one etcd transaction of an admitted write, with all that must hold for it:
+/// <code>
+/// release the permit for large objects → the rest is etcd's work
+/// charge the quotas, if it uses any    → their new usage is written with it, if they have not changed
+/// read the client's Lease, if fenced   → it is written only if that has not changed
+/// commit                               → a quota or the Lease has changed: read that one again, and commit again
+/// </code>
+/// Any other failure is the caller's: the object has changed, or one of <see cref="Conditions"/> does not hold.
+/// </summary>
+internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceRequest Request)
+{
+    public IReadOnlyList<WriteCondition> Conditions { get; init; } = [];
+
+    /// <summary>Null if the write uses no quota.</summary>
+    public IWriteCharge? Charge { get; init; }
+
+    /// <param name="write">May be called several times, and takes effect once.</param>
+    /// <param name="cancel">Cancels the wait, not the write.</param>
+    /// <exception cref="ApiMachinery.Objects.StatusException">The client does not hold its Lease, or a quota has run out.</exception>
+    public Task<T> CommitAsync<T>(Func<IObjectWriter, Task<T>> write, CancellationToken cancel)
+    {
+        Request.Permit?.Dispose();
+        return Charge is null && Request.Fence is null
+            ? write(Conditions.Count == 0 ? Objects : Objects.While(Conditions))
+            : CommitGuardedAsync(write, cancel);
+    }
+
+    private async Task<T> CommitGuardedAsync<T>(Func<IObjectWriter, Task<T>> write, CancellationToken cancel)
+    {
+        using var quotaLock = Charge is null ? null : await Charge.LockAsync(cancel);
+        IReadOnlyList<WriteCondition>? quotas = null;
+        var leaseRead = ReadConsistency.Any;
+        while (true)
+        {
+            quotas ??= Charge is null ? [] : await Charge.PrepareAsync(cancel);
+            WriteCondition? lease = Request.Fence is { } fence ? await fence.ConditionAsync(leaseRead, cancel) : null;
+            try
+            {
+                return await write(Objects.While(lease is { } held ? [held, .. Conditions, .. quotas] : [.. Conditions, .. quotas]));
+            }
+            catch (StorageException failed) when (failed.Error == StorageError.ConditionFailed && failed.Condition == lease)
+            {
+                leaseRead = ReadConsistency.Linearizable; // usually it was just renewed
+            }
+            catch (StorageException failed) when (failed.Error == StorageError.ConditionFailed && quotas.Contains(failed.Condition))
+            {
+                (quotas, leaseRead) = (null, ReadConsistency.Any); // another server or the controller has written a quota
+            }
+        }
+    }
+}
