@@ -42,7 +42,9 @@ internal sealed class IdentityExpressions(string variable, CelType type)
     {
         var program = _environment.Compile(expression);
         return json =>
-            program.Evaluate(new Dictionary<string, CelValue> { [variable] = CelValue.Of(json, type) }, CostLimit, CancellationScope.Token).Value;
+            program
+                .Evaluate(new Dictionary<string, CelValue> { [variable] = CelValue.Of(json, type) }, CostLimit, CancellationScope.Token)
+                .Value;
     }
 
     private static IdentityExpressions Typed(string variable, string group, string name) =>

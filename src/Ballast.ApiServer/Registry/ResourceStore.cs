@@ -277,7 +277,10 @@ public sealed partial class ResourceStore(
         var removed = current;
         if (!request.DryRun)
         {
-            var removal = await new WriteTransaction(objects, request).CommitAsync(writer => writer.DeleteAsync(current.Key, current.Version, cancel), cancel);
+            var removal = await new WriteTransaction(objects, request).CommitAsync(
+                writer => writer.DeleteAsync(current.Key, current.Version, cancel),
+                cancel
+            );
             removed = current with { Version = removal }; // as watches report it
             if (definition.Effects is { } effects)
                 await ReleaseAsync(() => effects.AfterDeleteAsync(document, cancel));

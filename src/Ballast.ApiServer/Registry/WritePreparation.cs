@@ -80,13 +80,7 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
             Refuse(
                 request,
                 document,
-                [
-                    FieldError.Invalid(
-                        FieldPath.Of("metadata").Child("resourceVersion"),
-                        0,
-                        "must be specified for an update"
-                    ),
-                ]
+                [FieldError.Invalid(FieldPath.Of("metadata").Child("resourceVersion"), 0, "must be specified for an update")]
             );
         if (document.Uid.Length > 0 && document.Uid != old.Uid)
             throw StatusException.Conflict(
