@@ -13,6 +13,7 @@ public static class Json
     internal static readonly MediaTypeHeaderValue MediaType = new("application/json");
     internal static readonly MediaTypeHeaderValue MergePatch = new("application/merge-patch+json");
     internal static readonly MediaTypeHeaderValue StrategicMergePatch = new("application/strategic-merge-patch+json");
+    internal static readonly MediaTypeHeaderValue ApplyPatch = new("application/apply-patch+yaml");
     internal static readonly MediaTypeHeaderValue JsonPatch = new("application/json-patch+json");
 
     private static readonly JsonSerializerOptions Options = OptionsOfPackage();

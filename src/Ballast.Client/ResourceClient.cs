@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using k8s;
 using k8s.Autorest;
@@ -202,6 +203,29 @@ public sealed class ResourceClient<T>
 
     public Task<T> JsonPatchAsync(string? ns, string name, object patch, CancellationToken cancel, string? subresource = null) =>
         PatchAsync(ns, name, subresource, patch, Json.JsonPatch, cancel);
+
+    /// <summary>The whole object as JSON, whatever its kind; null if there is none.</summary>
+    public async Task<JsonObject?> FindDocumentAsync(string? ns, string name, CancellationToken cancel)
+    {
+        try
+        {
+            return await ReadAsync<JsonObject>(HttpMethod.Get, Path(ns, name), null, JsonAccept, cancel);
+        }
+        catch (HttpOperationException e) when (e.IsNotFound)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Server-side apply. It takes fields over from other managers, refuses unknown ones, and returns the whole object.</summary>
+    public Task<JsonObject> ApplyAsync(string? ns, string name, JsonObject fields, string manager, bool dryRun, CancellationToken cancel) =>
+        ReadAsync<JsonObject>(
+            HttpMethod.Patch,
+            $"{Path(ns, name)}?fieldManager={Uri.EscapeDataString(manager)}&force=true&fieldValidation=Strict{(dryRun ? "&dryRun=All" : "")}",
+            Json.Text(fields.ToJsonString(), Json.ApplyPatch),
+            JsonAccept,
+            cancel
+        );
 
     /// <summary>Asks for deletion; the object may stay until its finalizers and its grace period are done with.</summary>
     public async Task DeleteAsync(string? ns, string name, V1DeleteOptions? options, CancellationToken cancel)

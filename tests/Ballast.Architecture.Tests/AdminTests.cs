@@ -18,6 +18,7 @@ public sealed class AdminTests
         "Tokens",
         "Configuration",
         "Setup",
+        "ApplySets",
         // What hosts have together, and how it is changed with nobody noticing.
         "EtcdQuorum",
         "Rollouts",

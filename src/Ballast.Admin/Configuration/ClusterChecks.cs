@@ -7,6 +7,9 @@ using Ballast.ComponentBase.Configuration;
 
 namespace Ballast.Admin.Configuration;
 
+/// <summary>Where a file has the settings that a <see cref="ClusterFile"/> has keys of its own for.</summary>
+internal sealed record ClusterPlaces(ConfigurationField Endpoint, ConfigurationField Pods, ConfigurationField Services, ConfigurationField DnsDomain);
+
 /// <summary>
 /// Whether the values of a ClusterConfiguration can work. Only for a user's file: what a cluster has stored must always open.
 /// </summary>
@@ -30,7 +33,16 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
         10261,
     ];
 
-    private readonly ConfigurationField _networking = document["networking"];
+    public ClusterPlaces Places { get; init; } =
+        new(
+            document["controlPlaneEndpoint"],
+            document["networking"]["podSubnet"],
+            document["networking"]["serviceSubnet"],
+            document["networking"]["dnsDomain"]
+        );
+
+    /// <summary>kubeadm accepts networks that overlap, so its own files only get a warning.</summary>
+    public bool RefusesOverlap { get; init; }
 
     public void Run()
     {
@@ -79,9 +91,9 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
                 name.Refuse($"is \"{text}\", but should be an IP address, or a DNS name like api.example.com or *.example.com");
         }
         if (cluster.ControlPlaneEndpoint.Length > 0 && (!IsHost(cluster.EndpointHost) || cluster.EndpointHost is "0.0.0.0" or "::"))
-            document["controlPlaneEndpoint"].Refuse("should be NAME:6443 or ADDRESS:6443 that other hosts can reach, without https://");
+            Places.Endpoint.Refuse("should be NAME:6443 or ADDRESS:6443 that other hosts can reach, without https://");
         if (!IsHost(cluster.DnsDomain))
-            _networking["dnsDomain"].Refuse($"is \"{cluster.DnsDomain}\", but should be a DNS name like cluster.local");
+            Places.DnsDomain.Refuse($"is \"{cluster.DnsDomain}\", but should be a DNS name like cluster.local");
         // It becomes a name in every kubeconfig.
         if (cluster.ClusterName.Any(char.IsControl))
             document["clusterName"].Refuse("must be one line, like kubernetes");
@@ -99,22 +111,25 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
         {
             var node = NodePrefix(range);
             if (range.PrefixLength > node)
-                _networking["podSubnet"]
+                Places.Pods
                     .Refuse(
                         $"{range} is smaller than the /{node} that each node gets: use /{node - 8}, which has room for 256 nodes, "
                             + "or set node-cidr-mask-size in controllerManager.extraArgs"
                     );
             else if (node - range.PrefixLength > MostNodeBits)
-                _networking["podSubnet"]
+                Places.Pods
                     .Refuse($"{range} has more than 65,536 node ranges of /{node}: use /{node - MostNodeBits} or a smaller range");
         }
         foreach (var range in services.Where(range => !cluster.DnsDisabled && Bits(range) - range.PrefixLength < 4))
-            _networking["serviceSubnet"].Refuse($"{range} has no tenth address, which DNS takes: use /{Bits(range) - 4} or a larger range");
+            Places.Services.Refuse($"{range} has no tenth address, which DNS takes: use /{Bits(range) - 4} or a larger range");
         foreach (var range in pods.Where(pod => services.Any(other => pod.Contains(other.BaseAddress) || other.Contains(pod.BaseAddress))))
-            _networking["podSubnet"]
-                .Warn($"{range} overlaps serviceSubnet {cluster.ServiceSubnet}: a pod and a Service may get the same address");
+        {
+            var field = Places.Pods.IsSet || !RefusesOverlap ? Places.Pods : Places.Services;
+            Action<string> report = RefusesOverlap ? field.Refuse : field.Warn;
+            report($"{range} overlaps serviceSubnet {cluster.ServiceSubnet}: a pod and a Service may get the same address");
+        }
         if (services.Any(service => pods.All(pod => Bits(pod) != Bits(service))))
-            _networking["podSubnet"]
+            Places.Pods
                 .Warn($"{cluster.PodSubnet} lacks an IP family of serviceSubnet, whose Services will have no endpoints");
     }
 

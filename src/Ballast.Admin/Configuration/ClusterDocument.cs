@@ -105,10 +105,9 @@ internal static partial class ClusterDocument
         return YamlWriter.Write(document);
     }
 
-    /// <summary>The fields that allow no choice here.</summary>
-    private static void AcceptTheRest(ConfigurationField document)
+    /// <summary>Checks a <c>kubernetesVersion</c>. Null if it names no minor version.</summary>
+    public static string? MinorVersion(ConfigurationField version)
     {
-        var version = document["kubernetesVersion"];
         var minor = ClusterConfiguration.Version[1..ClusterConfiguration.Version.LastIndexOf('.')];
         if (version.Text() is { } text && Release().Match(text) is var release && release.Groups["minor"].Value is var asked)
         {
@@ -116,7 +115,15 @@ internal static partial class ClusterDocument
                 version.Refuse($"is \"{text}\", but should be a version like {ClusterConfiguration.Version}");
             else if (asked.Length > 0 && asked != minor)
                 version.Warn($"has no effect: it is {text}, and this program is {ClusterConfiguration.Version}");
+            return asked.Length > 0 ? asked : null;
         }
+        return null;
+    }
+
+    /// <summary>The fields that allow no choice here.</summary>
+    private static void AcceptTheRest(ConfigurationField document)
+    {
+        _ = MinorVersion(document["kubernetesVersion"]);
         document["certificatesDir"]
             .Unsupported("certificates are kept in /etc/kubernetes/pki", "/etc/kubernetes/pki", "/etc/kubernetes/pki/");
         document["caCertificateValidityPeriod"].Unsupported("a CA is valid for 87600h", "87600h");

@@ -11,6 +11,8 @@ public sealed record ComponentDocuments(Action<ConfigurationField> CheckKubelet,
 {
     private const string PerHost = "each host sets its own";
 
+    internal static ComponentDocuments Unchecked { get; } = new(field => field.AllowUnknownFields(), field => field.AllowUnknownFields());
+
     internal ClusterConfiguration AddTo(ClusterConfiguration cluster, KubeadmFile file) =>
         cluster with
         {

@@ -16,6 +16,15 @@ public sealed record ExternalEtcd(IReadOnlyList<string> Endpoints, string CaFile
 
     private static string On(HostPaths paths, string file) => Path.Combine(paths.Root, file.TrimStart('/'));
 
+    /// <summary>With the files that <c>etcd init</c> makes.</summary>
+    internal static ExternalEtcd OfEtcdHosts(IReadOnlyList<string> endpoints) =>
+        new(
+            endpoints,
+            "/etc/kubernetes/pki/etcd/ca.crt",
+            "/etc/kubernetes/pki/apiserver-etcd-client.crt",
+            "/etc/kubernetes/pki/apiserver-etcd-client.key"
+        );
+
     /// <summary>Null if the file has none.</summary>
     internal static ExternalEtcd? From(ConfigurationField etcd)
     {

@@ -46,7 +46,8 @@ public sealed record HostConfiguration
 
     /// <param name="document">An InitConfiguration or a JoinConfiguration.</param>
     /// <param name="endpoint">Its <c>localAPIEndpoint</c>.</param>
-    internal static HostConfiguration From(ConfigurationField document, ConfigurationField endpoint)
+    /// <param name="folder">What the path of the patches is relative to; null for the working directory.</param>
+    internal static HostConfiguration From(ConfigurationField document, ConfigurationField endpoint, string? folder = null)
     {
         var registration = document["nodeRegistration"];
         const string NoImages = "no image is pulled for the control plane";
@@ -71,7 +72,7 @@ public sealed record HostConfiguration
             IgnorePreflightErrors = registration["ignorePreflightErrors"].Texts(),
             AdvertiseAddress = Address(endpoint["advertiseAddress"]),
             BindPort = ClusterChecks.ApiPort(endpoint["bindPort"]),
-            Patches = HostPatches.In(document["patches"]["directory"]),
+            Patches = HostPatches.In(document["patches"]["directory"], folder),
         };
     }
 

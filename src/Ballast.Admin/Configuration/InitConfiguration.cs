@@ -18,6 +18,9 @@ public sealed record InitConfiguration
 
     public IReadOnlyList<string> SkipPhases { get; init; } = [];
 
+    /// <summary>Whether a key for Secrets is made, if the host has none.</summary>
+    public bool EncryptSecrets { get; init; }
+
     public bool DryRun { get; init; }
 
     /// <summary>What in the file has no effect, or is likely a mistake.</summary>

@@ -5,7 +5,7 @@ using Ballast.ComponentBase.Configuration;
 namespace Ballast.Admin.Configuration;
 
 /// <summary>The kinds of fields that several of kubeadm's documents have.</summary>
-public static class KubeadmFields
+internal static class KubeadmFields
 {
     extension(ConfigurationField setting)
     {

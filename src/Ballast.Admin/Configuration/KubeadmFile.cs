@@ -21,10 +21,12 @@ internal sealed class KubeadmFile
     private readonly ConfigurationFile _file;
     private readonly Dictionary<string, ConfigurationField> _unread = [];
 
-    public KubeadmFile(ConfigurationFile file)
+    /// <param name="file">The file.</param>
+    /// <param name="documents">Those of it that are kubeadm's; null for all.</param>
+    public KubeadmFile(ConfigurationFile file, IEnumerable<ConfigurationField>? documents = null)
     {
         _file = file;
-        foreach (var document in file.Documents)
+        foreach (var document in documents ?? file.Documents)
         {
             _ = document["kind"].Required(Kinds[0]);
             if (document["kind"].OneOf(Kinds) is not { } kind)

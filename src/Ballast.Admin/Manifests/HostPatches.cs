@@ -22,10 +22,11 @@ public sealed partial class HostPatches
     private HostPatches(List<PatchFile> files) => _files = files;
 
     /// <summary>Reads the folder that a field names. What is wrong is reported to the field's file.</summary>
-    internal static HostPatches? In(ConfigurationField folder)
+    internal static HostPatches? In(ConfigurationField folder, string? relativeTo = null)
     {
         if (folder.Text() is not { } path)
             return null;
+        path = Path.Combine(relativeTo ?? "", path);
         try
         {
             return Directory.Exists(path) ? Read(path, folder.Warn, folder.Refuse) : throw new IOException($"there is no folder {path}");
@@ -51,6 +52,8 @@ public sealed partial class HostPatches
         )
             File.Delete(stale);
     }
+
+    internal IEnumerable<(string Name, string Text)> Files => _files.Select(file => (Path.GetFileName(file.Path), file.Text));
 
     internal bool Has(string target) => _files.Exists(file => file.Target == target);
 

@@ -1,5 +1,6 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Pki;
 using Ballast.Admin.Tokens;
 
 namespace Ballast.Admin.Phases;
@@ -37,6 +38,8 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
             CertificateKey = certificateKey,
         };
 
+        if (init.EncryptSecrets && !dryRun)
+            EncryptionKeys.Ensure(host.Paths);
         if (dryRun)
             HostPhases.List(phases, context);
         else

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ballast.Admin;
+using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
@@ -21,7 +22,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
     /// <summary>The default cluster name.</summary>
     public const string DefaultName = "ballast";
 
-    public string Name { get; } = ClusterOptions.ValidName(name);
+    public string Name { get; } = ClusterName.Check(name);
 
     public string Path { get; } = System.IO.Path.GetFullPath(System.IO.Path.Combine(dataDirectory, name));
 

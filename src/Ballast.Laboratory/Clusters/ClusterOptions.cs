@@ -1,3 +1,4 @@
+using Ballast.Admin.Configuration;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
@@ -66,7 +67,7 @@ public sealed record ClusterOptions
     /// <exception cref="ClusterException">The message gives the reason and the fix.</exception>
     public IReadOnlyList<string> Check()
     {
-        _ = ValidName(Name);
+        _ = ClusterName.Check(Name);
         Range("--control-planes", ControlPlanes, 1, 9);
         Range("--workers", Workers, 0, 100);
         Range("--zones", Zones, 1, 100);
@@ -104,17 +105,6 @@ public sealed record ClusterOptions
                 2
             );
     }
-
-    /// <summary>Returns the name. It becomes a folder, so it must not be empty or a path.</summary>
-    internal static string ValidName(string name) =>
-        name is { Length: > 0 and <= 40 } and not (['-', ..] or [.., '-'])
-        && name.All(c => c is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-')
-            ? name
-            : throw new ClusterException(
-                $"the name \"{name}\" is not valid: use up to 40 lower-case letters, digits and dashes, with a letter or digit at both "
-                    + "ends",
-                2
-            );
 
     private static void Range(string flag, int value, int least, int most)
     {

@@ -12,7 +12,7 @@ namespace Ballast.Commands;
 /// <summary><c>ballast init</c> and <c>ballast init phase NAME</c>.</summary>
 internal static class InitCommand
 {
-    private static ComponentDocuments Components => new(Kubelet.KubeletCommand.Check, Proxy.KubeProxyCommand.Check);
+    public static ComponentDocuments Components => new(Kubelet.KubeletCommand.Check, Proxy.KubeProxyCommand.Check);
 
     public static Command Create()
     {
@@ -73,12 +73,19 @@ internal static class InitCommand
             HelpName = "PHASES",
             DefaultValueFactory = _ => [],
         };
+        var encrypt = new Option<bool>("--encrypt-secrets")
+        {
+            Description = "Encrypt Secrets in etcd, with a key that is kept beside the CAs.",
+        };
         var dryRun = DryRunOption();
         var wait = WaitOption();
         foreach (var option in new Option[] { config, endpoint, upload, key, dryRun, wait })
             command.Options.Add(option);
         if (phase is null)
+        {
             command.Options.Add(skip);
+            command.Options.Add(encrypt);
+        }
         command.OnRun(
             async (result, cancel) =>
             {
@@ -102,6 +109,7 @@ internal static class InitCommand
                 {
                     Cluster = cluster,
                     Host = settings,
+                    EncryptSecrets = phase is null && result.GetValue(encrypt),
                     Tokens = file.Tokens.Count > 0 ? file.Tokens : [BootstrapToken.Generate()],
                     SkipPhases =
                     [

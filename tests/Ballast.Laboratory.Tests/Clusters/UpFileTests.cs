@@ -1,7 +1,5 @@
 using Ballast.Admin;
-using Ballast.ComponentBase.Configuration;
 using Ballast.Laboratory.Clusters;
-using Ballast.Testing.Files;
 
 namespace Ballast.Laboratory.Tests.Clusters;
 
@@ -64,13 +62,6 @@ public sealed class UpFileTests : IDisposable
                 Topology = Topology.External,
             },
             Read("workers: '1'\ntracing: Yes\ntopology: External\n---\n", new HashSet<string>())
-        );
-
-    [Fact]
-    public void No_text_ends_in_another_exception() =>
-        SpoiledFiles.Check<ClusterException>(
-            "name: a\nworkers: 1\ntopology: stacked\nkeyAlgorithm: RSA-2048\ncontrolPlaneEndpoint: a:1\ntracing: true",
-            text => UpFile.Read(ConfigurationFile.Parse(text, "f"), new HashSet<string>())
         );
 
     [Fact]

@@ -1,0 +1,45 @@
+using Ballast.Admin.Manifests;
+using Ballast.ComponentBase.Configuration;
+
+namespace Ballast.Admin.Configuration;
+
+/// <summary>The <c>backups</c> of a <see cref="ClusterFile"/>.</summary>
+public sealed record BackupPlan
+{
+    public bool Enabled { get; init; } = true;
+
+    public string Schedule { get; init; } = "0 * * * *";
+
+    public int Keep { get; init; } = 28;
+
+    /// <summary>A folder that all control planes share, or a bucket; null to keep backups on every control plane.</summary>
+    public string? Target { get; init; }
+
+    /// <summary>The key that a backup's PKI is encrypted with, on the machine that reads the file; null to have one made.</summary>
+    public string? KeyFile { get; init; }
+
+    /// <summary>On the machine that reads the file; null for the control planes' instance role.</summary>
+    public string? S3CredentialsFile { get; init; }
+
+    internal static BackupPlan From(ConfigurationField backups, string folder)
+    {
+        var defaults = new BackupPlan();
+        var plan = new BackupPlan
+        {
+            Enabled = backups["enabled"].Flag() ?? defaults.Enabled,
+            Schedule = backups["schedule"].Parsed(BackupSchedule.Parse)?.ToString() ?? defaults.Schedule,
+            Keep = backups["keep"].Between(1, 100_000) ?? defaults.Keep,
+            Target = backups["target"].Text(),
+            KeyFile = backups["keyFile"].LocalPath(folder),
+            S3CredentialsFile = backups["s3CredentialsFile"].LocalPath(folder),
+        };
+        var isBucket = Uri.TryCreate(plan.Target, UriKind.Absolute, out var url) && url.Scheme is "s3" or "https";
+        if (plan.Target is not (null or ['/', ..]) && !isBucket)
+            backups["target"].Refuse("should be the full path of a folder, s3://BUCKET/PREFIX or https://HOST/BUCKET/PREFIX");
+        else if (plan.S3CredentialsFile is not null && !isBucket)
+            backups["s3CredentialsFile"].Refuse("needs a bucket as the target");
+        if (!plan.Enabled && plan with { Enabled = true } != defaults)
+            backups["enabled"].Warn("is false, so the other settings of backups have no effect");
+        return plan;
+    }
+}

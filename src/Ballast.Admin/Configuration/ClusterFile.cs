@@ -1,0 +1,123 @@
+using System.Net;
+using Ballast.ComponentBase.Configuration;
+
+namespace Ballast.Admin.Configuration;
+
+/// <summary>What a <see cref="ClusterFile"/> is read for. Each use is told of the settings that it cannot follow.</summary>
+public enum ClusterFileUse
+{
+    /// <summary><c>apply</c>, and the commands that reach its hosts.</summary>
+    Machines,
+
+    /// <summary><c>up -f</c>.</summary>
+    Rehearsal,
+}
+
+/// <summary>
+/// A whole cluster in one file: Ballast's own document, followed by kubeadm's for the rest. See docs/reference/cluster-file.md.
+/// </summary>
+public sealed record ClusterFile
+{
+    /// <summary>As the file gives it; null if it does not.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>In the file's order. Empty only in a file for <c>up</c> that counts its hosts.</summary>
+    public IReadOnlyList<ClusterFileHost> Hosts { get; init; } = [];
+
+    /// <summary>What all hosts share, from both kinds of document. With hosts of the role etcd, etcd is external.</summary>
+    public ClusterConfiguration Cluster { get; init; } = new();
+
+    /// <summary>Like <see cref="Cluster"/>, as hosts of the role etcd get it: with what the file says in <c>etcd.local</c>.</summary>
+    public ClusterConfiguration ClusterOfEtcdHosts { get; init; } = new();
+
+    /// <summary>The endpoint's address, if the control planes hold it themselves.</summary>
+    public IPAddress? VirtualAddress { get; init; }
+
+    /// <summary>A minor version, like 1.37; null for this build's default.</summary>
+    public string? KubernetesVersion { get; init; }
+
+    public LoadBalancerServiceSettings LoadBalancerServices { get; init; } = new();
+
+    public IReadOnlyList<RegistrySettings> Registries { get; init; } = [];
+
+    public BackupPlan Backups { get; init; } = new();
+
+    /// <summary>Files and folders, by their full paths.</summary>
+    public IReadOnlyList<string> Manifests { get; init; } = [];
+
+    public bool EncryptSecrets { get; init; }
+
+    public bool AllowEvenEtcd { get; init; }
+
+    public LaboratorySettings Laboratory { get; init; } = new();
+
+    /// <summary>The keys of Ballast's own document that have a value, and the kinds of the other documents.</summary>
+    public IReadOnlySet<string> Given { get; init; } = new HashSet<string>();
+
+    /// <summary>What has no effect in this use, or is likely a mistake. The caller shows them.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    internal HostDefaults ControlPlaneDefaults { get; init; } = new();
+
+    internal HostDefaults OtherDefaults { get; init; } = new();
+
+    public IEnumerable<ClusterFileHost> ControlPlanes => Hosts.Where(host => host.Role == ClusterFileRole.ControlPlane);
+
+    /// <summary>The hosts that have an etcd member.</summary>
+    public IEnumerable<ClusterFileHost> EtcdMembers =>
+        Hosts.Where(host =>
+            host.Role is ClusterFileRole.Etcd or ClusterFileRole.Witness
+            || (host.Role == ClusterFileRole.ControlPlane && Cluster.ExternalEtcd is null)
+        );
+
+    /// <param name="path">The file. Paths in it are relative to its folder.</param>
+    /// <param name="use">What it is read for.</param>
+    /// <param name="components">Checks the kubelet's and kube-proxy's documents; without it, that is left to the hosts.</param>
+    /// <exception cref="ClusterException">The file is unreadable or invalid. The message names every problem.</exception>
+    public static ClusterFile Read(string path, ClusterFileUse use = ClusterFileUse.Machines, ComponentDocuments? components = null) =>
+        Read(ConfigurationFile.Read(path), path.Length == 0 ? "/" : Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/", use, components);
+
+    internal static ClusterFile Read(ConfigurationFile file, string folder, ClusterFileUse use, ComponentDocuments? components = null) =>
+        new ClusterFileReader(file, folder, use, components ?? ComponentDocuments.Unchecked).Read();
+
+    /// <summary>What kubeadm's documents and the host's own entry say of it, as <c>init</c> or <c>join</c> would read it.</summary>
+    public HostConfiguration SettingsOf(ClusterFileHost host) => DefaultsOf(host).For(host);
+
+    internal HostDefaults DefaultsOf(ClusterFileHost host) =>
+        host.Role == ClusterFileRole.ControlPlane ? ControlPlaneDefaults : OtherDefaults;
+}
+
+/// <summary>Services of type LoadBalancer.</summary>
+public sealed record LoadBalancerServiceSettings
+{
+    public bool Enabled { get; init; } = true;
+
+    /// <summary>Addresses, ranges like <c>A-B</c> and CIDRs, as written; empty for the nodes' own addresses.</summary>
+    public IReadOnlyList<string> Pool { get; init; } = [];
+}
+
+/// <summary>The keys that only <c>up</c> has, in its flags' words. Null where the file says nothing.</summary>
+public sealed record LaboratorySettings
+{
+    public int? ControlPlanes { get; init; }
+
+    public int? Workers { get; init; }
+
+    public int? Zones { get; init; }
+
+    public string? Topology { get; init; }
+
+    public string? LoadBalancer { get; init; }
+
+    public string? Network { get; init; }
+
+    public string? Runtime { get; init; }
+
+    public bool? RoutedZones { get; init; }
+
+    public bool? DualStack { get; init; }
+
+    public bool? Monitoring { get; init; }
+
+    public bool? Tracing { get; init; }
+}

@@ -1,0 +1,159 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Ballast.ComponentBase.Configuration;
+
+namespace Ballast.Admin.Configuration;
+
+/// <summary>Reads a <see cref="ClusterFile"/>, and joins its own keys with kubeadm's documents.</summary>
+internal sealed class ClusterFileReader
+{
+    private readonly ConfigurationFile _file;
+    private readonly string _folder;
+    private readonly ClusterFileUse _use;
+    private readonly ComponentDocuments _components;
+    private readonly ConfigurationField _root;
+    private readonly KubeadmFile _kubeadm;
+    private readonly ConfigurationField _shared;
+
+    public ClusterFileReader(ConfigurationFile file, string folder, ClusterFileUse use, ComponentDocuments components)
+    {
+        (_file, _folder, _use, _components) = (file, folder, use, components);
+        _root = file.Documents.FirstOrDefault(document => !IsKubeadms(document)) ?? file.Absent();
+        _kubeadm = new(file, file.Documents.Where(document => document != _root));
+        _shared = _kubeadm.Own(ClusterDocument.Kind);
+    }
+
+    public ClusterFile Read()
+    {
+        if (_file.Documents.Count == 0)
+            _root.Mistyped("the file is empty: ballast config example prints one to start from");
+        var (init, join) = (_kubeadm.Own(nameof(InitConfiguration)), _kubeadm.Own(nameof(JoinConfiguration)));
+        var (ofInit, ofJoin) = (HostDefaults.From(init, isInit: true, _folder), HostDefaults.From(join, isInit: false, _folder));
+        var read = new ClusterFile
+        {
+            Name = _root["name"].Parsed(ClusterName.Check),
+            ControlPlaneDefaults = init.IsSet ? ofInit : ofJoin,
+            OtherDefaults = join.IsSet ? ofJoin : ofInit,
+            VirtualAddress = _root["virtualAddress"].HostAddress(),
+            LoadBalancerServices = new()
+            {
+                Enabled = _root["loadBalancerServices"]["enabled"].Flag() ?? true,
+                Pool = _root["loadBalancerServices"]["pool"].Texts(),
+            },
+            Registries = [.. _root["registries"].Entries().Select(entry => RegistrySettings.From(entry.Key, entry.Value, _folder))],
+            Backups = BackupPlan.From(_root["backups"], _folder),
+            Manifests = [.. _root["manifests"].Items().Select(item => item.LocalPath(_folder)).OfType<string>().Distinct()],
+            EncryptSecrets = _root["encryptSecrets"].Flag() ?? false,
+            AllowEvenEtcd = _root["allowEvenEtcd"].Flag() ?? false,
+            Laboratory = Laboratory(),
+        };
+        read = read with { Hosts = Hosts(read) };
+        read = WithCluster(read, ofInit.Settings.BindPort ?? ofJoin.Settings.BindPort ?? ClusterConfiguration.DefaultPort);
+        new ClusterFileChecks(_root, read, _use).Run();
+        return read with { Given = Given(), Warnings = _kubeadm.Check(_use == ClusterFileUse.Machines ? "apply" : "up") };
+    }
+
+    private static bool IsKubeadms(ConfigurationField document) =>
+        document.Value is JsonObject fields && (fields.ContainsKey("kind") || fields.ContainsKey("apiVersion"));
+
+    private HashSet<string> Given() =>
+        [
+            .. _root.Entries().Where(entry => entry.Value.Value?.ToString() is { Length: > 0 }).Select(entry => entry.Key),
+            .. _file.Documents.Where(IsKubeadms).Select(document => document["kind"].Text() ?? ""),
+        ];
+
+    private List<ClusterFileHost> Hosts(ClusterFile read)
+    {
+        var ssh = SshSettings.From(_root["ssh"], new(""), _folder);
+        return
+        [
+            .. _root["hosts"]
+                .Items()
+                .Select(entry => ClusterFileHost.From(entry, ssh, _folder))
+                .Select(host => host.IsNode ? host with { Taints = host.Taints ?? read.DefaultsOf(host).Taints } : host),
+        ];
+    }
+
+    private LaboratorySettings Laboratory() =>
+        new()
+        {
+            ControlPlanes = _root["controlPlanes"].Between(1, 9),
+            Workers = _root["workers"].Between(0, 100),
+            Zones = _root["zones"].Between(1, 100),
+            Topology = _root["topology"].Choice("stacked", "external"),
+            LoadBalancer = _root["loadBalancer"].Choice("builtin", "haproxy", "external"),
+            Network = _root["network"].Choice("namespaces", "loopback"),
+            Runtime = _root["runtime"].Choice("hollow", "containerd"),
+            RoutedZones = _root["routedZones"].Flag(),
+            DualStack = _root["dualStack"].Flag(),
+            Monitoring = _root["monitoring"].Flag(),
+            Tracing = _root["tracing"].Flag(),
+        };
+
+    private ClusterFile WithCluster(ClusterFile read, int port)
+    {
+        var cluster = ClusterDocument.Read(_shared, port);
+        if (port != ClusterConfiguration.DefaultPort && cluster.ApiPort != ClusterConfiguration.DefaultPort && cluster.ApiPort != port)
+            _shared["apiServer"]["extraArgs"].Refuse($"secure-port differs from localAPIEndpoint.bindPort, {port}: set only one");
+        else if (port != ClusterConfiguration.DefaultPort)
+            cluster = cluster.WithApiPort(port);
+        var (networks, networking) = (_root["networks"], _shared["networking"]);
+        var places = new ClusterPlaces(
+            Either(_root["controlPlaneEndpoint"], _shared["controlPlaneEndpoint"]),
+            Either(networks["pods"], networking["podSubnet"]),
+            Either(networks["services"], networking["serviceSubnet"]),
+            Either(networks["dnsDomain"], networking["dnsDomain"])
+        );
+        cluster = cluster with
+        {
+            ClusterName = Either(_root["name"], _shared["clusterName"]).Text() ?? cluster.ClusterName,
+            KeyAlgorithm = Either(_root["keyAlgorithm"], _shared["encryptionAlgorithm"]).KeyAlgorithm() ?? cluster.KeyAlgorithm,
+            ControlPlaneEndpoint = Endpoint(read, places.Endpoint, cluster.ApiPort),
+            PodSubnet = places.Pods.Parsed(ClusterConfiguration.Ranges) ?? cluster.PodSubnet,
+            ServiceSubnet = places.Services.Parsed(ClusterConfiguration.Ranges) ?? cluster.ServiceSubnet,
+            DnsDomain = places.DnsDomain.Text() ?? cluster.DnsDomain,
+        };
+        new ClusterChecks(_shared, cluster) { Places = places, RefusesOverlap = true }.Run();
+        return read with
+        {
+            KubernetesVersion = ClusterDocument.MinorVersion(Either(_root["kubernetesVersion"], _shared["kubernetesVersion"])),
+            ClusterOfEtcdHosts = cluster,
+            Cluster = _components.AddTo(WithEtcdHosts(cluster, read.Hosts), _kubeadm),
+        };
+    }
+
+    /// <summary>The place of a setting that both kinds of document have.</summary>
+    private static ConfigurationField Either(ConfigurationField own, ConfigurationField kubeadms)
+    {
+        if (own.Text() is not null && kubeadms.Text() is not null)
+            kubeadms.Refuse($"is also set as {own.Path}: remove one of the two");
+        return own.Text() is null && kubeadms.IsSet ? kubeadms : own;
+    }
+
+    private string Endpoint(ClusterFile read, ConfigurationField named, int port)
+    {
+        if (named.Parsed(text => ClusterConfiguration.WithPort(text, port)) is { } endpoint)
+        {
+            if (read.VirtualAddress is not null)
+                named.Refuse("cannot be combined with virtualAddress, which is the endpoint; a name for it goes in apiServer.certSANs");
+            return endpoint;
+        }
+        if ((read.VirtualAddress ?? (read.ControlPlanes.ToList() is [var only] ? only.Address : null)) is { } address)
+            return new IPEndPoint(address, port).ToString();
+        if (_use == ClusterFileUse.Machines && read.ControlPlanes.Any() && !named.IsSet && !_root["virtualAddress"].IsSet)
+            _root["hosts"]
+                .Refuse(
+                    "several control planes need one endpoint: add virtualAddress, a free address in their subnet, "
+                        + "or controlPlaneEndpoint, a name for all of them or your load balancer"
+                );
+        return "";
+    }
+
+    private ClusterConfiguration WithEtcdHosts(ClusterConfiguration cluster, IReadOnlyList<ClusterFileHost> hosts)
+    {
+        if (cluster.ExternalEtcd is not null && hosts.FirstOrDefault(host => !host.IsNode) is { } member)
+            _shared["etcd"]["external"].Refuse($"cannot be combined with hosts of the role {member.RoleName}: remove one of the two");
+        string[] urls = [.. hosts.Where(host => host.Role == ClusterFileRole.Etcd).Select(host => $"https://{host.Address.WithPort(2379)}")];
+        return urls.Length == 0 ? cluster : cluster with { ExternalEtcd = ExternalEtcd.OfEtcdHosts(urls) };
+    }
+}
