@@ -45,7 +45,12 @@ internal sealed record ApplySetParent(IReadOnlySet<string> Kinds, IReadOnlySet<s
                 [NamespacesAnnotation] = string.Join(',', Namespaces.Except([Namespace]).Order(StringComparer.Ordinal)),
             },
         };
-        var map = new JsonObject { ["apiVersion"] = "v1", ["kind"] = "ConfigMap", ["metadata"] = metadata };
+        var map = new JsonObject
+        {
+            ["apiVersion"] = "v1",
+            ["kind"] = "ConfigMap",
+            ["metadata"] = metadata,
+        };
         return api.Resources<V1ConfigMap>().ApplyAsync(Namespace, Name, map, "ballast-applyset", dryRun: false, cancel);
     }
 }

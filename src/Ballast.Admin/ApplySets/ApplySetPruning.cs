@@ -26,8 +26,16 @@ internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests
             var members = await served.Client.ListAsync(new(LabelSelector: $"{ApplySetParent.MemberLabel}={ApplySetParent.Id}"), cancel);
             foreach (var member in members.Items.Where(IsApplied))
             {
-                var change = new ManifestChange(kind, served.IsNamespaced ? member.Namespace() : null, member.Name(), ManifestAction.Pruned);
-                if (wanted.Contains((kind, change.Namespace, change.Name)) || (kind == "Namespace" && SystemNamespaces.Contains(change.Name)))
+                var change = new ManifestChange(
+                    kind,
+                    served.IsNamespaced ? member.Namespace() : null,
+                    member.Name(),
+                    ManifestAction.Pruned
+                );
+                if (
+                    wanted.Contains((kind, change.Namespace, change.Name))
+                    || (kind == "Namespace" && SystemNamespaces.Contains(change.Name))
+                )
                     continue;
                 if (await DependentAsync(change, applied, cancel) is { } dependent)
                 {

@@ -93,6 +93,14 @@ public sealed class ManifestFiles
             document["apiVersion"].Refuse($"is \"{version}\", but should be like v1 or apps/v1");
         var (metadata, groupVersion) = (document["metadata"], GroupVersion.Parse(version));
         _ = metadata["labels"].Entries();
-        return [new(new(groupVersion.Group, groupVersion.Version, kind), metadata["namespace"].Text(), metadata["name"].Required("web"), document)];
+        return
+        [
+            new(
+                new(groupVersion.Group, groupVersion.Version, kind),
+                metadata["namespace"].Text(),
+                metadata["name"].Required("web"),
+                document
+            ),
+        ];
     }
 }

@@ -130,7 +130,8 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
             return await SendAsync(item, dryRun: true, cancel);
         }
         // Such as a pod whose service account or priority class is new as well.
-        catch (HttpOperationException early) when (early.IsForbidden && MayPass(early) && earlier.Exists(c => c.Action == ManifestAction.Created))
+        catch (HttpOperationException early)
+            when (early.IsForbidden && MayPass(early) && earlier.Exists(c => c.Action == ManifestAction.Created))
         {
             return await UncheckedAsync();
         }

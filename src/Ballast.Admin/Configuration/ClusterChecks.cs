@@ -8,7 +8,12 @@ using Ballast.ComponentBase.Configuration;
 namespace Ballast.Admin.Configuration;
 
 /// <summary>Where a file has the settings that a <see cref="ClusterFile"/> has keys of its own for.</summary>
-internal sealed record ClusterPlaces(ConfigurationField Endpoint, ConfigurationField Pods, ConfigurationField Services, ConfigurationField DnsDomain);
+internal sealed record ClusterPlaces(
+    ConfigurationField Endpoint,
+    ConfigurationField Pods,
+    ConfigurationField Services,
+    ConfigurationField DnsDomain
+);
 
 /// <summary>
 /// Whether the values of a ClusterConfiguration can work. Only for a user's file: what a cluster has stored must always open.
@@ -111,14 +116,12 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
         {
             var node = NodePrefix(range);
             if (range.PrefixLength > node)
-                Places.Pods
-                    .Refuse(
-                        $"{range} is smaller than the /{node} that each node gets: use /{node - 8}, which has room for 256 nodes, "
-                            + "or set node-cidr-mask-size in controllerManager.extraArgs"
-                    );
+                Places.Pods.Refuse(
+                    $"{range} is smaller than the /{node} that each node gets: use /{node - 8}, which has room for 256 nodes, "
+                        + "or set node-cidr-mask-size in controllerManager.extraArgs"
+                );
             else if (node - range.PrefixLength > MostNodeBits)
-                Places.Pods
-                    .Refuse($"{range} has more than 65,536 node ranges of /{node}: use /{node - MostNodeBits} or a smaller range");
+                Places.Pods.Refuse($"{range} has more than 65,536 node ranges of /{node}: use /{node - MostNodeBits} or a smaller range");
         }
         foreach (var range in services.Where(range => !cluster.DnsDisabled && Bits(range) - range.PrefixLength < 4))
             Places.Services.Refuse($"{range} has no tenth address, which DNS takes: use /{Bits(range) - 4} or a larger range");
@@ -129,8 +132,7 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
             report($"{range} overlaps serviceSubnet {cluster.ServiceSubnet}: a pod and a Service may get the same address");
         }
         if (services.Any(service => pods.All(pod => Bits(pod) != Bits(service))))
-            Places.Pods
-                .Warn($"{cluster.PodSubnet} lacks an IP family of serviceSubnet, whose Services will have no endpoints");
+            Places.Pods.Warn($"{cluster.PodSubnet} lacks an IP family of serviceSubnet, whose Services will have no endpoints");
     }
 
     private int NodePrefix(IPNetwork range)

@@ -46,7 +46,11 @@ internal sealed class ClusterFileChecks(ConfigurationField root, ClusterFile fil
     {
         Unique(host => host.Name, "name", "name");
         Unique(host => $"{host.Address}", "address", "address");
-        Unique(host => host.Ssh.Host == $"{host.Address}" ? null : $"{host.Ssh.Host} {host.Ssh.Port} {host.Ssh.JumpHost}", "ssh", "SSH server");
+        Unique(
+            host => host.Ssh.Host == $"{host.Address}" ? null : $"{host.Ssh.Host} {host.Ssh.Port} {host.Ssh.JumpHost}",
+            "ssh",
+            "SSH server"
+        );
 
         void Unique(Func<ClusterFileHost, string?> key, string field, string what)
         {

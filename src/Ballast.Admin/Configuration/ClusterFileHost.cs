@@ -53,7 +53,8 @@ public sealed record ClusterFileHost
         Zone is null ? Labels : new Dictionary<string, string>(Labels) { [ZoneLabel] = Zone };
 
     /// <summary><c>KEY=VALUE:EFFECT</c>, or without the value.</summary>
-    public static string TextOf(V1Taint taint) => $"{taint.Key}{(string.IsNullOrEmpty(taint.Value) ? "" : "=")}{taint.Value}:{taint.Effect}";
+    public static string TextOf(V1Taint taint) =>
+        $"{taint.Key}{(string.IsNullOrEmpty(taint.Value) ? "" : "=")}{taint.Value}:{taint.Effect}";
 
     internal static ClusterFileHost From(ConfigurationField entry, SshSettings defaults, string folder)
     {
@@ -82,9 +83,10 @@ public sealed record ClusterFileHost
         List<V1Taint> taints = [];
         foreach (var item in list.Items())
         {
-            var (key, value, effect) = item.Value is System.Text.Json.Nodes.JsonObject
-                ? (item["key"].Text(), item["value"].Text(), item["effect"].Text())
-                : PartsOf(item.Text() ?? "");
+            var (key, value, effect) =
+                item.Value is System.Text.Json.Nodes.JsonObject
+                    ? (item["key"].Text(), item["value"].Text(), item["effect"].Text())
+                    : PartsOf(item.Text() ?? "");
             if (key is null || effect is not ("NoSchedule" or "PreferNoSchedule" or "NoExecute"))
                 item.Refuse("should be like gpu=true:NoSchedule, with the effect NoSchedule, PreferNoSchedule or NoExecute");
             else if (NameRules.QualifiedName(key).Concat(NameRules.LabelValue(value ?? "")).FirstOrDefault() is { } problem)
@@ -92,7 +94,14 @@ public sealed record ClusterFileHost
             else if (taints.Exists(other => other.Key == key && other.Effect == effect))
                 item.Refuse($"the host has a taint {key}:{effect} already");
             else
-                taints.Add(new() { Key = key, Value = value is "" ? null : value, Effect = effect });
+                taints.Add(
+                    new()
+                    {
+                        Key = key,
+                        Value = value is "" ? null : value,
+                        Effect = effect,
+                    }
+                );
         }
         return taints;
 

@@ -153,7 +153,10 @@ internal sealed class ClusterFileReader
     {
         if (cluster.ExternalEtcd is not null && hosts.FirstOrDefault(host => !host.IsNode) is { } member)
             _shared["etcd"]["external"].Refuse($"cannot be combined with hosts of the role {member.RoleName}: remove one of the two");
-        string[] urls = [.. hosts.Where(host => host.Role == ClusterFileRole.Etcd).Select(host => $"https://{host.Address.WithPort(2379)}")];
+        string[] urls =
+        [
+            .. hosts.Where(host => host.Role == ClusterFileRole.Etcd).Select(host => $"https://{host.Address.WithPort(2379)}"),
+        ];
         return urls.Length == 0 ? cluster : cluster with { ExternalEtcd = ExternalEtcd.OfEtcdHosts(urls) };
     }
 }

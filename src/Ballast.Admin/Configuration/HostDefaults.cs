@@ -32,7 +32,17 @@ internal sealed record HostDefaults
         {
             Settings = settings with { KubeletArguments = registration["kubeletExtraArgs"].Arguments() },
             Taints = taints.IsSet
-                ? [.. taints.Items().Select(t => new V1Taint { Key = t["key"].Text(), Value = t["value"].Text(), Effect = t["effect"].Text() })]
+                ?
+                [
+                    .. taints
+                        .Items()
+                        .Select(t => new V1Taint
+                        {
+                            Key = t["key"].Text(),
+                            Value = t["value"].Text(),
+                            Effect = t["effect"].Text(),
+                        }),
+                ]
                 : null,
             SkipPhases = isInit ? document["skipPhases"].Texts() : [],
         };

@@ -107,9 +107,19 @@ public sealed record HostSetup(IReadOnlyList<string> Arguments, string Yaml, IRe
         };
         if (host.Taints is { } taints)
             registration["taints"] = new JsonArray([
-                .. taints.Select(taint => new JsonObject { ["key"] = taint.Key, ["value"] = taint.Value ?? "", ["effect"] = taint.Effect }),
+                .. taints.Select(taint => new JsonObject
+                {
+                    ["key"] = taint.Key,
+                    ["value"] = taint.Value ?? "",
+                    ["effect"] = taint.Effect,
+                }),
             ]);
-        var document = new JsonObject { ["apiVersion"] = KubeadmFile.Version, ["kind"] = kind, ["nodeRegistration"] = registration };
+        var document = new JsonObject
+        {
+            ["apiVersion"] = KubeadmFile.Version,
+            ["kind"] = kind,
+            ["nodeRegistration"] = registration,
+        };
         if (defaults.Settings.Patches?.Files.Any() == true)
             document["patches"] = new JsonObject { ["directory"] = PatchesFolder };
         return document;

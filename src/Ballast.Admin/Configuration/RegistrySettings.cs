@@ -84,7 +84,10 @@ public sealed record RegistrySettings(string Name)
     }
 
     private JsonNode? Login() =>
-        new JsonObject { ["auth"] = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Username}:{Text(PasswordFile!).TrimEnd('\r', '\n')}")) };
+        new JsonObject
+        {
+            ["auth"] = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Username}:{Text(PasswordFile!).TrimEnd('\r', '\n')}")),
+        };
 
     private string Text(string file)
     {

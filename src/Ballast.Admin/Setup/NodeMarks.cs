@@ -71,8 +71,7 @@ public static class NodeMarks
 
     private static bool IsAutomatic(string key) =>
         key is ClusterFileHost.ZoneLabel or NodeRoles.ControlPlaneLabel
-        || key.Split('/')
-            is ["kubernetes.io" or "beta.kubernetes.io" or "node.kubernetes.io" or "node.cloudprovider.kubernetes.io", _];
+        || key.Split('/') is ["kubernetes.io" or "beta.kubernetes.io" or "node.kubernetes.io" or "node.cloudprovider.kubernetes.io", _];
 
     private static List<V1Taint> WantedTaints(V1Node node, ClusterFileHost host)
     {
@@ -81,7 +80,12 @@ public static class NodeMarks
         var hadOwn = node.GetAnnotation(TaintsAnnotation) is not null;
         // The usual taint of a control plane makes way for the file's, and is back when the file has none any more.
         IReadOnlyList<V1Taint> own = host is { Taints: null, Role: ClusterFileRole.ControlPlane } && hadOwn ? [usual] : host.Taints ?? [];
-        string[] replaced = [.. Recorded(node, TaintsAnnotation), .. own.Select(KeyOf), .. host.Taints is null ? [] : new[] { KeyOf(usual) }];
+        string[] replaced =
+        [
+            .. Recorded(node, TaintsAnnotation),
+            .. own.Select(KeyOf),
+            .. host.Taints is null ? [] : new[] { KeyOf(usual) },
+        ];
         return
         [
             .. have.Where(taint => !replaced.Contains(KeyOf(taint))),

@@ -1,5 +1,5 @@
-using Ballast.Admin.Configuration;
 using Ballast.Admin;
+using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;

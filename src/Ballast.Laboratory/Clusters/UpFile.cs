@@ -10,8 +10,22 @@ public static class UpFile
 {
     private static readonly string[] Followed =
     [
-        "name", "controlPlanes", "workers", "zones", "routedZones", "topology", "keyAlgorithm", "allowEvenEtcd", "encryptSecrets",
-        "loadBalancer", "controlPlaneEndpoint", "network", "runtime", "dualStack", "monitoring", "tracing",
+        "name",
+        "controlPlanes",
+        "workers",
+        "zones",
+        "routedZones",
+        "topology",
+        "keyAlgorithm",
+        "allowEvenEtcd",
+        "encryptSecrets",
+        "loadBalancer",
+        "controlPlaneEndpoint",
+        "network",
+        "runtime",
+        "dualStack",
+        "monitoring",
+        "tracing",
     ];
 
     /// <param name="path">The file.</param>
@@ -23,7 +37,9 @@ public static class UpFile
         if (file.Given.Except(Followed).ToList() is [_, ..] others)
             throw new ClusterException($"{path}: up cannot follow {string.Join(", ", others)}", 2);
         var (own, defaults) = (file.Laboratory, new ClusterOptions());
-        given.UnionWith(file.Given.Select(key => "--" + string.Concat(key.Select(c => char.IsUpper(c) ? $"-{char.ToLowerInvariant(c)}" : $"{c}"))));
+        given.UnionWith(
+            file.Given.Select(key => "--" + string.Concat(key.Select(c => char.IsUpper(c) ? $"-{char.ToLowerInvariant(c)}" : $"{c}")))
+        );
         return new()
         {
             Name = file.Name ?? defaults.Name,

@@ -88,7 +88,18 @@ public sealed class ManifestSetTests : IAsyncLifetime
         Write("maps.yaml", Map("a", "1") + "---\n" + Map("b", "1"));
         await RunAsync();
         var labels = (await Maps.GetAsync("default", "a", Cancel)).Labels();
-        await Maps.CreateAsync(new() { Metadata = new() { Name = "copy", NamespaceProperty = "default", Labels = labels } }, Cancel);
+        await Maps.CreateAsync(
+            new()
+            {
+                Metadata = new()
+                {
+                    Name = "copy",
+                    NamespaceProperty = "default",
+                    Labels = labels,
+                },
+            },
+            Cancel
+        );
 
         Write("maps.yaml", "# one\n" + Map("a", "2") + "immutible: true\n");
         var refusal = await Assert.ThrowsAsync<ClusterException>(() => RunAsync());
@@ -105,7 +116,10 @@ public sealed class ManifestSetTests : IAsyncLifetime
     public async Task Mistakes_in_the_files_stop_it_before_anything_is_written()
     {
         Write("a.yaml", Map("a", "1") + "---\napiVersion: apps/v1\nkind: Deploymnt\nmetadata: {name: d}\n");
-        Write("b.json", """{"apiVersion": "v1", "kind": "List", "items": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}]}""");
+        Write(
+            "b.json",
+            """{"apiVersion": "v1", "kind": "List", "items": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}]}"""
+        );
         var refusal = await Assert.ThrowsAsync<ClusterException>(() => RunAsync());
         Assert.Contains("a.yaml, line 7: kind: the cluster has no kind Deploymnt in apps/v1", refusal.Message, StringComparison.Ordinal);
         Assert.Contains("b.json, line 1: items[0]: ConfigMap a is also in", refusal.Message, StringComparison.Ordinal);
@@ -117,7 +131,8 @@ public sealed class ManifestSetTests : IAsyncLifetime
         );
     }
 
-    private static string Map(string name, string value) => $"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\ndata: {{k: '{value}'}}\n";
+    private static string Map(string name, string value) =>
+        $"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\ndata: {{k: '{value}'}}\n";
 
     private void Write(string name, string text)
     {

@@ -80,12 +80,21 @@ public sealed class ClusterFileTests : IDisposable
         Assert.Empty(init.Warnings);
         Assert.Equal(
             ("prod", "10.0.0.10:6443", "172.20.0.0/16", "172.21.0.0/20", "prod.local"),
-            (init.Cluster.ClusterName, init.Cluster.ControlPlaneEndpoint, init.Cluster.PodSubnet, init.Cluster.ServiceSubnet, init.Cluster.DnsDomain)
+            (
+                init.Cluster.ClusterName,
+                init.Cluster.ControlPlaneEndpoint,
+                init.Cluster.PodSubnet,
+                init.Cluster.ServiceSubnet,
+                init.Cluster.DnsDomain
+            )
         );
         Assert.Equal([new("v", "3")], init.Cluster.ApiServerArguments);
         Assert.Contains("containerLogMaxFiles: 3", init.Cluster.KubeletConfiguration, StringComparison.Ordinal);
         Assert.Equal([new("max-pods", "50"), new("node-labels", "topology.kubernetes.io/zone=a")], init.Host.KubeletArguments);
-        Assert.Equal((IPAddress.Parse("10.0.0.11"), false, Ticket.CertificateKey), (init.Host.AdvertiseAddress, init.Host.HasOwnTaints, init.CertificateKey));
+        Assert.Equal(
+            (IPAddress.Parse("10.0.0.11"), false, Ticket.CertificateKey),
+            (init.Host.AdvertiseAddress, init.Host.HasOwnTaints, init.CertificateKey)
+        );
     }
 
     [Fact]
@@ -116,7 +125,10 @@ public sealed class ClusterFileTests : IDisposable
         );
         Assert.Equal(["https://10.0.0.51:2379"], ClusterConfiguration.Parse(file.Cluster.Render(), "").ExternalEtcd!.Endpoints);
         var yaml = HostSetup.Etcd(file, file.Hosts[1], []).Yaml;
-        Assert.Equal("/data/etcd", InitConfiguration.Read(ConfigurationFile.Parse(yaml, ""), ComponentDocuments.Unchecked).Cluster.EtcdDataDir);
+        Assert.Equal(
+            "/data/etcd",
+            InitConfiguration.Read(ConfigurationFile.Parse(yaml, ""), ComponentDocuments.Unchecked).Cluster.EtcdDataDir
+        );
     }
 
     [Fact]
@@ -149,7 +161,10 @@ public sealed class ClusterFileTests : IDisposable
     [InlineData(One + "workers: 2\n", "line 3: workers: cannot be combined with hosts")]
     [InlineData(One + "dualStack: true\n", "line 3: dualStack: only ballast up chooses")]
     [InlineData(One + "- {address: 10.0.0.11}\n", "line 3: hosts[1].address: hosts[0] has the same address")]
-    [InlineData(One + "- {address: 10.0.0.1, name: a}\n- {address: 10.0.0.2, name: A}\n", "line 4: hosts[2].name: hosts[1] has the same name")]
+    [InlineData(
+        One + "- {address: 10.0.0.1, name: a}\n- {address: 10.0.0.2, name: A}\n",
+        "line 4: hosts[2].name: hosts[1] has the same name"
+    )]
     [InlineData(One + "- {address: w1.example.com}\n", "hosts[1].address: is \"w1.example.com\", but should be an IP address")]
     [InlineData(One + "- {address: 10.0.0.2, role: master}\n", "hosts[1].role: \"master\" is not supported")]
     [InlineData(One + "- {address: 10.100.0.2}\n", "hosts[1].address: overlaps the network of services, 10.96.0.0/12")]
@@ -194,9 +209,8 @@ public sealed class ClusterFileTests : IDisposable
 
     [Fact]
     public void No_text_ends_in_another_exception() =>
-        SpoiledFiles.Check<ClusterException>(
-            "registries: {r.io: {mirrors: ['https://m']}}\nnetwork: loopback\n" + Whole,
-            text => ClusterFile.Read(ConfigurationFile.Parse(text, "f"), "/", ClusterFileUse.Machines)
+        SpoiledFiles.Check<ClusterException>("registries: {r.io: {mirrors: ['https://m']}}\nnetwork: loopback\n" + Whole, text =>
+            ClusterFile.Read(ConfigurationFile.Parse(text, "f"), "/", ClusterFileUse.Machines)
         );
 
     private ClusterFile Read(string text)

@@ -20,12 +20,25 @@ public sealed class NodeMarksTests
         using var api = ClientFactory.Create(server.KubeconfigPath, "test");
         var node = new V1Node
         {
-            Metadata = new() { Name = "cp", Labels = new Dictionary<string, string> { ["theirs"] = "x" } },
+            Metadata = new()
+            {
+                Name = "cp",
+                Labels = new Dictionary<string, string> { ["theirs"] = "x" },
+            },
             Spec = new() { Taints = [Taint("theirs"), Taint(NodeRoles.ControlPlaneLabel)] },
         };
         await api.Resources<V1Node>().CreateAsync(node, Cancel);
-        var plain = new ClusterFileHost { Address = IPAddress.Loopback, Ssh = new("cp"), Role = ClusterFileRole.ControlPlane };
-        var marked = plain with { Labels = new Dictionary<string, string> { ["disk"] = "ssd" }, Taints = [Taint("gpu")] };
+        var plain = new ClusterFileHost
+        {
+            Address = IPAddress.Loopback,
+            Ssh = new("cp"),
+            Role = ClusterFileRole.ControlPlane,
+        };
+        var marked = plain with
+        {
+            Labels = new Dictionary<string, string> { ["disk"] = "ssd" },
+            Taints = [Taint("gpu")],
+        };
 
         Assert.Empty(await NodeMarks.ApplyAsync(api, "cp", plain, Cancel));
         Assert.Equal(
