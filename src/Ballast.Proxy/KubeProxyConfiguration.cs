@@ -108,6 +108,15 @@ internal sealed record KubeProxyConfiguration
         document["windowsRunAsService"].Ignore("it is for Windows");
         document["clientConnection"]["qps"].Ignore("the client sets itself no rate", "0", "5");
         document["clientConnection"]["burst"].Ignore("the client sets itself no rate", "0", "10");
+        // Earlier releases took anything in these two sections.
+        WarnOfUnknown(document["clientConnection"], "kubeconfig", "acceptContentTypes", "contentType", "qps", "burst");
+        WarnOfUnknown(document["iptables"], "masqueradeAll", "masqueradeBit", "syncPeriod", "minSyncPeriod", "localhostNodePorts");
+    }
+
+    private static void WarnOfUnknown(ConfigurationField section, params string[] known)
+    {
+        foreach (var (_, field) in section.Entries().Where(entry => !known.Contains(entry.Key)))
+            field.Ignore($"the fields here are {string.Join(", ", known)}");
     }
 
     internal sealed record ClientFields(string? Kubeconfig, string? AcceptContentTypes, string? ContentType);

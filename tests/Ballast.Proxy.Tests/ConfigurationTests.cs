@@ -65,6 +65,17 @@ public sealed class ConfigurationTests : IDisposable
             StringComparison.Ordinal
         );
 
+    [Theory]
+    [InlineData("clientConnection", "timeout", "5s")]
+    [InlineData("clientConnection", "retry", "{times: 3}")]
+    [InlineData("iptables", "masqueradeBits", "14")]
+    public void An_unknown_field_that_an_earlier_release_took_gets_a_warning(string section, string name, string value) =>
+        Assert.Contains(
+            $"line 3: {section}.{name}: has no effect",
+            Assert.Single(KubeProxyConfiguration.Load(Write($"{section}: {{{name}: {value}}}")).Warnings),
+            StringComparison.Ordinal
+        );
+
     [Fact]
     public void A_file_for_another_mode_is_served_with_nftables_and_says_so()
     {

@@ -23,6 +23,9 @@ internal sealed partial record S3Address(Uri? Endpoint, string Bucket, string Pr
     /// <summary>Whether the bucket is named in the path. If not, it goes in front of the host name.</summary>
     public bool PathStyle { get; init; }
 
+    /// <summary>Earlier releases took any query after <c>https://</c>, and a schedule that they stored must go on.</summary>
+    public bool ToleratesMistakes { get; init; } = true;
+
     /// <summary>What in the query has no effect.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
@@ -40,8 +43,7 @@ internal sealed partial record S3Address(Uri? Endpoint, string Bucket, string Pr
             throw new ClusterException($"\"{target}\" would send the cluster's secrets unencrypted: use https", 2);
         var query = HttpUtility.ParseQueryString(url.Query);
         var mistakes = Mistakes(query).ToList();
-        // Earlier releases took any query after https://, and a schedule that they stored must go on.
-        if (url.Scheme == "s3" && mistakes is [var first, ..])
+        if (!address.ToleratesMistakes && mistakes is [var first, ..])
             throw new ClusterException(first, 2);
         return address with
         {
@@ -79,7 +81,7 @@ internal sealed partial record S3Address(Uri? Endpoint, string Bucket, string Pr
         var path = url.AbsolutePath.Trim('/');
         var (first, rest) = path.Split('/', 2) is [var head, var tail] ? (head, tail) : (path, "");
         if (url.Scheme == "s3")
-            return new(null, url.Host, AsPrefix(path));
+            return new(null, url.Host, AsPrefix(path)) { ToleratesMistakes = false };
         if (url.Scheme is not ("https" or "http"))
             return null;
         var region = AmazonRegion().Match(url.Host) is { Success: true } named ? named.Groups["region"].Value : null;

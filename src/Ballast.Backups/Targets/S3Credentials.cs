@@ -12,17 +12,20 @@ internal sealed class S3Credentials : AWSCredentials
 {
     private readonly string? _file;
     private readonly string? _profile;
+    private readonly bool _isProfileOptional;
     private readonly Lock _lock = new();
     private (S3Profile? Profile, AWSCredentials Source) _last;
 
     /// <param name="file">Null to look in the environment.</param>
-    /// <param name="profile">Null for the default.</param>
+    /// <param name="address">May name a profile.</param>
     /// <exception cref="ClusterException">The file is of no use.</exception>
-    public S3Credentials(string? file, string? profile)
+    public S3Credentials(string? file, S3Address address)
     {
         InstanceRole.BypassProxies();
-        (_file, _profile) = (file, profile);
-        var named = file is null ? SharedProfile() : S3Profile.Read(file, profile);
+        (_file, _profile, _isProfileOptional) = (file, address.Profile, address.ToleratesMistakes);
+        var named = file is null ? SharedProfile() : S3Profile.Read(file, _profile, _isProfileOptional);
+        if (_profile is not null && named!.Name != _profile)
+            Warnings = [$"ignoring a part of the target's query: {file} has no profile \"{_profile}\""];
         _last = (named, file is null ? OfEnvironment(named) : Of(named!));
         var configured = Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION");
         // A file that was named wins over variables, and variables over the user's profile.
@@ -31,7 +34,7 @@ internal sealed class S3Credentials : AWSCredentials
         if (region is null || S3Address.IsRegion(region))
             Region = region;
         else
-            Warnings = [$"ignoring the configured region: {S3Address.NotARegion(region)}"];
+            Warnings = [.. Warnings, $"ignoring the configured region: {S3Address.NotARegion(region)}"];
     }
 
     /// <summary>The region that is configured beside them, if any.</summary>
@@ -48,7 +51,7 @@ internal sealed class S3Credentials : AWSCredentials
     {
         lock (_lock)
         {
-            if (_file is not null && S3Profile.Read(_file, _profile) is var now && !now.Values.SequenceEqual(_last.Profile!.Values))
+            if (_file is not null && S3Profile.Read(_file, _profile, _isProfileOptional) is var now && !now.Values.SequenceEqual(_last.Profile!.Values))
                 _last = (now, Of(now));
             return _last.Source;
         }

@@ -11,10 +11,13 @@ internal sealed record S3Profile(string File, string Name, IReadOnlyDictionary<s
     public string? this[string key] => Values.GetValueOrDefault(key) is { Length: > 0 } value ? value : null;
 
     /// <param name="name">Null for <c>[default]</c>, or the first one if that has no credentials.</param>
+    /// <param name="orDefault">Takes the default if there is none of that name.</param>
     /// <exception cref="ClusterException">The file cannot be read, or has no such profile.</exception>
-    public static S3Profile Read(string file, string? name)
+    public static S3Profile Read(string file, string? name, bool orDefault)
     {
         var profiles = Profiles(file);
+        if (name is not null && !profiles.ContainsKey(name) && orDefault)
+            name = null;
         if (name is not null && !profiles.ContainsKey(name))
             throw new ClusterException(
                 $"{file} has no profile \"{name}\": it has {string.Join(", ", profiles.Keys.DefaultIfEmpty("none"))}"

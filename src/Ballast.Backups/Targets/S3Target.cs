@@ -21,7 +21,7 @@ internal sealed class S3Target : IBackupTarget
     {
         var address = S3Address.Parse(target);
         (Description, _bucket, _prefix) = (target.TrimEnd('/'), address.Bucket, address.Prefix);
-        var signer = new S3Credentials(credentials, address.Profile);
+        var signer = new S3Credentials(credentials, address);
         foreach (var warning in address.Warnings.Concat(signer.Warnings))
             Console.Error.WriteLine($"warning: {warning}");
         _s3 = new(address, signer, limits);

@@ -6,6 +6,7 @@ namespace Ballast.ComponentBase.Http;
 /// <summary>
 /// <c>HTTP_PROXY</c>, <c>HTTPS_PROXY</c> and <c>NO_PROXY</c> as Go reads them, so that one setting serves Ballast, containerd and kubectl.
 /// .NET's own rules know no address ranges, and match names differently.
+/// Unlike Go, <c>ALL_PROXY</c> stands in for either of the first two.
 /// </summary>
 public sealed class ProxyRules : IWebProxy, ICredentials
 {
@@ -16,9 +17,11 @@ public sealed class ProxyRules : IWebProxy, ICredentials
     /// <param name="variable">The value of an environment variable.</param>
     public ProxyRules(Func<string, string?> variable)
     {
-        (_http, _https) = (ParseProxy(Value("HTTP_PROXY")), ParseProxy(Value("HTTPS_PROXY")));
+        (_http, _https) = (Proxy("HTTP_PROXY"), Proxy("HTTPS_PROXY"));
         const StringSplitOptions Entries = StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries;
         _exceptions = [.. Value("NO_PROXY").ToLowerInvariant().Split(',', Entries).Select(ParseException)];
+
+        Uri? Proxy(string name) => ParseProxy(Value(name) is { Length: > 0 } own ? own : Value("ALL_PROXY"));
 
         string Value(string name) => variable(name) is { Length: > 0 } upper ? upper : variable(name.ToLowerInvariant()) ?? "";
     }

@@ -46,6 +46,7 @@ public sealed class S3CredentialsTests : IAsyncLifetime
     [InlineData("", "[default]\n@a\nregion = eu-west-1 # Dublin", "a", "us-east-1", null)]
     [InlineData("?tab=objects&region=&addressing_style=auto", "@a", "a", "us-east-1", null)]
     [InlineData("?profile=two&region=garage", "[default]\n@a\n[profile two]\n@b\nregion = eu-west-1", "b", "garage", null)]
+    [InlineData("?profile=three", "[one]\n@a\n[default]\n@b", "b", "us-east-1", null)]
     public async Task A_files_profile_signs(string query, string file, string key, string region, string? token) =>
         Assert.Equal((key, region, token), await SignerAsync(query, Write(file)));
 
@@ -55,7 +56,15 @@ public sealed class S3CredentialsTests : IAsyncLifetime
     public void A_file_of_no_use_is_refused_at_once(string query, string file, string message)
     {
         var path = Write(file);
-        Assert.Equal($"{path} {message}", Assert.Throws<ClusterException>(() => BackupTarget.Open($"{_s3.Url}/b{query}", path)).Message);
+        Assert.Equal($"{path} {message}", Assert.Throws<ClusterException>(() => BackupTarget.Open($"s3://b{query}", path)).Message);
+    }
+
+    [Fact]
+    public void A_profile_that_an_earlier_release_ignored_gets_a_warning()
+    {
+        var path = Write("@a");
+        var credentials = new S3Credentials(path, S3Address.Parse($"{_s3.Url}/b?profile=three"));
+        Assert.EndsWith($"{path} has no profile \"three\"", Assert.Single(credentials.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -36,10 +36,21 @@ public sealed class ProxyRulesTests
     [Fact]
     public void Each_scheme_has_its_own_variable_and_upper_case_wins()
     {
-        var rules = Rules(("HTTPS_PROXY", "upper:1"), ("https_proxy", "lower:2"), ("ALL_PROXY", "all:3"));
+        var rules = Rules(("HTTPS_PROXY", "upper:1"), ("https_proxy", "lower:2"));
         Assert.Equal(new("http://upper:1"), rules.GetProxy(new("https://example.com")));
         Assert.Null(rules.GetProxy(new("http://example.com")));
         Assert.Equal(new("socks5://lower:2"), Rules(("http_proxy", "socks5://lower:2")).GetProxy(new("http://example.com")));
+    }
+
+    [Theory]
+    [InlineData("ALL_PROXY")]
+    [InlineData("all_proxy")]
+    public void ALL_PROXY_serves_a_scheme_that_has_no_proxy_of_its_own(string name)
+    {
+        var rules = Rules(("HTTP_PROXY", "own:1"), (name, "socks5://all:2"), ("NO_PROXY", "example.org"));
+        Assert.Equal(new("http://own:1"), rules.GetProxy(new("http://example.com")));
+        Assert.Equal(new("socks5://all:2"), rules.GetProxy(new("https://example.com")));
+        Assert.Null(rules.GetProxy(new("https://example.org")));
     }
 
     [Fact]
