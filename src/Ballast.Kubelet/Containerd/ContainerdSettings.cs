@@ -26,7 +26,7 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
     private string NetworkTemplate => Path.Combine(Root, TemplateName);
 
     /// <summary>The bridge of a host's pods: a name that two hosts of one machine do not share.</summary>
-    public string Bridge { get; init; } = "cni0";
+    public string Bridge { get; init; } = BridgeNetwork.DefaultBridge;
 
     /// <summary>Has the user's <c>conf.d</c> and <c>certs.d</c>. A host below another root has it in its own <c>etc</c>.</summary>
     public string UserFolder { get; init; } = Path.GetFullPath("../../containerd", NetworkFolder);
@@ -43,7 +43,8 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
         Directory.CreateDirectory(Root);
         Directory.CreateDirectory(NetworkFolder);
         LinkPlugins();
-        File.WriteAllText(NetworkTemplate, Network());
+        // containerd fills it in as soon as the kubelet has told it the node's ranges, unless the folder has another configuration.
+        File.WriteAllText(NetworkTemplate, new BridgeNetwork(Bridge, $"{Root}/addresses").Template());
         var path = Path.Combine(Root, "config.toml");
         new MergedConfiguration(path, Path.Combine(UserFolder, "conf.d"), logger).Write(Configuration());
         return path;
@@ -133,30 +134,6 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
                 bin_dir = {Toml(PluginFolder)}
                 conf_dir = {Toml(NetworkFolder)}
                 conf_template = {Toml(NetworkTemplate)}
-
-            """;
-
-    /// <summary>
-    /// The reference plugins. containerd writes this into <see cref="NetworkFolder"/> as soon as the kubelet has told it the node's range,
-    /// unless another configuration is there. kube-proxy masquerades: the plugin would also do it to traffic for other nodes' pods.
-    /// </summary>
-    private string Network() =>
-        $$$"""
-            {
-              "cniVersion": "0.4.0",
-              "name": "ballast",
-              "plugins": [
-                {
-                  "type": "bridge", "bridge": "{{{Bridge}}}", "isGateway": true, "ipMasq": false, "hairpinMode": true,
-                  "ipam": {
-                    "type": "host-local", "dataDir": "{{{Root}}}/addresses",
-                    "ranges": [{{range $i, $range := .PodCIDRRanges}}{{if $i}}, {{end}}[{"subnet": "{{$range}}"}]{{end}}],
-                    "routes": [{{range $i, $route := .Routes}}{{if $i}}, {{end}}{"dst": "{{$route}}"}{{end}}]
-                  }
-                },
-                {"type": "portmap", "capabilities": {"portMappings": true}}
-              ]
-            }
 
             """;
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Runtimes.Cri;
 
 namespace Ballast.Kubelet.Containerd;
@@ -16,7 +17,7 @@ internal static class DefaultNetwork
         )
             return;
         // containerd uses the first file by name. Ours sorts last, so that any other wins.
-        var (generated, ours) = (Path.Combine(folder, "10-containerd-net.conflist"), Path.Combine(folder, "99-ballast.conflist"));
+        var (generated, ours) = (Path.Combine(folder, "10-containerd-net.conflist"), Path.Combine(folder, BridgeNetwork.FileName));
         if (File.Exists(generated))
             File.Move(generated, ours, overwrite: true);
         if (File.Exists(ours))
@@ -31,7 +32,7 @@ internal static class DefaultNetwork
         if (bridge?["ipam"] is not { } ipam || JsonNode.DeepEquals(ipam["ranges"], wanted))
             return;
         ipam["ranges"] = wanted;
-        bridge["forceAddress"] = true; // The bridge still has an address of the old range.
+        bridge["forceAddress"] = true; // The files of earlier releases lack it.
         using (var draft = File.Create(path + ".new"))
         {
             JsonSerializer.Serialize(draft, bridge.Root);

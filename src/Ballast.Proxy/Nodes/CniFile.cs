@@ -1,6 +1,5 @@
-using System.Net;
-using System.Text.Json;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Linux;
 using Ballast.Proxy.Kernel;
 
 namespace Ballast.Proxy.Nodes;
@@ -16,8 +15,7 @@ internal sealed record CniOptions(string Folder, string StateFolder);
 /// </remarks>
 internal sealed class CniFile
 {
-    /// <summary>Runtimes use the first file by name, so any other plugin wins.</summary>
-    private const string Name = "99-ballast.conflist";
+    private const string Name = BridgeNetwork.FileName;
 
     private readonly string _link;
     private readonly string _stateFolder;
@@ -41,7 +39,7 @@ internal sealed class CniFile
         if (!_rulesAreReady())
             _loop.Request();
         else if (ClusterNodes.PodRangesOf(_nodes.Own).ToList() is [_, ..] ranges)
-            await WriteAsync(Render(ranges), cancel);
+            await WriteAsync(new BridgeNetwork(BridgeNetwork.DefaultBridge, Path.Combine(_stateFolder, "addresses")).For(ranges), cancel);
     }
 
     private async Task WriteAsync(string wanted, CancellationToken cancel)
@@ -65,33 +63,4 @@ internal sealed class CniFile
             throw new KernelException(failure.Message);
         }
     }
-
-    /// <summary>No masquerading: the plugin would also do it to traffic for other nodes' pods.</summary>
-    private string Render(IReadOnlyList<IPNetwork> ranges) =>
-        JsonSerializer.Serialize(
-            new
-            {
-                cniVersion = "0.4.0",
-                name = "ballast",
-                plugins = new object[]
-                {
-                    new
-                    {
-                        type = "bridge",
-                        bridge = "cni0",
-                        isGateway = true,
-                        hairpinMode = true,
-                        forceAddress = true, // A node that registers again gets other ranges.
-                        ipam = new
-                        {
-                            type = "host-local",
-                            dataDir = Path.Combine(_stateFolder, "addresses"),
-                            ranges = ranges.Select(range => new[] { new { subnet = $"{range}" } }),
-                            routes = ranges.Select(range => new { dst = IPFamily.V4.Has(range) ? "0.0.0.0/0" : "::/0" }),
-                        },
-                    },
-                    new { type = "portmap", capabilities = new { portMappings = true } },
-                },
-            }
-        );
 }
