@@ -15,7 +15,8 @@ internal interface IRuntime : IAsyncDisposable
     /// <summary>The scheme of container ids and of <c>containerRuntimeVersion</c>: <c>process</c>, <c>hollow</c>.</summary>
     string Name { get; }
 
-    string Version { get; }
+    /// <summary>A runtime that is a part of the kubelet has the kubelet's release.</summary>
+    string Version => typeof(IRuntime).Assembly.GetName().Version!.ToString(3);
 
     /// <summary>Gives a pod's worker the steps that are this runtime's own.</summary>
     /// <param name="changed">To be called, from any thread, when the pod needs a sync.</param>

@@ -34,8 +34,6 @@ internal sealed class HollowRuntime(IPNetwork? podCidr, string nodeIP, TimeProvi
 
     public string Name => "hollow";
 
-    public string Version => "0.1.0";
-
     public event Action<string>? PodChanged;
 
     public IRuntimePod Open(PodEnvironment environment, IProbeRunner prober, Action changed) => new HollowPod(environment);

@@ -60,8 +60,6 @@ internal sealed class ProcessRuntime : IRuntime
 
     public string Name => "process";
 
-    public string Version => "0.1.0";
-
     public IRuntimeStats Stats => new ProcessStats(_containers.Select(c => c.Value.Record), _time);
 
     public event Action<string>? PodChanged;
