@@ -2,6 +2,7 @@ using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Rollouts;
+using Ballast.Client;
 
 namespace Ballast.Backups.Restore;
 
@@ -55,6 +56,9 @@ public sealed class SnapshotRestore(IEtcdHosts etcdHosts, ISteps steps, TimeProv
         {
             // Mark it finished only once ready: a rerun before that must not roll back writes made since.
             await etcdHosts.ReadyAsync(steps, cancel);
+            using var api = ClientFactory.Create(etcdHosts.Kubeconfig, "ballast");
+            var leases = new RestoredLeases(api, journal.Revision, time);
+            await steps.RunAsync("Wait for new leaders", token => leases.HandOverAsync(steps, token), cancel);
             swap.Finished();
         }
         catch (ClusterException)

@@ -110,7 +110,8 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
             spec?.LeaseTransitions ?? 0
         );
 
-    private static IPEndPoint? EndpointOf(V1Lease lease) =>
+    /// <summary>Null unless the holder agrees to an <see cref="EarlyTakeover"/>.</summary>
+    public static IPEndPoint? EndpointOf(V1Lease lease) =>
         lease.GetAnnotation(EarlyTakeoverAnnotation)?.Split('@') is [var holder, var address]
         && holder == lease.Spec?.HolderIdentity
         && IPEndPoint.TryParse(address, out var endpoint)

@@ -34,7 +34,7 @@ public sealed class S3AddressTests
     )
     {
         var address = S3Address.Parse(target);
-        using var s3 = new S3Connection(address, new(null, null), new());
+        using var s3 = new S3Connection(address, new(null, address), new());
         var request = new ListObjectsV2Request { BucketName = address.Bucket };
         var endpoint = await s3.SendAsync(client => Task.FromResult(client.DetermineServiceOperationEndpoint(request)));
         Assert.Equal((bucket, prefix, region), (endpoint.URL.TrimEnd('/'), address.Prefix, address.Region));
