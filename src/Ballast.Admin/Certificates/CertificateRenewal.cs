@@ -21,6 +21,12 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
     public IReadOnlyList<string> Renew(IEnumerable<HostCertificate> wanted, bool onlyDue)
     {
         using var held = Lock(paths);
+        return RenewWhileLocked(wanted, onlyDue);
+    }
+
+    /// <summary>Like <see cref="Renew"/>, for a caller that holds the <see cref="Lock"/>.</summary>
+    public IReadOnlyList<string> RenewWhileLocked(IEnumerable<HostCertificate> wanted, bool onlyDue)
+    {
         var renewed = new List<string>();
         foreach (var certificate in wanted.Where(c => c.IsOn(paths) && File.Exists(authorities.Pki(c.Authority + ".key"))))
         {

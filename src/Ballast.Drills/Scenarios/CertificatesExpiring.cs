@@ -26,6 +26,7 @@ internal sealed class CertificatesExpiring()
     internal override async Task PlayAsync(Stage stage)
     {
         var (hosts, time) = (stage.Up.CertificateHosts, stage.Target.Time);
+        await LockAsync(stage, hosts);
         var expiry = time.GetUtcNow() + Lifetime + stage.Hold;
         stage.Fault($"replace all certificates with ones that expire in {(Lifetime + stage.Hold).TotalSeconds:0} s");
         stage.Repairs.Add("renew all certificates", () => Renew(time));
@@ -43,8 +44,22 @@ internal sealed class CertificatesExpiring()
         void Renew(TimeProvider clock)
         {
             foreach (var host in hosts)
-                new CertificateRenewal(host.Paths, host.Authorities, clock).Renew(HostCertificate.All, onlyDue: false);
+                new CertificateRenewal(host.Paths, host.Authorities, clock).RenewWhileLocked(HostCertificate.All, onlyDue: false);
         }
+    }
+
+    /// <summary>Hosts renew what is due by themselves, first 30 s after their start. That would end the fault before it is seen.</summary>
+    private static Task LockAsync(Stage stage, IReadOnlyList<CertificateHost> hosts)
+    {
+        List<IDisposable> locks = [];
+        stage.Cleanups.Add("unlock the certificates", () => locks.ForEach(held => held.Dispose()));
+        // A host that is renewing just now is asked again.
+        return stage.UntilAsync("the certificates are locked", () =>
+        {
+            foreach (var host in hosts.Skip(locks.Count))
+                locks.Add(CertificateRenewal.Lock(host.Paths));
+            return true;
+        });
     }
 
     private static async Task<DateTimeOffset> ServedUntilAsync(Target target, CancellationToken cancel)
