@@ -3,7 +3,7 @@ using Ballast.Client;
 
 namespace Ballast.Admin.Phases;
 
-/// <summary>Waits until the kubelet stays up, and has made its Node Ready. Warns of components that do not stay up.</summary>
+/// <summary>Waits until the kubelet stays up, and has made its Node Ready. Fails if a component does not stay up.</summary>
 public sealed class WaitNodePhase : IPhase
 {
     /// <summary>A runtime that the machine had before may get its network from an add-on that is not installed yet.</summary>
@@ -24,8 +24,7 @@ public sealed class WaitNodePhase : IPhase
             return "skipped: register-node is false";
         using var api = ClientFactory.Create(context.Paths.Kubeconfig("kubelet.conf"), "ballast");
         var node = await new KubeletHealth(context.Host, api, context.Time).WaitAsync(context.Timeout, NetworkTimeout(context), cancel);
-        foreach (var problem in await CrashingComponents.OnAsync(context.Host, context.Time, cancel))
-            context.Steps.Warn(problem);
+        await CrashingComponents.RefuseAsync(context.Host, context.Time, cancel);
         if (node.IsReady)
             return $"{context.Host.Name} is Ready";
         context.Steps.Warn($"node {context.Host.Name} stays NotReady until a pod network is installed");

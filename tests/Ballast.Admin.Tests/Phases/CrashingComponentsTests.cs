@@ -19,13 +19,14 @@ public sealed class CrashingComponentsTests : IDisposable
     {
         Started("kube-controller-manager", times: 3, "unknown flag --x");
         Started("kube-scheduler", times: 1, "starting");
-        var problem = Assert.Single(await CrashingComponents.OnAsync(Host, TimeProvider.System, Cancel));
-        Assert.StartsWith("kube-controller-manager keeps crashing (unknown flag --x)", problem, StringComparison.Ordinal);
-        Assert.Contains(Host.Paths.Manifest("kube-controller-manager"), problem, StringComparison.Ordinal);
+        var failure = await Assert.ThrowsAsync<ClusterException>(() => CrashingComponents.RefuseAsync(Host, TimeProvider.System, Cancel));
+        Assert.Equal(("kube-controller-manager keeps crashing: unknown flag --x", 1), (failure.Message, failure.ExitCode));
+        Assert.Contains(Host.Paths.Manifest("kube-controller-manager"), failure.Hint, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_worker_has_none() => Assert.Empty(await CrashingComponents.OnAsync(Host, TimeProvider.System, Cancel));
+    public async Task A_worker_has_none() =>
+        Assert.Null(await Record.ExceptionAsync(() => CrashingComponents.RefuseAsync(Host, TimeProvider.System, Cancel)));
 
     private void Started(string component, int times, string output)
     {

@@ -55,6 +55,28 @@ public sealed class CheckedSuccessTests
         await machine.UntilAsync(null);
     }
 
+    [Fact]
+    public async Task Init_fails_with_the_error_of_a_scheduler_that_keeps_crashing_and_its_hint_mends_that()
+    {
+        await using var network = await LoneMachine.NetworkAsync();
+        var machine = new LoneMachine(network);
+        var file = Path.Combine(network.Folder, "init.yaml");
+        const string Cluster = "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n";
+        await File.WriteAllTextAsync(file, Cluster + "scheduler: {extraArgs: [{name: no-such-flag, value: '1'}]}", Cancel);
+        string[] init = ["init", "--config", file, "--node-name", LoneMachine.Name, "--apiserver-advertise-address", network.Address(11)];
+
+        var failed = await machine.BallastAsync(init);
+        MustFail(failed, "kube-scheduler keeps crashing: ");
+        MustFail(failed, "unknown flag \"--no-such-flag\"");
+
+        await File.WriteAllTextAsync(file, Cluster, Cancel);
+        File.Delete(machine.PathOf("etc/kubernetes/manifests/kube-scheduler.yaml"));
+        (await machine.BallastAsync(init)).MustSucceed();
+        await machine.UntilAsync(null);
+        var stored = await machine.KubectlAsync("get", "configmap", "kubeadm-config", "-n", "kube-system", "-o", "yaml");
+        Assert.DoesNotContain("no-such-flag", stored, StringComparison.Ordinal);
+    }
+
     private const string Ready = """{.status.conditions[?(@.type=="Ready")].status}""";
     private const string Address = """{.status.addresses[?(@.type=="InternalIP")].address}""";
 
