@@ -35,6 +35,16 @@ public sealed class MachineUpgradeTests
         await RunsOnlyAsync(machine, TestCluster.Program);
 
         await File.WriteAllTextAsync(flags, good, Cancel);
+
+        // The running kubelet has read this file already. Neither build starts with it, so the undo does not help.
+        var configuration = machine.PathOf("var/lib/kubelet/config.yaml");
+        var readable = await File.ReadAllTextAsync(configuration, Cancel);
+        await File.AppendAllTextAsync(configuration, "\nnoSuchField: 1\n", Cancel);
+        var unwell = await ApplyAsync();
+        Assert.True(unwell.Code == 1 && unwell.Error.Contains("so it stays cordoned", StringComparison.Ordinal), unwell.Error);
+        Assert.Equal("true", await machine.KubectlAsync("get", "node", LoneMachine.Name, "-o", "jsonpath={.spec.unschedulable}"));
+
+        await File.WriteAllTextAsync(configuration, readable, Cancel);
         (await ApplyAsync()).MustSucceed();
         await RunsOnlyAsync(machine, next);
         await machine.KubectlAsync(["get", .. roles]);
