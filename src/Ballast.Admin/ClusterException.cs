@@ -1,7 +1,7 @@
 namespace Ballast.Admin;
 
 /// <summary>A user error or precondition that blocks a cluster operation: a one-sentence message and an exit code.</summary>
-public sealed class ClusterException(string message, int exitCode = 1) : Exception(message)
+public sealed class ClusterException(string message, int exitCode = 1, Exception? cause = null) : Exception(message, cause)
 {
     public int ExitCode { get; } = exitCode;
 

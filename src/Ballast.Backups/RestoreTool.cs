@@ -4,7 +4,7 @@ using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Backups;
 
-/// <summary>The program that has <c>snapshot restore</c>: etcdctl in etcd 3.4, etcdutl from 3.6 on, and both in 3.5.</summary>
+/// <summary>The program that has the <see cref="EtcdRestoreCommand"/>.</summary>
 internal sealed record RestoreTool(string Program)
 {
     private const string Install =
@@ -30,16 +30,13 @@ internal sealed record RestoreTool(string Program)
         throw new ClusterException("etcdutl is missing on this machine, and no etcdctl here can restore a snapshot") { Hint = Install };
     }
 
-    public ProcessSpec Command(params IEnumerable<string> arguments) =>
-        new(Program, ["snapshot", "restore", .. arguments]) { Environment = variables => variables["ETCDCTL_API"] = "3" };
+    public ProcessSpec Command(params IEnumerable<string> arguments) => EtcdRestoreCommand.Of(Program, arguments);
 
-    /// <summary>The exit code does not tell: for an unknown command, the help of its parent is printed.</summary>
     private async Task<bool> CanRestoreAsync(CancellationToken cancel)
     {
         try
         {
-            var help = await Command("--help").RunAsync(cancel);
-            return (help.Output + help.Error).Contains("--initial-cluster-token", StringComparison.Ordinal);
+            return await EtcdRestoreCommand.IsInAsync(Program, cancel) == true;
         }
         catch (ProcessException broken)
         {

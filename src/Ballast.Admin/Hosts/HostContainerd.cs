@@ -106,7 +106,7 @@ public sealed partial class HostContainerd(HostPaths paths)
     {
         if (!Directory.Exists(Data))
             return;
-        string[] networks = ["10-containerd-net.conflist", "99-ballast.conflist"];
+        string[] networks = ["10-containerd-net.conflist", BridgeNetwork.FileName];
         foreach (
             var file in networks.Select(name => Path.Combine(NetworkFolder, name)).Append(paths.Supervisor(Component)).Where(File.Exists)
         )

@@ -6,6 +6,7 @@ using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.ComponentBase.Http;
+using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
 using k8s.Models;
 
@@ -74,7 +75,7 @@ public sealed class KubeadmNodeNetwork(HostPaths paths, string program, ISteps s
     {
         if (HostProxy.RemoveRules(program) is { } refusal)
             throw new ClusterException(refusal);
-        foreach (var link in Directory.Exists(CniFolder) ? Directory.GetFiles(CniFolder, "99-ballast.conflist*") : [])
+        foreach (var link in Directory.Exists(CniFolder) ? Directory.GetFiles(CniFolder, $"{BridgeNetwork.FileName}*") : [])
             File.Delete(link);
         foreach (var file in new[] { paths.ProxyState, paths.ProbeState }.Where(File.Exists))
             File.Delete(file);

@@ -1,12 +1,9 @@
-using System.Text.RegularExpressions;
-using Ballast.ComponentBase.Processes;
-
 namespace Ballast.Admin.Prerequisites;
 
 /// <summary>Checks for the programs that are needed and, as root, installs missing ones. Packages go by Debian's names.</summary>
 /// <param name="say">Reports what is being installed or waited for.</param>
 /// <param name="archives">A folder with upstream's release archives, which are preferred to the distribution's packages.</param>
-public sealed partial class MachinePackages(Action<string> say, string? archives = null)
+public sealed class MachinePackages(Action<string> say, string? archives = null)
 {
     /// <summary>What a host with an etcd member needs.</summary>
     public static IReadOnlyList<string> ForEtcd { get; } = ["etcd-server", "etcd-client"];
@@ -28,7 +25,7 @@ public sealed partial class MachinePackages(Action<string> say, string? archives
         if (archives is not null && !Directory.Exists(archives))
             throw new ClusterException($"--archives {archives} is not a folder", 2);
         await InstallAsync([.. packages.Select(Package.Named)], cancel);
-        if (packages.Contains("etcd-client") && Machine.Find("etcdutl") is null && !await EtcdctlRestoresAsync(cancel))
+        if (packages.Contains("etcd-client") && await NeedsEtcdutlAsync(cancel))
             await InstallAsync([Package.Named("etcdutl")], cancel);
     }
 
@@ -69,10 +66,9 @@ public sealed partial class MachinePackages(Action<string> say, string? archives
         }
     }
 
-    /// <summary>From etcd 3.6 on, only etcdutl can. An etcdctl that fails even at this is left to the check of etcd's version.</summary>
-    private async Task<bool> EtcdctlRestoresAsync(CancellationToken cancel) =>
-        await new ProcessSpec(Machine.Find("etcdctl")!, "snapshot", "--help").RunAsync(cancel) is var help
-        && (help.ExitCode != 0 || RestoreCommand().IsMatch(help.Output + help.Error));
+    /// <summary>An etcdctl that is broken is left to the check of etcd's version.</summary>
+    private async Task<bool> NeedsEtcdutlAsync(CancellationToken cancel) =>
+        Machine.Find("etcdutl") is null && await EtcdRestoreCommand.IsInAsync(Machine.Find("etcdctl")!, cancel) == false;
 
     private Package[] Missing(IEnumerable<Package> packages) => [.. packages.Where(p => !Machine.Has(p))];
 
@@ -90,7 +86,4 @@ public sealed partial class MachinePackages(Action<string> say, string? archives
         packages.Select(p => p.Archive).OfType<ReleaseArchive>().Distinct();
 
     private static string Names(IEnumerable<Package> packages) => string.Join(", ", packages.Select(p => p.Name));
-
-    [GeneratedRegex(@"^\s+restore\s", RegexOptions.Multiline)]
-    private static partial Regex RestoreCommand();
 }

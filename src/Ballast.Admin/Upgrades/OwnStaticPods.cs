@@ -1,5 +1,6 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
+using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
 
 namespace Ballast.Admin.Upgrades;
@@ -7,16 +8,13 @@ namespace Ballast.Admin.Upgrades;
 /// <summary>The builds called v0.1.0 ran a user's static pods as processes of the host, so their images may not exist.</summary>
 internal static class OwnStaticPods
 {
-    private const string RanThemAsProcesses = $"ballast/{HostBalancer.Component}:v0.1.0";
+    private const string RanThemAsProcesses = "v0.1.0";
 
     /// <summary>Null if an upgrade changes nothing for them.</summary>
     public static string? Warning(string host, HostPaths paths)
     {
         var balancer = paths.Manifest(HostBalancer.Component);
-        if (
-            !File.Exists(balancer)
-            || !File.ReadLines(balancer).Any(line => line.TrimEnd('"').EndsWith(RanThemAsProcesses, StringComparison.Ordinal))
-        )
+        if (!File.Exists(balancer) || ManifestDifference.VersionOf(ManifestDifference.Read(balancer)) != RanThemAsProcesses)
             return null;
         var own = Directory
             .GetFiles(paths.Manifests)

@@ -38,6 +38,11 @@ internal static class CommandExtensions
                     {
                         return await run(result, stop.Token);
                     }
+                    catch (Exception wrong)
+                        when (wrong.GetBaseException() is ArgumentException { ParamName: "path" } && EmptyArgument(result) is { } name)
+                    {
+                        return await FailAsync(result, $"{name} is empty: name a file or folder", null, 2);
+                    }
                     catch (ClusterException mistake)
                     {
                         return await FailAsync(result, mistake.Message, mistake.Hint, mistake.ExitCode);
@@ -49,11 +54,6 @@ internal static class CommandExtensions
                     catch (PkiException damaged)
                     {
                         return await FailAsync(result, damaged.Message, null, 1);
-                    }
-                    catch (Exception wrong)
-                        when (wrong.GetBaseException() is ArgumentException { ParamName: "path" } && EmptyArgument(result) is { } name)
-                    {
-                        return await FailAsync(result, $"{name} is empty: name a file or folder", null, 2);
                     }
                     catch (Exception refused)
                         when (refused is UnauthorizedAccessException or IOException or k8s.Exceptions.KubeConfigException)

@@ -31,8 +31,6 @@ internal static class DoctorCommand
             async (result, cancel) =>
             {
                 var file = result.GetValue(kubeconfig);
-                if (file is "")
-                    throw new ClusterException("--kubeconfig is empty: name a file", 2);
                 if (file is not null && scope.IsGiven(result))
                     throw new ClusterException("--kubeconfig cannot be combined with --name, --data-dir or --root-dir", 2);
                 var diagnosis =

@@ -205,11 +205,10 @@ internal static class TokenCommand
             // Elsewhere than on a control plane, the cluster is reached as kubectl reaches it.
             return ClientFactory.Create(kubeconfig, "ballast", proxy: kubeconfig == OfControlPlane ? null : ProxyRules.OfEnvironment);
         }
-        // An empty name is a mistake in the command line, which has its own sentence and exit code.
         catch (Exception wrong)
-            when (kubeconfig.Length > 0 && wrong is k8s.Exceptions.KubeConfigException or IOException or UnauthorizedAccessException)
+            when (wrong is k8s.Exceptions.KubeConfigException or IOException or UnauthorizedAccessException)
         {
-            throw new ClusterException($"the kubeconfig cannot be used: {wrong.Message}")
+            throw new ClusterException($"the kubeconfig cannot be used: {wrong.Message}", cause: wrong)
             {
                 Hint = "name an administrator's kubeconfig with --kubeconfig, or run this on a control plane",
             };

@@ -11,7 +11,7 @@ namespace Ballast.Admin.Tests.Prerequisites;
 public sealed class MachinePackagesTests : IDisposable
 {
     private const UnixFileMode Executable = (UnixFileMode)0b111_101_101;
-    private const string OldEtcdctl = "printf 'COMMANDS:\\n\\trestore\\tRestores a snapshot\\n\\tsave\\tStores one\\n'";
+    private const string OldEtcdctl = "printf 'OPTIONS:\\n\\t--initial-cluster-token=etcd-cluster\\n'";
     private const string NewEtcdctl = "printf 'To restore, see etcdutl snapshot restore\\nCOMMANDS:\\n\\tsave\\tStores one\\n'";
 
     private static readonly string Arch = ReleaseArchive.Architecture;
