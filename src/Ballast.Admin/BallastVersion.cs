@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace Ballast.Admin;
 
-/// <summary>The release and the commit that this program was built from, like <c>v0.3.0-g1a2b3c4d</c>. It is a valid image tag.</summary>
+/// <summary>The release and the commit that this program was built from, like <c>v0.4.0-g1a2b3c4d</c>. It is a valid image tag.</summary>
 public static class BallastVersion
 {
     // Only the executable knows the commit, or each commit would rebuild every assembly.
