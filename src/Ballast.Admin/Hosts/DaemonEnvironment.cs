@@ -9,7 +9,17 @@ namespace Ballast.Admin.Hosts;
 /// </summary>
 internal static class DaemonEnvironment
 {
-    private static readonly string[] Proxies = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "all_proxy", "no_proxy"];
+    private static readonly string[] Proxies =
+    [
+        "HTTP_PROXY",
+        "HTTPS_PROXY",
+        "ALL_PROXY",
+        "NO_PROXY",
+        "http_proxy",
+        "https_proxy",
+        "all_proxy",
+        "no_proxy",
+    ];
 
     /// <summary>Adds or replaces what is set now. Other lines stay: they are the user's, or from an earlier run.</summary>
     /// <returns>Whether the file has changed.</returns>

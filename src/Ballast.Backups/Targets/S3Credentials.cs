@@ -51,7 +51,11 @@ internal sealed class S3Credentials : AWSCredentials
     {
         lock (_lock)
         {
-            if (_file is not null && S3Profile.Read(_file, _profile, _isProfileOptional) is var now && !now.Values.SequenceEqual(_last.Profile!.Values))
+            if (
+                _file is not null
+                && S3Profile.Read(_file, _profile, _isProfileOptional) is var now
+                && !now.Values.SequenceEqual(_last.Profile!.Values)
+            )
                 _last = (now, Of(now));
             return _last.Source;
         }

@@ -110,7 +110,10 @@ internal sealed class FactFinder(string kubeconfig, IHostSet? hostSet, TimeProvi
         }
         catch (Exception e) when (Fact.IsExpected(e))
         {
-            throw new ClusterException($"cannot use the kubeconfig {path}: {e.Message}", cause: e) { Hint = "ballast doctor --kubeconfig FILE" };
+            throw new ClusterException($"cannot use the kubeconfig {path}: {e.Message}", cause: e)
+            {
+                Hint = "ballast doctor --kubeconfig FILE",
+            };
         }
     }
 

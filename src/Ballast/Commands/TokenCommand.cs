@@ -205,8 +205,7 @@ internal static class TokenCommand
             // Elsewhere than on a control plane, the cluster is reached as kubectl reaches it.
             return ClientFactory.Create(kubeconfig, "ballast", proxy: kubeconfig == OfControlPlane ? null : ProxyRules.OfEnvironment);
         }
-        catch (Exception wrong)
-            when (wrong is k8s.Exceptions.KubeConfigException or IOException or UnauthorizedAccessException)
+        catch (Exception wrong) when (wrong is k8s.Exceptions.KubeConfigException or IOException or UnauthorizedAccessException)
         {
             throw new ClusterException($"the kubeconfig cannot be used: {wrong.Message}", cause: wrong)
             {

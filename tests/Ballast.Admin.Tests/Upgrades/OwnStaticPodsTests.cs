@@ -14,14 +14,17 @@ public sealed class OwnStaticPodsTests
         using var folder = new TemporaryFolder();
         var paths = new HostPaths(folder.Path);
         Directory.CreateDirectory(paths.Manifests);
-        File.WriteAllText(paths.Manifest("load-balancer"), $$"""
+        File.WriteAllText(
+            paths.Manifest("load-balancer"),
+            $$"""
             apiVersion: v1
             kind: Pod
             metadata: {name: load-balancer}
             spec:
               containers:
               - {name: load-balancer, image: "ballast/load-balancer:{{version}}", command: [load-balancer]}
-            """);
+            """
+        );
         File.WriteAllText(paths.Manifest("etcd"), "");
         File.WriteAllText(paths.Manifest(hasOne ? "agent" : ".agent"), "");
 

@@ -41,7 +41,10 @@ public sealed class KubeletTests : WholeKubelet
         );
         Assert.Equal([("InternalIP", "127.0.0.1"), ("Hostname", "node-1")], node.Status.Addresses.Select(a => (a.Type, a.Address)));
         var release = typeof(KubeletTests).Assembly.GetName().Version!.ToString(3);
-        Assert.Equal(($"hollow://{release}", "v1.36.2"), (node.Status.NodeInfo.ContainerRuntimeVersion, node.Status.NodeInfo.KubeletVersion));
+        Assert.Equal(
+            ($"hollow://{release}", "v1.36.2"),
+            (node.Status.NodeInfo.ContainerRuntimeVersion, node.Status.NodeInfo.KubeletVersion)
+        );
         V1Lease? lease = null;
         await Eventually.TrueAsync(
             async () => (lease = await Client.Resources<V1Lease>().FindAsync("kube-node-lease", "node-1", Cancel)) is not null,
