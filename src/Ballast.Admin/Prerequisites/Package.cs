@@ -45,6 +45,8 @@ internal sealed record Package(string Name, params IReadOnlyList<string> Program
         new("keepalived", "keepalived") { Service = "keepalived" },
         new("prometheus", "prometheus") { Service = "prometheus" },
         new("docker-registry", "docker-registry") { Service = "docker-registry" },
+        new("openssh-client", "ssh") { Dnf = "openssh-clients", Zypper = "openssh-clients" },
+        new("openssh-server", "sshd") { Service = "ssh" },
         new("qemu-system-x86", "qemu-system-x86_64"),
         new("e2fsprogs", "mke2fs"),
         new("systemd", "systemctl"),

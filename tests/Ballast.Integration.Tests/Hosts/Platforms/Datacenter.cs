@@ -11,6 +11,9 @@ internal sealed class Datacenter(string root, RoutedNetwork network) : IAsyncDis
 
     public RoutedNetwork Network => network;
 
+    /// <summary>The files of the machines that are added from now on: a folder, or an overlay's layers.</summary>
+    public string Root { get; set; } = root;
+
     /// <summary>For the files of what runs on the router.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-router-").FullName;
 
@@ -22,12 +25,18 @@ internal sealed class Datacenter(string root, RoutedNetwork network) : IAsyncDis
     public async Task<DebianMachine> AddAsync(string name, int zone)
     {
         _package ??= await DebianPackage.InAsync(Folder);
-        var machine = new DebianMachine(name, root, network, zone, 11 + _machines.Count);
-        _machines.Add(machine);
+        var machine = Rack(name, zone);
         await machine.SwitchOnAsync();
         File.Copy(_package, machine.PathOf("/srv/ballast.deb"));
         await machine.MustAsync("dpkg --force-unsafe-io --install /srv/ballast.deb");
         return machine;
+    }
+
+    /// <summary>Adds a machine that is off, and has nothing of Ballast.</summary>
+    public DebianMachine Rack(string name, int zone)
+    {
+        _machines.Add(new(name, Root, network, zone, 11 + _machines.Count));
+        return _machines[^1];
     }
 
     /// <summary>kubectl on the router, through the endpoint.</summary>

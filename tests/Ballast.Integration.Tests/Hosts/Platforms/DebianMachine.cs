@@ -26,7 +26,7 @@ internal sealed class DebianMachine(string name, string root, RoutedNetwork netw
         printf '127.0.0.1 localhost\n' >"$folder/root/etc/hosts"
         printf 'nameserver %s\n' "$4" >"$folder/root/etc/resolv.conf"
         # Containers write to an overlay, and that cannot be on another one.
-        [ -d "$folder/lib" ] || cp -a "$root/var/lib" "$folder/lib"
+        [ -d "$folder/lib" ] || cp -a "$folder/root/var/lib" "$folder/lib"
         # nspawn makes the cgroups and the network's settings read-only. The rest of /proc/sys is the shared kernel's, and stays so.
         SYSTEMD_SECCOMP=0 exec systemd-nspawn --quiet --register=no --keep-unit --capability=all --drop-capability=CAP_SYS_TIME \
           --directory="$folder/root" --bind="$folder/lib:/var/lib" --machine="$(basename "$folder")" --hostname="$name" \
@@ -89,6 +89,21 @@ internal sealed class DebianMachine(string name, string root, RoutedNetwork netw
         await RunAsync("systemctl reboot");
         await OffAsync();
         await SwitchOnAsync();
+    }
+
+    /// <summary>Switches it off, and forgets all that it has written.</summary>
+    public async Task WipeAsync()
+    {
+        await SwitchOffAsync();
+        foreach (var folder in Directory.GetDirectories(_folder))
+            Directory.Delete(folder, recursive: true);
+    }
+
+    /// <summary>Where to put a file that it is to have at its next boot. Not below <c>/var/lib</c>.</summary>
+    public string PathWhileOff(string file)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName($"{_folder}/upper{file}")!);
+        return $"{_folder}/upper{file}";
     }
 
     /// <summary>Where one of its files is seen from outside.</summary>

@@ -45,6 +45,8 @@ internal sealed class RoutedNetwork : IAsyncDisposable
 
     private RoutedNetwork() { }
 
+    public string RouterNamespace => $"/run/netns/{_router}";
+
     public static async Task<RoutedNetwork> CreateAsync()
     {
         var network = new RoutedNetwork();
