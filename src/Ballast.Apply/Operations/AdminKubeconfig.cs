@@ -99,8 +99,8 @@ public sealed class AdminKubeconfig : IAsyncDisposable
     private void LeadThrough(ApiTunnel tunnel)
     {
         _tunnel = tunnel;
-        var credentials =
-            EmbeddedCredentials.Read(Path) ?? throw new ClusterException("admin.conf on the control planes embeds no client certificate");
+        var credentials = EmbeddedCredentials.Read(Path)
+            ?? throw new ClusterException("admin.conf on the control planes embeds no client certificate");
         new Kubeconfig($"https://{tunnel.Address}", "tunnel", "kubernetes-admin") { TlsServerName = Endpoint.IdnHost }.Write(
             Path,
             credentials.CaPem,

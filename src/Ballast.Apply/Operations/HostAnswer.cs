@@ -14,7 +14,11 @@ public sealed record HostAnswer<T>(SshHost Host, T? Value, Exception? Failure)
 
 public static class HostAnswer
 {
-    public static async Task<HostAnswer<T>> OfAsync<T>(SshHost host, Func<SshHost, CancellationToken, Task<T>> work, CancellationToken cancel)
+    public static async Task<HostAnswer<T>> OfAsync<T>(
+        SshHost host,
+        Func<SshHost, CancellationToken, Task<T>> work,
+        CancellationToken cancel
+    )
     {
         try
         {

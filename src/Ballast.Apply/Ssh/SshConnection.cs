@@ -109,7 +109,14 @@ internal sealed class SshConnection(string host, SshClient client) : IAsyncDispo
         }
     }
 
-    private async Task<int> RunAsync(SshSession session, ProcessSpec spec, Stream input, Stream output, Stream error, CancellationToken cancel)
+    private async Task<int> RunAsync(
+        SshSession session,
+        ProcessSpec spec,
+        Stream input,
+        Stream output,
+        Stream error,
+        CancellationToken cancel
+    )
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(spec.Timeout);
@@ -127,7 +134,10 @@ internal sealed class SshConnection(string host, SshClient client) : IAsyncDispo
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new ProcessException($"{spec.Program} did not finish on {host} within {spec.Timeout.TotalSeconds:0.###} s", timedOut: true);
+            throw new ProcessException(
+                $"{spec.Program} did not finish on {host} within {spec.Timeout.TotalSeconds:0.###} s",
+                timedOut: true
+            );
         }
     }
 

@@ -22,7 +22,10 @@ internal sealed class SshDiagnosis(string host, string ssh)
         var lines = end.Noise.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (end.HasBegun)
             return new(SshFailure.Unreachable, $"the connection to {host} was lost while a command ran there");
-        if (With("REMOTE HOST IDENTIFICATION HAS CHANGED", "REVOKED HOST KEY") is not null && With("Host key verification failed") is not null)
+        if (
+            With("REMOTE HOST IDENTIFICATION HAS CHANGED", "REVOKED HOST KEY") is not null
+            && With("Host key verification failed") is not null
+        )
             return new(
                 SshFailure.HostKey,
                 $"the host key of {host}, or of a jump host on the way, has changed. If the machine was reinstalled, remove the old key "

@@ -237,7 +237,9 @@ public sealed class SshHostTests(TestSshd sshd) : IClassFixture<TestSshd>, IAsyn
     [Fact]
     public async Task A_mistake_in_the_configuration_is_named()
     {
-        var mistake = await Assert.ThrowsAsync<ClusterException>(() => SshHost.CreateAsync(Entry(Settings("ops")), Options("Usr x"), Cancel));
+        var mistake = await Assert.ThrowsAsync<ClusterException>(() =>
+            SshHost.CreateAsync(Entry(Settings("ops")), Options("Usr x"), Cancel)
+        );
 
         Assert.Contains("Bad configuration option: usr", mistake.Message, StringComparison.Ordinal);
     }
@@ -273,7 +275,13 @@ public sealed class SshHostTests(TestSshd sshd) : IClassFixture<TestSshd>, IAsyn
     private Task<SshHost> ConnectAsync(string user = "ops", Func<SshOptions, SshOptions>? change = null) =>
         SshHost.ConnectAsync(Entry(Settings(user)), change is null ? Options() : change(Options()), Cancel);
 
-    private async Task RefusedAsync(SshFailure failure, string reason, SshSettings? settings = null, string config = "", string? known = null)
+    private async Task RefusedAsync(
+        SshFailure failure,
+        string reason,
+        SshSettings? settings = null,
+        string config = "",
+        string? known = null
+    )
     {
         var refusal = await Assert.ThrowsAsync<SshException>(() =>
             SshHost.ConnectAsync(Entry(settings ?? Settings("ops")), Options(config, known), Cancel)

@@ -108,7 +108,10 @@ internal sealed class SshDatacenter : IAsyncDisposable
     private async Task<string> ProvisionAsync(DebianMachine machine)
     {
         File.Copy(Key + ".pub", machine.PathWhileOff("/etc/ssh/authorized_keys"));
-        await File.WriteAllTextAsync(machine.PathWhileOff("/etc/ssh/sshd_config.d/keys.conf"), "AuthorizedKeysFile /etc/ssh/authorized_keys");
+        await File.WriteAllTextAsync(
+            machine.PathWhileOff("/etc/ssh/sshd_config.d/keys.conf"),
+            "AuthorizedKeysFile /etc/ssh/authorized_keys"
+        );
         return await NewKeyAsync(machine.PathWhileOff("/etc/ssh/ssh_host_ed25519_key"));
     }
 
