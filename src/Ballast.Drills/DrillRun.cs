@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Ballast.Admin;
-using Ballast.Admin.HostSets;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Status;
 using Ballast.Client;
@@ -8,6 +7,7 @@ using Ballast.Client.Events;
 using Ballast.Drills.Reports;
 using Ballast.Drills.Scenarios;
 using Ballast.Drills.Stages;
+using Ballast.Drills.Targets;
 using Ballast.Drills.Workloads;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -15,15 +15,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Ballast.Drills;
 
 /// <summary>Plays scenarios one after the other, each on a healthy cluster, and leaves the results in the cluster.</summary>
-public sealed class DrillRun(IHostSet hostSet, DrillPlan plan, IDrillProgress progress, ISteps steps, TimeProvider time)
+public sealed class DrillRun(IDrillTarget cluster, DrillPlan plan, IDrillProgress progress, ISteps steps, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(45);
     private readonly string _namespace = $"ballast-drill-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
-    private readonly string _owner = hostSet.Hosts[0].Host.Name;
-
-    /// <summary>Tells the cluster's Prometheus, if it has one, that a scenario has added or removed a component.</summary>
-    public required Func<ISteps, CancellationToken, Task> UpdateMonitoringAsync { get; init; }
+    private readonly string _owner = cluster.Hosts[0];
 
     /// <param name="cancel">Ends the drill once the current fault is repaired.</param>
     /// <exception cref="ClusterException">The cluster is not healthy, or someone else is changing it.</exception>
@@ -31,13 +28,13 @@ public sealed class DrillRun(IHostSet hostSet, DrillPlan plan, IDrillProgress pr
     {
         using var alone = Lock();
         var started = time.GetUtcNow();
-        var layout = await new StatusReader(hostSet.StatusSource, time).ReadAsync(cancel);
+        var layout = await cluster.StatusAsync(cancel);
         RefuseUnhealthy(layout.Problems is [var problem, ..] ? problem : null);
 
         using var api = ClientFactory.Create(layout.Kubeconfig, Sandbox.UserAgent);
-        using var etcd = await hostSet.ConnectEtcdAsync(cancel);
-        using var application = ApplicationOn(api, layout);
-        var target = new Target(hostSet, layout, api, etcd, application, time) { UpdateMonitoringAsync = UpdateMonitoringAsync };
+        using var etcd = await cluster.ConnectEtcdAsync(cancel);
+        using var application = await ApplicationOnAsync(api, layout, cancel);
+        var target = new Target(cluster, layout, api, etcd, application, time);
         var report = new DrillReport(layout.Name, BallastVersion.Text, started, plan.Seed, [])
         {
             Hosts = string.Join(", ", layout.Hosts.CountBy(h => h.Role).Select(role => $"{role.Value} × {role.Key}")),
@@ -65,10 +62,15 @@ public sealed class DrillRun(IHostSet hostSet, DrillPlan plan, IDrillProgress pr
         }
     }
 
-    private Application? ApplicationOn(ApiClient api, ClusterStatus layout) =>
-        layout.Hosts.Where(h => h.Role == "worker").ToList() is { Count: > 0 } workers && (hostSet.IsWhole || plan.Image is not null)
-            ? new(api, _namespace, plan.Image, workers)
+    private async Task<Application?> ApplicationOnAsync(ApiClient api, ClusterStatus layout, CancellationToken cancel)
+    {
+        var (image, reachesWorkers) = (plan.Image ?? await cluster.LoadImageAsync(cancel), cluster.Faults is not null);
+        if (image is null)
+            steps.Warn($"no application is asked, because {(reachesWorkers ? "pods are hollow" : "--image is not given")}");
+        return layout.Hosts.Where(h => h.Role == "worker").ToList() is { Count: > 0 } workers && (reachesWorkers || image is not null)
+            ? new(api, _namespace, image, workers)
             : null;
+    }
 
     private async Task SetUpAsync(Target target, CancellationToken cancel)
     {
@@ -143,14 +145,17 @@ public sealed class DrillRun(IHostSet hostSet, DrillPlan plan, IDrillProgress pr
     private void RefuseUnhealthy(string? problem)
     {
         if (problem is not null)
-            throw new ClusterException($"a drill needs a healthy cluster, but {problem}") { Hint = $"ballast status{hostSet.Flags}" };
+            throw new ClusterException($"a drill needs a healthy cluster, but {problem}") { Hint = $"ballast status{cluster.Flags}" };
     }
 
-    private FileStream Lock()
+    /// <summary>A drill over SSH has only the lock in the API.</summary>
+    private FileStream? Lock()
     {
+        if (cluster.Local is not { } local)
+            return null;
         try
         {
-            return new(Path.Combine(hostSet.First.Kubernetes, ".drill.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return new(Path.Combine(local.First.Kubernetes, ".drill.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException)
         {

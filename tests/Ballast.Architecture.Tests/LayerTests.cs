@@ -9,7 +9,7 @@ public sealed class LayerTests
     private const string Backups = "Ballast.Backups";
 
     /// <summary>These work on hosts, so they build on Ballast.Admin.</summary>
-    private static readonly string[] Operations = ["Ballast.Drills", "Ballast.Laboratory", "Ballast.Apply", "Ballast.Monitoring", Backups];
+    private static readonly string[] Operations = ["Ballast.Laboratory", "Ballast.Apply", "Ballast.Drills", "Ballast.Monitoring", Backups];
 
     private static readonly string[] Components =
     [

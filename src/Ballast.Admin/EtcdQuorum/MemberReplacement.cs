@@ -18,7 +18,7 @@ public sealed class MemberReplacement(
     EtcdClient etcd,
     Host host,
     HostFiles files,
-    Action startKubelet,
+    Func<Task> startKubelet,
     string? clusterAgain,
     ISteps steps,
     TimeProvider time
@@ -48,7 +48,7 @@ public sealed class MemberReplacement(
             cancel
         );
         // etcd's leader stalls if it removes a peer while a write to it hangs. A host that is up resets such connections.
-        startKubelet();
+        await startKubelet();
         await steps.RunAsync(
             "Remove the dead member",
             async token =>

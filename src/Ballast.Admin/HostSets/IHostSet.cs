@@ -8,17 +8,13 @@ using Ballast.Etcd;
 namespace Ballast.Admin.HostSets;
 
 /// <summary>
-/// The hosts reachable from here: all hosts of an <c>up</c> cluster, or just this machine. For other machines, state comes from the API and
-/// the operator is given manual steps.
+/// The hosts whose files an operation can reach: all hosts of a cluster of <c>up</c>, or this machine alone. What it has to know of other
+/// machines comes from the API. With <c>-f</c>, each machine runs the operation on itself.
 /// </summary>
 public interface IHostSet
 {
     /// <summary>Whether these are all hosts of the cluster.</summary>
     bool IsWhole { get; }
-
-    /// <summary>Manual steps for hosts that cannot be reached from here; empty if all can.</summary>
-    /// <param name="todo">Sentences.</param>
-    IEnumerable<string> Elsewhere(string todo) => IsWhole ? [] : [todo];
 
     /// <summary>The options that a follow-up command needs to select the same target, with a leading space; empty if none.</summary>
     string Flags { get; }
@@ -33,9 +29,12 @@ public interface IHostSet
     /// <exception cref="ClusterException">A host's start command is unknown.</exception>
     IReadOnlyList<ManagedHost> Hosts { get; }
 
+    /// <summary>Each host with the one that has the CAs' keys for it.</summary>
+    IReadOnlyList<CertificateHost> CertificateHosts { get; }
+
     /// <summary>The hosts with etcd, for operations that change its members or their data.</summary>
     /// <exception cref="ClusterException">Etcd is external, or there is no control plane.</exception>
-    IEtcdHosts EtcdHosts { get; }
+    EtcdHosts EtcdHosts { get; }
 
     /// <summary>The source of host status.</summary>
     /// <exception cref="ClusterException">There is no control plane.</exception>

@@ -26,7 +26,9 @@ public sealed class MachineHostSet(HostPaths paths, string program, TimeProvider
 
     public IReadOnlyList<ManagedHost> Hosts => [new(_host, KubeletDaemon.Kept(paths, program), IsNode: true, EtcdUrls: null)];
 
-    public IEtcdHosts EtcdHosts => new MachineEtcdHosts(paths, program, time);
+    public IReadOnlyList<CertificateHost> CertificateHosts => [new(_host.Name, paths, paths)];
+
+    public EtcdHosts EtcdHosts => new MachineEtcdHosts(this, new(_host, program, time), time);
 
     public IStatusSource StatusSource => new HostsOfApi(paths, time);
 

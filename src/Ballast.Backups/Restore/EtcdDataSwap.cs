@@ -14,7 +14,7 @@ namespace Ballast.Backups.Restore;
 /// old state, swap the directories, start everything. An interruption before the journal changes nothing; after it,
 /// <see cref="FinishAsync"/> resumes.
 /// </summary>
-internal sealed class EtcdDataSwap(IEtcdHosts etcdHosts, ISteps steps, TimeProvider time)
+internal sealed class EtcdDataSwap(EtcdHosts etcdHosts, ISteps steps, TimeProvider time)
 {
     /// <summary>etcd reserves a file for its log, and the one after it.</summary>
     public const long LogBytes = 2 * 64 << 20;
@@ -111,7 +111,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts etcdHosts, ISteps steps, TimeProvi
     /// </summary>
     public async Task FinishAsync(RestoreJournal journal, CancellationToken cancel)
     {
-        await etcdHosts.RemoveElsewhereAsync(steps, cancel);
+        await etcdHosts.Quorum.RemoveElsewhereAsync(steps, cancel);
         await steps.RunAsync("Stop the control plane", etcdHosts.StopAsync, cancel);
         await steps.RunAsync(
             "Put the restored data in place",
@@ -126,7 +126,7 @@ internal sealed class EtcdDataSwap(IEtcdHosts etcdHosts, ISteps steps, TimeProvi
             },
             cancel
         );
-        await steps.RunAsync("Start the control plane", _ => Task.FromResult(etcdHosts.Start()), cancel);
+        await steps.RunAsync("Start the control plane", etcdHosts.StartAsync, cancel);
         await steps.RunAsync("Wait for etcd", token => HealthyAsync(journal, token), cancel);
     }
 

@@ -7,7 +7,7 @@ using Ballast.Etcd;
 namespace Ballast.Backups.Restore;
 
 /// <summary>Read-only access to the current etcd data of the reachable hosts, whether or not their members are running.</summary>
-internal sealed class PresentStore(IEtcdHosts etcdHosts, TimeProvider time)
+internal sealed class PresentStore(EtcdHosts etcdHosts, TimeProvider time)
 {
     private const int Attempts = 5;
 

@@ -12,7 +12,7 @@ namespace Ballast.Backups.Restore;
 /// Rerunning the command resumes an interrupted recovery.
 /// </summary>
 /// <param name="etcdHosts">The hosts that can be reached from here.</param>
-public sealed class QuorumRecovery(IEtcdHosts etcdHosts, ISteps steps, TimeProvider time)
+public sealed class QuorumRecovery(EtcdHosts etcdHosts, ISteps steps, TimeProvider time)
 {
     private const string Command = "ballast etcd recover --from";
 
@@ -53,7 +53,7 @@ public sealed class QuorumRecovery(IEtcdHosts etcdHosts, ISteps steps, TimeProvi
             IReadOnlyList<Host>? absent = null;
             await steps.RunAsync(
                 "Ask the members",
-                async token => (absent = await etcdHosts.AbsentAsync(token)) is null ? "there is no quorum" : "they have a quorum",
+                async token => (absent = await etcdHosts.Quorum.AbsentAsync(token)) is null ? "there is no quorum" : "they have a quorum",
                 cancel
             );
             if (absent is not null)
@@ -144,7 +144,7 @@ public sealed class QuorumRecovery(IEtcdHosts etcdHosts, ISteps steps, TimeProvi
         {
             // Back to the previous state: no quorum, but the same members.
             if (etcdHosts.Journals.Unfinished is null)
-                etcdHosts.Start();
+                await etcdHosts.StartAsync(CancellationToken.None);
             throw;
         }
     }

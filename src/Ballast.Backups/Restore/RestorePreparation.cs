@@ -14,7 +14,7 @@ internal sealed record PreparedRestore(RestoreSource Source, RestorePlan Plan) :
 /// <summary>Checks that a restore can succeed, before anything is touched.</summary>
 /// <param name="etcdHosts">The hosts with etcd.</param>
 /// <param name="workFolder">Scratch space for inspecting the snapshot.</param>
-internal sealed class RestorePreparation(IEtcdHosts etcdHosts, string workFolder, ISteps steps, TimeProvider time)
+internal sealed class RestorePreparation(EtcdHosts etcdHosts, string workFolder, ISteps steps, TimeProvider time)
 {
     private readonly PresentStore _present = new(etcdHosts, time);
 
@@ -30,7 +30,7 @@ internal sealed class RestorePreparation(IEtcdHosts etcdHosts, string workFolder
             {
                 RequireSpace((await SnapshotFile.CheckAsync(file, token)).Bytes, members);
                 SnapshotKeys.Require(SnapshotContents.Read(file, token).EncryptionKeysBelow(etcdHosts.Prefix), etcdHosts.EncryptionConfig);
-                leaving = [.. (await etcdHosts.ElsewhereAsync(token)).Select(m => m.Called)];
+                leaving = [.. (await etcdHosts.Quorum.ElsewhereAsync(token)).Select(m => m.Called)];
                 source = await RestoreSource.FromSnapshotAsync(
                     file,
                     etcdHosts.Prefix,

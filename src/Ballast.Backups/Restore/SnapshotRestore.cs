@@ -12,7 +12,7 @@ namespace Ballast.Backups.Restore;
 /// is the old one or, once the same command has been run again, the new one.
 /// </summary>
 /// <param name="etcdHosts">The hosts that can be reached from here.</param>
-public sealed class SnapshotRestore(IEtcdHosts etcdHosts, ISteps steps, TimeProvider time)
+public sealed class SnapshotRestore(EtcdHosts etcdHosts, ISteps steps, TimeProvider time)
 {
     public const string Command = "ballast etcd snapshot restore";
 

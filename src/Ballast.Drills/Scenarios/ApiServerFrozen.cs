@@ -13,7 +13,7 @@ internal sealed class ApiServerFrozen()
     internal override async Task PlayAsync(Stage stage)
     {
         var host = stage.AnyControlPlane();
-        stage.Freeze(Target.ApiServer, host);
+        await stage.FreezeAsync(Target.ApiServer, host);
         await stage.ExpectTakenOutAsync(Noticed, host);
         await stage.HoldAsync();
     }

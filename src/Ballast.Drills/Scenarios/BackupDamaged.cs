@@ -26,12 +26,12 @@ internal sealed class BackupDamaged()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var folder = Path.Combine(stage.Up.Directory.Path, "drill-backups");
+        var folder = Path.Combine(stage.Up.EtcdHosts.Folder, "drill-backups");
         await ScheduleAsync(stage, folder);
         using var target = BackupTarget.Open(folder, s3Credentials: null);
         var store = new BackupStore(target, stage.Target.Time);
         await stage.UntilAsync("a backup is proven", IsProvenAsync);
-        await stage.Target.UpdateMonitoringAsync(stage, stage.Cancel);
+        await stage.Target.Cluster.UpdateMonitoringAsync(stage, stage.Cancel);
         await stage.SettleAsync();
         var backup = (await store.ListAsync(stage.Cancel))[^1].Backup;
 
@@ -62,7 +62,7 @@ internal sealed class BackupDamaged()
         stage.Cleanups.Add("remove the schedule and its backups", async () =>
         {
             await backups.RemoveAsync(CancellationToken.None);
-            await stage.Target.UpdateMonitoringAsync(stage, CancellationToken.None);
+            await stage.Target.Cluster.UpdateMonitoringAsync(stage, CancellationToken.None);
             Directory.Delete(folder, recursive: true);
         });
 

@@ -14,7 +14,7 @@ internal sealed class BalancerFrozen()
     internal override async Task PlayAsync(Stage stage)
     {
         var host = stage.ActiveBalancer();
-        stage.Freeze(HostBalancer.Component, host);
+        await stage.FreezeAsync(HostBalancer.Component, host);
         await stage.ExpectEndpointMovedAsync(Moved, host);
         await stage.HoldAsync();
     }

@@ -13,7 +13,7 @@ internal sealed class BalancerKilled()
     internal override async Task PlayAsync(Stage stage)
     {
         var host = stage.ActiveBalancer();
-        await stage.PowerOffAsync(host.Name);
+        await stage.PowerOffAsync(host);
         await stage.ExpectEndpointMovedAsync(Moved, host);
         await stage.HoldAsync();
     }

@@ -64,7 +64,7 @@ internal sealed class CertificatesExpiring()
 
     private static async Task<DateTimeOffset> ServedUntilAsync(Target target, CancellationToken cancel)
     {
-        using var authority = X509Certificate2.CreateFromPem(await File.ReadAllTextAsync(target.HostSet.First.Pki("ca.crt"), cancel));
+        using var authority = X509Certificate2.CreateFromPem(await File.ReadAllTextAsync(target.Cluster.CaFile, cancel));
         using var tcp = new TcpClient();
         await tcp.ConnectAsync(target.Api.BaseUri.Host, target.Api.BaseUri.Port, cancel);
         await using var tls = new SslStream(tcp.GetStream());

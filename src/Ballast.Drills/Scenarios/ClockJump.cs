@@ -31,7 +31,7 @@ internal sealed class ClockJump()
     internal override async Task PlayAsync(Stage stage)
     {
         stage.RequireQuorum();
-        var (offset, host) = (Path.Combine(stage.Up.Directory.Path, "drill-clock"), stage.AnyControlPlane());
+        var (offset, host) = (Path.Combine(stage.Up.EtcdHosts.Folder, "drill-clock"), stage.FilesOf(stage.AnyControlPlane()));
         await stage.InstallAsync("faketime");
         SetClock(TimeSpan.Zero);
         stage.Cleanups.Add($"restart {host.Name} with the real clock", async () =>
@@ -72,7 +72,7 @@ internal sealed class ClockJump()
 
     private static async Task RestartAsync(Stage stage, Host host, (string, string)[] variables)
     {
-        await stage.Up.Faults.StopAsync(host.Name, CancellationToken.None);
+        await stage.Hosts.ShutDownAsync(host.Name);
         var kubelet = stage.Up.Hosts.Single(h => h.Host.Name == host.Name).Daemon with { Variables = variables };
         kubelet.EnsureRunning(host.Paths);
     }
@@ -86,7 +86,7 @@ internal sealed class ClockJump()
                 new HostProcesses(other.Host.Paths).Signal(Target.ControllerManager, ComponentSignal.Stop);
             await stage.PauseAsync(1);
             await stage.SettleAsync();
-            return stage.LeaderOf(Target.ControllerManager).Name == host.Name;
+            return stage.LeaderOf(Target.ControllerManager) == host.Name;
         });
         await stage.ServedAsync(stage.Seen.Now);
     }

@@ -23,7 +23,7 @@ internal sealed class ControlPlaneLost()
     internal override async Task PlayAsync(Stage stage)
     {
         stage.RequireQuorum();
-        await stage.PowerOffAsync(stage.LeaderOf(Target.Scheduler).Name);
+        await stage.PowerOffAsync(stage.LeaderOf(Target.Scheduler));
         await stage.ExpectNewLeaderAsync(Replaced, Target.Scheduler);
         await stage.HoldAsync();
     }

@@ -10,7 +10,7 @@ internal sealed class EtcdFollowerFrozen()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        stage.Freeze("etcd", stage.EtcdFollower());
+        await stage.FreezeAsync("etcd", stage.EtcdFollower());
         await stage.HoldAsync();
     }
 }

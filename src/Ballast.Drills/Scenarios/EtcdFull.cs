@@ -22,8 +22,8 @@ internal sealed class EtcdFull()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        Stage.Require(stage.Target.HostSet.IsWhole, "it needs a cluster of up");
-        var host = stage.EtcdFollower();
+        _ = stage.Up;
+        var host = stage.FilesOf(stage.EtcdFollower());
         var member = new Uri(stage.Target.Layout.Etcd.Single(m => m.Name == host.Name).Endpoint);
         var etcd = stage.Target.Etcd;
         var quota = (await etcd.Maintenance.StatusAsync(member, stage.Cancel)).DatabaseSize + Headroom;
@@ -58,9 +58,9 @@ internal sealed class EtcdFull()
 
         async Task RestartAsync(string manifest)
         {
-            var ended = Faults.Ended("etcd", host);
+            var ended = await stage.EndOfAsync("etcd", host.Name);
             AtomicFile.Write(host.Paths.Manifest("etcd"), manifest, AtomicFile.Secret);
-            await stage.InsistAsync(_ => Task.FromResult(ended() ? null : "the kubelet does not restart etcd"));
+            await stage.InsistAsync(async cancel => await ended(cancel) ? null : "the kubelet does not restart etcd");
         }
     }
 

@@ -25,8 +25,8 @@ internal sealed class EtcdLeaderPartitioned()
     internal override async Task PlayAsync(Stage stage)
     {
         var host = stage.EtcdLeader();
-        string[] others = [.. stage.Target.ControlPlanes.Union(stage.Target.Members).Except([host.Name])];
-        await stage.ImpairAsync(host, hosts => hosts.Partition(host.Name, others));
+        string[] others = [.. stage.Target.ControlPlanes.Union(stage.Target.Members).Except([host])];
+        await stage.ImpairAsync(host, $"is cut off from {string.Join(", ", others)}", new() { CutOffFrom = others });
         await stage.ExpectTakenOutAsync(Noticed, host);
 
         // The partition stays until everyone has found the majority's side, so that healing it cannot be what saves them.

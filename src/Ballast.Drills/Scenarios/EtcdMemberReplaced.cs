@@ -12,7 +12,7 @@ internal sealed class EtcdMemberReplaced()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var host = stage.EtcdFollower();
+        var host = stage.FilesOf(stage.EtcdFollower());
         await stage.PowerOffAsync(host.Name);
         stage.Repairs.Add($"replace the member of {host.Name}", () =>
             stage.Up.EtcdHosts.ReplaceMemberAsync(host, stage, CancellationToken.None)

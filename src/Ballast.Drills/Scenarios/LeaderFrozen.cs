@@ -25,8 +25,8 @@ internal sealed class LeaderFrozen(Elected elected)
     internal override async Task PlayAsync(Stage stage)
     {
         var host = stage.LeaderOf(elected.Component);
-        var ended = Faults.Ended(elected.Component, host);
-        stage.Freeze(elected.Component, host);
+        var ended = await stage.EndOfAsync(elected.Component, host);
+        await stage.FreezeAsync(elected.Component, host);
         await stage.ExpectNewLeaderAsync(Replaced, elected.Component);
         await stage.HoldAsync(seconds: 1);
         await stage.RepairAsync();

@@ -19,19 +19,20 @@ internal sealed class RollingRestart()
 
     internal override async Task PlayAsync(Stage stage)
     {
+        var hosts = stage.Hosts;
         stage.RequireQuorum();
         stage.RequireStandby();
         Stage.Require(stage.Target.Workers.Count != 1, "it needs at least two workers");
-        Stage.Require(stage.Up.Directory.Load().Fronts.Count() != 1, "it needs two load balancers in front");
+        Stage.Require(stage.Target.Cluster.Balancers.Count != 1, "it needs two load balancers in front");
 
         // Every move of the endpoint breaks all connections. If its holder goes last, it moves only once.
         var holder = stage.Parts(StateChange.Balancers, Tone.Leading);
-        foreach (var name in stage.Up.Hosts.Select(h => h.Host.Name).OrderBy(name => holder.Contains(name)))
+        foreach (var name in stage.Target.Cluster.Hosts.OrderBy(name => holder.Contains(name)))
         {
             stage.Target.Application?.Avoid([name]);
             stage.Fault($"shut down {name}");
-            stage.Repairs.Add($"start {name}", () => stage.Up.Faults.Start(name));
-            await stage.Up.Faults.StopAsync(name, CancellationToken.None);
+            stage.Repairs.Add($"start {name}", () => hosts.StartAsync(name));
+            await hosts.ShutDownAsync(name);
             await stage.Repairs.RunAsync();
             await stage.SettleAsync();
         }

@@ -20,6 +20,7 @@ public abstract class Scenario
         new BalancerKilled(),
         new BalancerFrozen(),
         new ControlPlaneLost(),
+        new ControlPlaneFrozen(),
         new LeaderEnded(Elected.Scheduler, ComponentSignal.Kill),
         new LeaderEnded(Elected.Scheduler, ComponentSignal.Stop),
         new LeaderFrozen(Elected.Scheduler),

@@ -11,7 +11,7 @@ internal sealed class SlowDisk()
     internal override async Task PlayAsync(Stage stage)
     {
         var host = stage.EtcdLeader();
-        await stage.ImpairAsync(host, hosts => hosts.Slow(host.Name, TimeSpan.Zero, 0, diskDelay: TimeSpan.FromMilliseconds(20)));
+        await stage.ImpairAsync(host, "waits 20 ms for each write to its disk", new() { DiskDelay = TimeSpan.FromMilliseconds(20) });
         await stage.HoldAsync();
         stage.TellSlowdown();
     }

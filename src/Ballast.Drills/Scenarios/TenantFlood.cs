@@ -22,9 +22,7 @@ internal sealed class TenantFlood()
     internal override async Task PlayAsync(Stage stage)
     {
         var token = await CreateTenantAsync(stage.Target.Api, stage.Sandbox, stage.Cancel);
-        using var authority = X509Certificate2.CreateFromPem(
-            await File.ReadAllTextAsync(stage.Target.HostSet.First.Pki("ca.crt"), stage.Cancel)
-        );
+        using var authority = X509Certificate2.CreateFromPem(await File.ReadAllTextAsync(stage.Target.Cluster.CaFile, stage.Cancel));
         using var tenant = new HttpClient(new HttpTransport { Trust = ServerTrust.Of([authority]) }.CreateHandler());
         tenant.DefaultRequestVersion = HttpVersion.Version20;
         tenant.DefaultRequestHeaders.Authorization = new("Bearer", token);

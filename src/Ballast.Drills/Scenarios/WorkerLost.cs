@@ -27,8 +27,8 @@ internal sealed class WorkerLost()
         );
         await IdentifyAsync();
 
-        await stage.PowerOffAsync(host.Name);
-        await stage.ExpectAsync(Replaced, cancel => stage.Target.Application!.RunsWithoutAsync([host.Name], cancel));
+        await stage.PowerOffAsync(host);
+        await stage.ExpectAsync(Replaced, cancel => stage.Target.Application!.RunsWithoutAsync([host], cancel));
         await stage.HoldAsync(seconds: 1);
         await IdentifyAsync();
 
@@ -36,14 +36,14 @@ internal sealed class WorkerLost()
             stage.Seen.Identify($"the name {name}", $"pod {(await pods.GetAsync(ns, name, stage.Cancel)).Metadata.Uid}", "the drill");
     }
 
-    private static async Task<string> CreateStatefulPodAsync(Stage stage, Host host)
+    private static async Task<string> CreateStatefulPodAsync(Stage stage, string host)
     {
         var (sets, metadata) = (stage.Target.Api.Resources<V1StatefulSet>(), stage.Sandbox.Metadata("stateful"));
         var labels = new Dictionary<string, string> { ["app"] = metadata.Name };
         var template = new V1PodTemplateSpec
         {
             Metadata = new() { Labels = labels },
-            Spec = stage.Target.Application!.Pod with { NodeName = host.Name },
+            Spec = stage.Target.Application!.Pod with { NodeName = host },
         };
         await sets.CreateAsync(
             new()

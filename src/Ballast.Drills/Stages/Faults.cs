@@ -3,7 +3,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.Prerequisites;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Recordings;
-using Ballast.Laboratory.Faults;
+using Ballast.Drills.Targets;
 
 namespace Ballast.Drills.Stages;
 
@@ -13,50 +13,56 @@ internal static class Faults
     extension(Stage stage)
     {
         /// <summary>Stops or kills a component, and waits until it has ended. Its supervisor starts it again.</summary>
-        public Task EndAsync(string component, Host host, ComponentSignal signal)
+        public async Task EndAsync(string component, string host, ComponentSignal signal)
         {
-            var ended = Ended(component, host);
-            stage.Fault($"{(signal == ComponentSignal.Kill ? "kill" : "stop")} {component} on {host.Name}");
-            Send(component, host, signal);
-            stage.Struck();
-            return stage.UntilAsync($"{component} has exited", ended);
+            var ended = await stage.EndOfAsync(component, host);
+            stage.Fault($"{(signal == ComponentSignal.Kill ? "kill" : "stop")} {component} on {host}");
+            await stage.SendAsync(component, host, signal);
+            await stage.UntilAsync($"{component} has exited", ended);
         }
 
-        public void Freeze(string component, Host host)
+        public Task FreezeAsync(string component, string host)
         {
-            stage.Fault($"freeze {component} on {host.Name}");
-            stage.Repairs.Add($"resume {component} on {host.Name}", () =>
-                new HostProcesses(host.Paths).Signal(component, ComponentSignal.Resume)
+            stage.Fault($"freeze {component} on {host}");
+            stage.Repairs.Add($"resume {component} on {host}", () =>
+                stage.Target.Cluster.SignalAsync(host, component, ComponentSignal.Resume)
             );
-            Send(component, host, ComponentSignal.Pause);
-            stage.Struck();
+            return stage.SendAsync(component, host, ComponentSignal.Pause);
         }
 
         public async Task PowerOffAsync(params IReadOnlyList<string> names)
         {
-            var hosts = stage.Up.Faults;
+            var hosts = stage.Hosts;
             stage.Target.Application?.Avoid(names);
             stage.Fault($"cut the power of {string.Join(", ", names)}");
-            stage.Repairs.Add($"start {string.Join(", ", names)}", () => names.ToList().ForEach(name => hosts.Start(name)));
-            await Task.WhenAll(names.Select(name => Task.Run(() => hosts.KillAsync(name, CancellationToken.None))));
+            stage.Repairs.Add($"start {string.Join(", ", names)}", () => Task.WhenAll(names.Select(hosts.StartAsync)));
+            await Task.WhenAll(names.Select(hosts.PowerOffAsync));
             stage.Struck();
         }
 
         /// <summary>Breaks a host's network or disk. A kernel that cannot do it makes the scenario unplayable.</summary>
-        public async Task ImpairAsync(Host host, Func<ClusterHosts, HostFaults> impair)
+        /// <param name="what">What the host suffers, for the notes.</param>
+        public async Task ImpairAsync(string host, string what, Impairment impairment)
         {
-            var hosts = stage.Up.Faults;
-            Stage.Require(stage.Up.Directory.Load().HasNetwork, "it needs hosts in network namespaces");
-            await stage.InstallAsync("nftables");
-            stage.Repairs.Add($"heal {host.Name}", () => hosts.Heal(host.Name));
+            var hosts = stage.Hosts;
+            stage.Repairs.Add($"heal {host}", () => hosts.HealAsync(host));
             try
             {
-                stage.Fault(string.Join("; ", impair(hosts).All));
+                await hosts.ImpairAsync(host, impairment);
+                stage.Fault($"{host} {what}");
             }
             catch (ClusterException refused)
             {
                 throw new UnplayableException(refused.Message);
             }
+        }
+
+        /// <summary>Tells later whether the component's present processes have ended.</summary>
+        public async Task<Func<CancellationToken, Task<bool>>> EndOfAsync(string component, string host)
+        {
+            var cluster = stage.Target.Cluster;
+            var running = await cluster.ProcessesAsync(host, component, CancellationToken.None);
+            return async cancel => !running.Intersect(await cluster.ProcessesAsync(host, component, cancel)).Any();
         }
 
         /// <summary>Notes what an impairment did to writes. A pass says little if they were no slower.</summary>
@@ -82,30 +88,24 @@ internal static class Faults
         }
 
         /// <summary>Waits until the load balancer sends no more clients to a host. An external one cannot be asked.</summary>
-        public Task ExpectTakenOutAsync(Limit limit, Host host) =>
-            stage.Seen.StateOf(StateChange.Backends, host.Name).Length == 0
+        public Task ExpectTakenOutAsync(Limit limit, string host) =>
+            stage.Seen.StateOf(StateChange.Backends, host).Length == 0
                 ? Task.CompletedTask
-                : stage.ExpectAsync(limit, () => stage.Seen.StateOf(StateChange.Backends, host.Name) != "Ready");
+                : stage.ExpectAsync(limit, () => stage.Seen.StateOf(StateChange.Backends, host) != "Ready");
 
-        public Task ExpectEndpointMovedAsync(Limit limit, Host from) =>
-            stage.ExpectAsync(limit, () => stage.Parts(StateChange.Balancers, Tone.Leading).Any(name => name != from.Name));
+        public Task ExpectEndpointMovedAsync(Limit limit, string from) =>
+            stage.ExpectAsync(limit, () => stage.Parts(StateChange.Balancers, Tone.Leading).Any(name => name != from));
 
         public Task ExpectNewLeaderAsync(Limit limit, string component) =>
             stage.ExpectAsync(limit, () =>
                 stage.Seen.Current.Any(s => s.Part == component && s.Tone == Tone.Leading && s.At > stage.Seen.FaultAt)
             );
-    }
 
-    /// <summary>Tells later whether the component's present process has ended.</summary>
-    public static Func<bool> Ended(string component, Host host)
-    {
-        var running = new HostProcesses(host.Paths).List().Where(p => p.Component == component).ToList();
-        return () => running.All(process => process.Command().Count == 0);
-    }
-
-    private static void Send(string component, Host host, ComponentSignal signal)
-    {
-        if (!new HostProcesses(host.Paths).Signal(component, signal))
-            throw new ClusterException($"{component} is not running on {host.Name}");
+        private async Task SendAsync(string component, string host, ComponentSignal signal)
+        {
+            if (!await stage.Target.Cluster.SignalAsync(host, component, signal))
+                throw new ClusterException($"{component} is not running on {host}");
+            stage.Struck();
+        }
     }
 }

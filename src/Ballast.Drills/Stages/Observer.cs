@@ -1,11 +1,8 @@
 using Ballast.Admin;
-using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Drills.Recordings;
 using Ballast.Drills.Workloads;
-using Ballast.Laboratory.Clusters;
-using Ballast.Laboratory.Hosts;
 using k8s;
 using k8s.Models;
 
@@ -26,12 +23,9 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
             seen.Observe(StateChange.Nodes, node.Metadata.Name, node.Readiness, node.IsReady ? Tone.Good : Tone.Bad)
         );
         foreach (var member in target.Layout.Etcd)
-            Poll(StateChange.Members, member.Name, cancel => MemberAsync(new(member.Endpoint), cancel));
-        if (target.HostSet is not LabHostSet { Directory: var directory })
-            return;
-        var spec = directory.Load();
-        foreach (var front in spec.Fronts)
-            Poll(StateChange.Balancers, front.Name, cancel => BalancerAsync(new(spec, directory) { Asked = front }, spec, cancel));
+            Poll(StateChange.Members, member.Name, cancel => MemberAsync(target.Cluster.UrlOf(member), cancel));
+        foreach (var balancer in target.Cluster.Balancers)
+            Poll(StateChange.Balancers, balancer, cancel => BalancerAsync(balancer, cancel));
     }
 
     public ValueTask DisposeAsync() => _loops.DisposeAsync();
@@ -60,17 +54,15 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
             _ => ("follower", Tone.Good),
         };
 
-    private async Task<(string, Tone)> BalancerAsync(BackendReader balancer, ClusterSpec spec, CancellationToken cancel)
+    private async Task<(string, Tone)> BalancerAsync(string balancer, CancellationToken cancel)
     {
-        var backends = await balancer.ReadAsync(cancel);
-        if (spec.VirtualAddress is not null && HardwareAddress(new Uri(spec.Endpoint).Host) != HardwareAddress(balancer.Asked!.Address))
+        if (await target.Cluster.BackendsAsync(balancer, cancel) is not { } backends)
             return ("standby", Tone.Good);
-        foreach (var (host, address) in spec.ControlPlaneHosts.Zip(spec.ApiServers))
+        foreach (var (host, state) in backends)
         {
-            var state = backends.FirstOrDefault(b => b.Address == address)?.State ?? "Removed";
             seen.Observe(
                 StateChange.Backends,
-                host.Name,
+                host,
                 state,
                 state switch
                 {
@@ -83,13 +75,6 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
 
         return ("holds the endpoint", Tone.Leading);
     }
-
-    /// <summary>Where this machine sends packets for an address, which is what counts for the workload.</summary>
-    private static string? HardwareAddress(string address) =>
-        File.ReadLines("/proc/net/arp")
-            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-            .FirstOrDefault(row => row[0] == address)
-            ?[3];
 
     private void Poll(string group, string part, Func<CancellationToken, Task<(string, Tone)>> ask) => _loops.Repeat(Pause, async stop =>
         {

@@ -2,8 +2,8 @@ using Ballast.Admin;
 using Ballast.Admin.HostSets;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Recordings;
+using Ballast.Drills.Targets;
 using Ballast.Drills.Workloads;
-using Ballast.Laboratory.Hosts;
 
 namespace Ballast.Drills.Stages;
 
@@ -43,8 +43,12 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
     /// <summary>These undo the preparations, after everything is measured.</summary>
     public Repairs Cleanups => field ??= new(tell);
 
-    /// <summary>The cluster of <c>up</c>, for faults that reach beyond the processes of one machine.</summary>
-    public LabHostSet Up => target.HostSet as LabHostSet ?? throw new UnplayableException("it needs a cluster of up");
+    /// <summary>For faults that reach beyond the processes of one machine.</summary>
+    public IFaultInjector Hosts =>
+        target.Cluster.Faults ?? throw new UnplayableException("it needs a cluster of up, or -f with the cluster's file");
+
+    /// <summary>The cluster of <c>up</c>, for faults in the hosts' files and clocks, which could not undo themselves on a machine.</summary>
+    public IHostSet Up => target.Cluster.Local is { IsWhole: true } all ? all : throw new UnplayableException("it needs a cluster of up");
 
     public static void Require(bool possible, string otherwise)
     {

@@ -1,21 +1,19 @@
-using Ballast.Admin;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
 using Ballast.Client;
+using Ballast.Drills.Targets;
 using Ballast.Drills.Workloads;
 using Ballast.Etcd;
 
 namespace Ballast.Drills.Stages;
 
 /// <summary>The cluster that is drilled.</summary>
-/// <param name="HostSet">The hosts that can be reached from here.</param>
 /// <param name="Layout">Its hosts, as they were before the first fault.</param>
 /// <param name="Api">An administrator's client of the endpoint, apart from the workload's.</param>
 /// <param name="Etcd">A client of every member.</param>
 /// <param name="Application">Null if there is no worker, or no image for it.</param>
 internal sealed record Target(
-    IHostSet HostSet,
+    IDrillTarget Cluster,
     ClusterStatus Layout,
     ApiClient Api,
     EtcdClient Etcd,
@@ -30,21 +28,18 @@ internal sealed record Target(
     /// <summary>The scheduler and the controller manager listen there once they are ready to take over.</summary>
     private static readonly int[] CandidatePorts = [10257, 10259];
 
-    /// <inheritdoc cref="DrillRun.UpdateMonitoringAsync"/>
-    public required Func<ISteps, CancellationToken, Task> UpdateMonitoringAsync { get; init; }
-
     public IReadOnlyList<string> ControlPlanes => Named("control-plane");
 
     public IReadOnlyList<string> Workers => Named("worker");
 
     public IReadOnlyList<string> Members => [.. Layout.Etcd.Select(m => m.Name)];
 
-    public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => new StatusReader(HostSet.StatusSource, Time).ReadAsync(cancel);
+    public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => Cluster.StatusAsync(cancel);
 
     /// <summary>Why the cluster is not at full strength; null if it is.</summary>
     public async Task<string?> ProblemAsync(CancellationToken cancel)
     {
-        foreach (var host in HostSet.Hosts.Where(h => h.IsControlPlane).Select(h => h.Host))
+        foreach (var host in (Cluster.Local?.Hosts ?? []).Where(h => h.IsControlPlane).Select(h => h.Host))
         {
             foreach (var port in CandidatePorts)
             {

@@ -9,40 +9,44 @@ internal static class Victims
     extension(Stage stage)
     {
         /// <summary>One of these hosts that can be reached from here, by the seed.</summary>
-        public Host Pick(IEnumerable<string> names)
+        public string Pick(IEnumerable<string> names)
         {
-            var reached = stage.Target.HostSet.Hosts.Select(h => h.Host).Where(h => names.Contains(h.Name)).ToList();
+            var reached = stage.Target.Cluster.Hosts.Intersect(names).ToList();
             Stage.Require(reached.Count > 0, $"it has to be run on {string.Join(" or ", names)}");
             return reached[stage.Random.Next(reached.Count)];
         }
 
-        public Host AnyControlPlane()
+        public string AnyControlPlane()
         {
             stage.RequireStandby();
             return stage.Pick(stage.Target.ControlPlanes);
         }
 
-        public Host LeaderOf(string component)
+        public string LeaderOf(string component)
         {
             stage.RequireStandby();
             return stage.Pick([stage.Seen.StateOf(StateChange.Leaders, component).Split(' ')[0]]);
         }
 
-        public Host EtcdLeader() => stage.Member(Tone.Leading);
+        public string EtcdLeader() => stage.Member(Tone.Leading);
 
-        public Host EtcdFollower() => stage.Member(Tone.Good);
+        public string EtcdFollower() => stage.Member(Tone.Good);
 
-        public Host ActiveBalancer()
+        public string ActiveBalancer()
         {
-            Stage.Require(stage.Up.Directory.Load().Fronts.Count() > 1, "it needs two load balancers in front");
+            Stage.Require(stage.Target.Cluster.Balancers.Count > 1, "it needs two load balancers in front");
             return stage.Pick(stage.Parts(StateChange.Balancers, Tone.Leading));
         }
 
         public async Task<IReadOnlyList<string>> ApplicationHostsAsync()
         {
-            Stage.Require(stage.Up.Directory.Load().Workers > 1, "it needs at least two workers");
+            _ = stage.Hosts;
+            Stage.Require(stage.Target.Workers.Count > 1, "it needs at least two workers");
             return [.. (await stage.Target.Application!.ReadyPodsAsync(stage.Cancel)).Select(pod => pod.Spec.NodeName)];
         }
+
+        /// <summary>The files of a host of <c>up</c>.</summary>
+        public Host FilesOf(string host) => stage.Up.Hosts.Single(h => h.Host.Name == host).Host;
 
         public IReadOnlyList<string> Parts(string group, Tone tone) =>
             [.. stage.Seen.Current.Where(s => s.Group == group && s.Tone == tone).Select(s => s.Part)];
@@ -51,10 +55,10 @@ internal static class Victims
 
         public void RequireQuorum() => Stage.Require(stage.Target.Members.Count >= 3, "it needs at least three etcd members");
 
-        private Host Member(Tone role)
+        private string Member(Tone role)
         {
             stage.RequireQuorum();
-            Stage.Require(!stage.Target.HostSet.HasExternalEtcd, "etcd is external");
+            Stage.Require(stage.Target.Cluster.Local?.HasExternalEtcd != true, "etcd is external");
             return stage.Pick(stage.Parts(StateChange.Members, role));
         }
     }

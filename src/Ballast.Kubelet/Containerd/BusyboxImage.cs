@@ -35,6 +35,21 @@ public static class BusyboxImage
         await ImageArchive.WriteAsync(archive, image, settings, files, cancel);
     }
 
+    /// <summary>Loads the image into the containerd behind each of these sockets.</summary>
+    public static async Task LoadAsync(string busybox, string image, IReadOnlyList<string> sockets, CancellationToken cancel)
+    {
+        var archive = Path.GetTempFileName();
+        try
+        {
+            await WriteAsync(busybox, archive, image, architecture: null, cancel);
+            await Task.WhenAll(sockets.Select(socket => new ContainerdImages(socket).LoadAsync(archive, cancel)));
+        }
+        finally
+        {
+            File.Delete(archive);
+        }
+    }
+
     /// <summary>Its exit code does not count: ldd fails for a static program.</summary>
     private static async Task<string[]> WordsAsync(string program, string argument, CancellationToken cancel) =>
         (await new ProcessSpec(program, argument).RunAsync(cancel)).Output.Split([' ', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries);

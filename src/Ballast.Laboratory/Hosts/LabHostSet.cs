@@ -7,7 +7,6 @@ using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Etcd;
 using Ballast.Laboratory.Clusters;
-using Ballast.Laboratory.Faults;
 
 namespace Ballast.Laboratory.Hosts;
 
@@ -17,11 +16,6 @@ namespace Ballast.Laboratory.Hosts;
 public sealed class LabHostSet(ClusterDirectory directory, string program, TimeProvider time) : IHostSet
 {
     private readonly ClusterSpec _spec = directory.Load();
-
-    public ClusterDirectory Directory => directory;
-
-    /// <summary>Breaks and repairs its hosts.</summary>
-    public ClusterHosts Faults => new(directory, program, time);
 
     public bool IsWhole => true;
 
@@ -56,7 +50,7 @@ public sealed class LabHostSet(ClusterDirectory directory, string program, TimeP
     public IReadOnlyList<CertificateHost> CertificateHosts =>
         [.. _spec.Hosts.Select(h => new CertificateHost(h.Name, directory.Paths(h), First))];
 
-    public IEtcdHosts EtcdHosts => new ClusterEtcdHosts(directory, program, time);
+    public EtcdHosts EtcdHosts => new LabEtcdHosts(this, directory, program, time);
 
     public IStatusSource StatusSource => new LabStatusSource(directory, time);
 

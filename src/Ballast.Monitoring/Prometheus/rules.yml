@@ -87,7 +87,7 @@ groups:
         annotations:
           summary: "The next failure of a control-plane host will be an outage."
           runbook_url: runbooks/host-lost.md
-          drills: control-plane-lost etcd-follower-frozen
+          drills: control-plane-lost control-plane-frozen etcd-follower-frozen
 
       - alert: BallastAPIServerNotReady
         expr: ballast:apiserver_ready == 0

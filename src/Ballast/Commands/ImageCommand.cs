@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
-using Ballast.ComponentBase.Commands;
 using Ballast.Kubelet.Containerd;
 
 namespace Ballast.Commands;
@@ -74,9 +73,7 @@ internal static class ImageCommand
         return command;
     }
 
-    private sealed record ImageOnNodes(string Image, IReadOnlyList<string> Nodes);
-
-    /// <summary>The nodes that run containers. One that is down does not keep the others from being served.</summary>
+    /// <summary>The selected nodes that run containers.</summary>
     private sealed class Nodes(Command command)
     {
         private readonly HostSetSelection _selection = new(command);
@@ -92,36 +89,13 @@ internal static class ImageCommand
                 {
                     Hint = "create a cluster with --runtime containerd",
                 };
-            var answers = await Task.WhenAll(hosts.Select(host => AnswerAsync(host, ask)));
-            if (answers.All(a => a.Failure is not null))
-                throw new ClusterException(answers[0].Failure!);
-            foreach (var (node, _, failure) in answers.Where(a => a.Failure is not null))
-            {
+            var (images, leftOut) = await NodeImages.AskAsync(hosts.Select(h => (h.Name, KubeletDaemon.CriSocket(h.Paths)!)), ask);
+            if (leftOut.Count == hosts.Count)
+                throw new ClusterException(leftOut[0].Failure);
+            foreach (var (node, failure) in leftOut)
                 await Console.Error.WriteLineAsync($"{node} was left out: {failure}");
-                ExitCode = 1;
-            }
-            return
-            [
-                .. answers
-                    .SelectMany(a => a.Images, (a, image) => (a.Node, Image: image))
-                    .GroupBy(a => a.Image, a => a.Node, (image, nodes) => new ImageOnNodes(image, [.. nodes]))
-                    .OrderBy(i => i.Image, StringComparer.Ordinal),
-            ];
-        }
-
-        private static async Task<(string Node, IReadOnlyList<string> Images, string? Failure)> AnswerAsync(
-            Host host,
-            Func<ContainerdImages, Task<IReadOnlyList<string>>> ask
-        )
-        {
-            try
-            {
-                return (host.Name, await ask(new ContainerdImages(KubeletDaemon.CriSocket(host.Paths)!)), null);
-            }
-            catch (UsageException failed)
-            {
-                return (host.Name, [], failed.Message);
-            }
+            ExitCode = leftOut.Count > 0 ? 1 : 0;
+            return images;
         }
     }
 }

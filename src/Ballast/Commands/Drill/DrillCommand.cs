@@ -2,23 +2,21 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.Drills;
 using Ballast.Drills.Reports;
 using Ballast.Drills.Scenarios;
+using Ballast.Drills.Targets;
 using Ballast.Kubelet.Containerd;
+using Ballast.Laboratory.Faults;
 
 namespace Ballast.Commands.Drill;
 
 /// <summary><c>ballast drill</c>.</summary>
 internal sealed class DrillCommand
 {
-    private const string OwnImage = "localhost/ballast/drill:1";
-
     private readonly Argument<string[]> _scenarios = new("SCENARIO")
     {
         Description = "What to play; 'ballast drill list' shows the choices.",
@@ -94,7 +92,11 @@ internal sealed class DrillCommand
                 Hint = $"read ballast drill list, then add {_consent.Name}",
             };
 
-        if (plan.Image is not null && _selection.Of(result) is { IsWhole: true } hostSet && RuntimeSockets(hostSet).Count == 0)
+        if (
+            plan.Image is not null
+            && _selection.Of(result) is { IsWhole: true } all
+            && !all.Hosts.Any(h => KubeletDaemon.RunsContainers(h.Host.Paths))
+        )
             throw new ClusterException("--image cannot be used, because this cluster's pods are hollow: leave it out", 2);
 
         // A dropped SSH session must not leave etcd frozen.
@@ -129,19 +131,11 @@ internal sealed class DrillCommand
 
     private async Task<int> DrillAsync(ParseResult result, DrillPlan plan, string? folder, CancellationToken cancel)
     {
-        var hostSet = _selection.Of(result);
-        plan = plan with { Image = plan.Image ?? await LoadImageAsync(hostSet, cancel) };
-        if (plan.Image is null)
-            _steps.Warn($"no application is asked, because {(hostSet.IsWhole ? "pods are hollow" : "--image is not given")}");
-
         var table = _output.IsJson(result) ? Console.Error : Console.Out;
         DrillReport report;
         using (var progress = new DrillProgress(table, folder))
             report = await ApiFailures.TranslateAsync(() =>
-                new DrillRun(hostSet, plan, progress, _steps, TimeProvider.System)
-                {
-                    UpdateMonitoringAsync = (steps, token) => _selection.UpdateMonitoringAsync(result, steps, token),
-                }.RunAsync(cancel)
+                new DrillRun(TargetOf(result), plan, progress, _steps, TimeProvider.System).RunAsync(cancel)
             );
         var next = folder is null ? "For timelines, add --report DIR." : $"Timelines: {Path.Combine(folder, "report.html")}";
         await table.WriteLineAsync($"\n{report.Summary}. {next}");
@@ -175,33 +169,14 @@ internal sealed class DrillCommand
         string Again(Option<string?> option) => result.GetValue(option) is { } value ? $" {option.Name} {value}" : "";
     }
 
-    private static List<string> RuntimeSockets(IHostSet hostSet) =>
-        [.. hostSet.Hosts.Select(h => KubeletDaemon.CriSocket(h.Host.Paths)).OfType<string>()];
-
-    /// <returns>Null if the workers are out of reach, or run no containers.</returns>
-    private async Task<string?> LoadImageAsync(IHostSet hostSet, CancellationToken cancel)
-    {
-        var sockets = RuntimeSockets(hostSet);
-        if (!hostSet.IsWhole || sockets.Count == 0)
-            return null;
-        await new MachinePackages(_steps.Warn).EnsureAsync(["busybox-static"], cancel);
-        var archive = Path.GetTempFileName();
-        try
-        {
-            await BusyboxImage.WriteAsync(InstalledPrograms.Find("busybox")!, archive, OwnImage, architecture: null, cancel);
-            await Task.WhenAll(sockets.Select(socket => new ContainerdImages(socket).LoadAsync(archive, cancel)));
-            return OwnImage;
-        }
-        catch (UsageException down)
-        {
-            throw new ClusterException($"a drill needs a healthy cluster, but its image could not be loaded: {down.Message}")
-            {
-                Hint = $"ballast status{hostSet.Flags}",
-            };
-        }
-        finally
-        {
-            File.Delete(archive);
-        }
-    }
+    private LocalTarget TargetOf(ParseResult result) =>
+        _selection.Machine(result) is null
+            ? new LabTarget(
+                _selection.Cluster(result),
+                Environment.ProcessPath!,
+                new(BusyboxImage.LoadAsync, _steps),
+                _steps,
+                TimeProvider.System
+            )
+            : new LocalTarget(_selection.Of(result), TimeProvider.System);
 }

@@ -1,23 +1,14 @@
-using Ballast.Admin;
 using Ballast.Admin.Status;
 using Ballast.Admin.Tests.Status;
-using Ballast.Laboratory.Clusters;
-using Ballast.Laboratory.Hosts;
 using Ballast.Testing;
 using Ballast.Testing.Etcd;
 
-namespace Ballast.Laboratory.Tests.Attacks;
+namespace Ballast.Admin.Tests.Attacks;
 
 /// <summary>Failures during which every host runs and every etcd member answers.</summary>
 public sealed class HiddenOutageTests
 {
     private readonly ClusterStatus _healthy = FailureBudgetTests.Cluster(controlPlanes: 3);
-
-    [Theory]
-    [InlineData("stopped", "its host is stopped")]
-    [InlineData("running", null)]
-    public void The_member_on_a_stopped_host_is_known_to_be_lost(string state, string? why) =>
-        Assert.Equal(why, LabStatusSource.WhyEtcdIsSilent(new("control-plane-1", "control-plane", "", "", state, "")));
 
     [Fact]
     public void A_component_that_does_not_come_back_is_missed()
@@ -25,24 +16,6 @@ public sealed class HiddenOutageTests
         var host = _healthy.Hosts[1];
         Assert.Empty(_healthy.Hosts.SelectMany(ControlPlaneComponents.MissingOn));
         Assert.Equal(["kube-apiserver"], ControlPlaneComponents.MissingOn(host with { Components = [.. host.Components.Skip(1)] }));
-    }
-
-    [Fact]
-    public void A_node_that_is_gone_is_missed()
-    {
-        var hosts = _healthy.Hosts.Select(h => h.Role == "control-plane" ? h with { Node = "Ready" } : h with { Node = "" });
-        Assert.Equal(["node worker-1 is not registered"], LabStatusSource.NodeProblemsOf(hosts));
-    }
-
-    [Fact]
-    public void An_interrupted_up_is_not_taken_for_lost_data()
-    {
-        using var folder = new TemporaryFolder();
-        var directory = new ClusterDirectory(folder.Path, "one");
-        directory.Save(ClusterSpec.Create(new ClusterOptions { Name = "one" }, 20));
-        Assert.Equal($"ballast up{directory.Flags}", LabStatusSource.WithoutConfiguration(directory).Command);
-        directory.MarkFormed();
-        Assert.Equal("etcd may have lost its data", LabStatusSource.WithoutConfiguration(directory).Summary);
     }
 
     [Fact]

@@ -1,0 +1,53 @@
+using Ballast.Admin;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
+using Ballast.Admin.Status;
+using Ballast.Etcd;
+
+namespace Ballast.Drills.Targets;
+
+/// <summary>A cluster as a drill reaches it: on this machine alone, in the laboratory, or over SSH.</summary>
+public interface IDrillTarget
+{
+    /// <inheritdoc cref="IHostSet.Flags"/>
+    string Flags { get; }
+
+    /// <summary>The hosts on which faults can be injected.</summary>
+    IReadOnlyList<string> Hosts { get; }
+
+    /// <summary>Null if only the components of this machine can be broken.</summary>
+    IFaultInjector? Faults { get; }
+
+    /// <summary>The hosts whose files are on this machine; null if none is.</summary>
+    IHostSet? Local { get; }
+
+    /// <summary>The hosts of the load balancers in front, as far as a drill can watch them.</summary>
+    IReadOnlyList<string> Balancers { get; }
+
+    /// <summary>A file on this machine with the cluster's CA.</summary>
+    string CaFile { get; }
+
+    Task<ClusterStatus> StatusAsync(CancellationToken cancel);
+
+    /// <inheritdoc cref="IHostSet.ConnectEtcdAsync"/>
+    Task<EtcdClient> ConnectEtcdAsync(CancellationToken cancel);
+
+    /// <summary>Where that client reaches a member.</summary>
+    Uri UrlOf(EtcdMemberStatus member);
+
+    /// <summary>The state of each control plane's API server as a load balancer sees it; null if it does not hold the endpoint.</summary>
+    Task<IReadOnlyDictionary<string, string>?> BackendsAsync(string balancer, CancellationToken cancel);
+
+    /// <summary>The ids of a component's processes.</summary>
+    Task<IReadOnlyList<int>> ProcessesAsync(string host, string component, CancellationToken cancel);
+
+    /// <returns>False if the component is not running.</returns>
+    Task<bool> SignalAsync(string host, string component, ComponentSignal signal);
+
+    /// <summary>Puts an image with busybox on every worker.</summary>
+    /// <returns>Its name; null if the workers are out of reach, or run no containers.</returns>
+    Task<string?> LoadImageAsync(CancellationToken cancel);
+
+    /// <summary>Tells the cluster's Prometheus, if it has one, that a scenario has added or removed a component.</summary>
+    Task UpdateMonitoringAsync(ISteps steps, CancellationToken cancel);
+}

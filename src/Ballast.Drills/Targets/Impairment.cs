@@ -1,0 +1,17 @@
+namespace Ballast.Drills.Targets;
+
+/// <summary>What is wrong with a host's network or disk.</summary>
+public sealed record Impairment
+{
+    /// <summary>The hosts that it cannot reach, nor they it.</summary>
+    public IReadOnlyList<string> CutOffFrom { get; init; } = [];
+
+    /// <summary>Packets lost per thousand, in each direction.</summary>
+    public int LostPerMille { get; init; }
+
+    /// <summary>The bandwidth of its link; 0 for no limit.</summary>
+    public int KilobitsPerSecond { get; init; }
+
+    /// <summary>Latency of each write to its disk.</summary>
+    public TimeSpan DiskDelay { get; init; }
+}

@@ -1,0 +1,43 @@
+using Ballast.Admin;
+using Ballast.Drills.Targets;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Hosts;
+
+namespace Ballast.Laboratory.Faults;
+
+/// <summary>A cluster of <c>up</c> as the target of drills.</summary>
+/// <param name="program">Full path of the ballast executable.</param>
+public sealed class LabTarget(ClusterDirectory directory, string program, DrillImage image, ISteps steps, TimeProvider time)
+    : LocalTarget(new LabHostSet(directory, program, time), time)
+{
+    private readonly ClusterSpec _spec = directory.Load();
+    private readonly ClusterPrometheus _prometheus = new(directory, time);
+
+    public override IFaultInjector Faults { get; } = new LabFaultInjector(directory, program, steps, time);
+
+    public override IReadOnlyList<string> Balancers => [.. _spec.Fronts.Select(front => front.Name)];
+
+    public override async Task<IReadOnlyDictionary<string, string>?> BackendsAsync(string balancer, CancellationToken cancel)
+    {
+        var front = _spec.Fronts.Single(front => front.Name == balancer);
+        var backends = await new BackendReader(_spec, directory) { Asked = front }.ReadAsync(cancel);
+        return _spec.VirtualAddress is not null && HardwareAddress(new Uri(_spec.Endpoint).Host) != HardwareAddress(front.Address)
+            ? null
+            : _spec
+                .ControlPlaneHosts.Zip(_spec.ApiServers, (host, server) => (host.Name, Server: server))
+                .ToDictionary(h => h.Name, h => backends.FirstOrDefault(b => b.Address == h.Server)?.State ?? "Removed");
+    }
+
+    public override Task<string?> LoadImageAsync(CancellationToken cancel) =>
+        image.LoadAsync(_spec.Hosts.Select(directory.Paths), Flags, cancel);
+
+    public override Task UpdateMonitoringAsync(ISteps steps, CancellationToken cancel) =>
+        _prometheus.ApplyAsync(enabled: null, steps, cancel);
+
+    /// <summary>Where this machine sends packets for an address, which is what counts for the workload.</summary>
+    private static string? HardwareAddress(string address) =>
+        File.ReadLines("/proc/net/arp")
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .FirstOrDefault(row => row[0] == address)
+            ?[3];
+}
