@@ -109,7 +109,7 @@ public sealed class MonitoredClusterTests(MonitoredCluster fixture) : IClassFixt
 
         await BallastAsync("certs", "renew", "prometheus-client");
 
-        await TestCluster.EventuallyAsync(() => Task.FromResult(File.GetLastWriteTimeUtc(copy) > before), Timeout, "a new copy");
+        await TestCluster.EventuallyAsync(() => Task.FromResult(File.GetLastWriteTimeUtc(copy) > before), AlertTimeout, "a new copy");
         using var prometheus = Cluster.Prometheus().Connect();
         await prometheus.SeesAsync($"timestamp(kubernetes_healthcheck) > {DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1}");
     }

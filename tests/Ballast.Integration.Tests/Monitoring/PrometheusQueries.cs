@@ -6,7 +6,7 @@ namespace Ballast.Integration.Tests.Monitoring;
 
 internal static class PrometheusQueries
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan AlertTimeout = TimeSpan.FromMinutes(2);
 
     public static ClusterPrometheus Prometheus(this TestCluster cluster) =>
         new(new(cluster.DataDirectory, cluster.Name), TimeProvider.System);
@@ -20,6 +20,6 @@ internal static class PrometheusQueries
     {
         var cancel = TestContext.Current.CancellationToken;
         foreach (var query in queries)
-            await TestCluster.EventuallyAsync(async () => (await prometheus.QueryAsync(query, cancel)).Count > 0, Timeout, query);
+            await TestCluster.EventuallyAsync(async () => (await prometheus.QueryAsync(query, cancel)).Count > 0, AlertTimeout, query);
     }
 }

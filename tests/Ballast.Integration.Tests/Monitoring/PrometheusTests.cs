@@ -81,7 +81,7 @@ public sealed class PrometheusTests(ClusterFixture fixture) : ClusterTest(fixtur
         foreach (var url in new[] { $"https://{host}:10257/metrics", $"https://{host}:10259/metrics" })
             await TestCluster.EventuallyAsync(
                 async () => await StatusAsync(url, "--oauth2-bearer", token) == status,
-                Timeout,
+                AlertTimeout,
                 $"{status} at {url}"
             );
 
