@@ -16,7 +16,7 @@ public sealed class MachineMonitoringTests
         await machines.JoinWorkerAsync("worker", await machines.InitAsync("cp1"));
         await TestCluster.EventuallyAsync(
             async () => (await machines.KubectlAsync("-n", "kube-system", "get", "pod", "load-balancer-worker")).Code == 0,
-            PrometheusQueries.Timeout,
+            PrometheusQueries.AlertTimeout,
             "the worker reports its static pods"
         );
 
@@ -33,7 +33,7 @@ public sealed class MachineMonitoringTests
         using var prometheus = new PrometheusApi(new($"http://{address}"));
         await TestCluster.EventuallyAsync(
             () => prometheus.IsReadyAsync(TestContext.Current.CancellationToken),
-            PrometheusQueries.Timeout,
+            PrometheusQueries.AlertTimeout,
             "Prometheus is ready"
         );
         await prometheus.SeesAsync(
