@@ -38,6 +38,9 @@ internal static class CommandTree
         ["certs"] = () => CertsCommand.Create(),
         ["upgrade"] = () => UpgradeCommand.Create(),
         ["drill"] = () => DrillCommand.Create(),
+        // A cluster on machines, from one file.
+        ["apply"] = () => Ballast.Commands.ApplyCommand.Create(),
+        [Apply.Agent.HostAgent.Command] = () => Ballast.Commands.ApplyCommand.CreateAgent(),
         // A cluster on machines, one host at a time.
         ["init"] = () => InitCommand.Create(),
         ["join"] = () => JoinCommand.Create(),

@@ -21,6 +21,9 @@ public sealed record BackupSettings(string Schedule, int Keep, string Target)
     /// <summary>The backup-controller's API identity.</summary>
     public static CertificateSpec User { get; } = new("ballast:backup-controller") { Client = true };
 
+    /// <summary>The target is a folder that each control plane has for itself, so each takes and proves backups of its own.</summary>
+    public bool OnEveryControlPlane { get; init; }
+
     /// <summary>Whether the target is a folder, and needs no credentials.</summary>
     public bool IsFolder => Path.IsPathRooted(Target);
 
@@ -34,7 +37,10 @@ public sealed record BackupSettings(string Schedule, int Keep, string Target)
             ManifestDifference.FlagOf(pod, "schedule") ?? "",
             int.Parse(ManifestDifference.FlagOf(pod, "keep") ?? "", CultureInfo.InvariantCulture),
             ManifestDifference.FlagOf(pod, "target") ?? ""
-        );
+        )
+        {
+            OnEveryControlPlane = ManifestDifference.FlagOf(pod, "own-target") == "true",
+        };
 
     /// <summary>The operator's key on a control plane.</summary>
     public static string KeyOn(HostPaths host) => Path.Combine(host.Kubernetes, "backup/key");

@@ -220,6 +220,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 $"--key={BackupSettings.KeyOn(paths)}",
                 $"--kubeconfig={paths.Kubeconfig(BackupSettings.Kubeconfig)}",
                 "--leader-elect=true",
+                .. settings.OnEveryControlPlane ? ["--own-target=true"] : Array.Empty<string>(),
                 $"--root-dir={paths.Root}",
                 .. s3 ? new[] { $"--s3-credentials={BackupSettings.S3CredentialsOn(paths)}" } : [],
                 $"--schedule={settings.Schedule}",

@@ -42,7 +42,8 @@ internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
         };
     }
 
-    private HostConfiguration AsBefore(HostConfiguration settings)
+    /// <summary>With the runtime that the host was set up with.</summary>
+    public HostConfiguration AsBefore(HostConfiguration settings)
     {
         var kept = KubeletDaemon.CriSocket(paths) is { } socket ? At(socket, settings) : settings with { Runtime = PodRuntime.Hollow };
         if (settings.Runtime is { } asked && asked != kept.Runtime)

@@ -33,23 +33,27 @@ public sealed class PreflightPhase : IPhase
             [.. context.HasEtcd ? MachinePackages.ForEtcd : [], .. KubeProxyPhase.IsFor(context) ? MachinePackages.ForProxy : []],
             cancel
         );
-        var ignored = context.Settings.IgnorePreflightErrors;
-        var errors = new List<PreflightFinding>();
-        foreach (var check in Checks)
-        {
-            foreach (var finding in await check.RunAsync(context, cancel))
-            {
-                if (finding.IsError && !ignored.Contains(finding.Check, StringComparer.OrdinalIgnoreCase) && !ignored.Contains("all"))
-                    errors.Add(finding);
-                else
-                    context.Steps.Warn($"[{finding.Check}] {finding.Sentence}");
-            }
-        }
+        var findings = await FindAsync(context, cancel);
+        foreach (var finding in findings.Where(f => !f.IsError))
+            context.Steps.Warn($"[{finding.Check}] {finding.Sentence}");
+        var errors = findings.Where(f => f.IsError).ToList();
         if (errors.Count == 0)
             return "";
         throw new ClusterException(string.Join("; ", errors.Select(e => $"[{e.Check}] {e.Sentence}")))
         {
             Hint = $"fix it, or ignore it with --ignore-preflight-errors {string.Join(',', errors.Select(e => e.Check))}",
         };
+    }
+
+    /// <summary>Runs the checks, and installs nothing. An error that the host's settings ignore is a warning.</summary>
+    public static async Task<IReadOnlyList<PreflightFinding>> FindAsync(PhaseContext context, CancellationToken cancel)
+    {
+        var ignored = context.Settings.IgnorePreflightErrors;
+        var findings = new List<PreflightFinding>();
+        foreach (var check in Checks)
+            findings.AddRange(await check.RunAsync(context, cancel));
+        return findings.ConvertAll(finding =>
+            ignored.Contains(finding.Check, StringComparer.OrdinalIgnoreCase) || ignored.Contains("all") ? finding with { IsError = false } : finding
+        );
     }
 }

@@ -2,7 +2,7 @@ namespace Ballast.Admin.Prerequisites;
 
 /// <summary>Checks for the programs that are needed and, as root, installs missing ones. Packages go by Debian's names.</summary>
 /// <param name="say">Reports what is being installed or waited for.</param>
-/// <param name="archives">A folder with upstream's release archives, which are preferred to the distribution's packages.</param>
+/// <param name="archives">A folder with upstream's release archives or with package files, which are preferred to the repositories.</param>
 public sealed class MachinePackages(Action<string> say, string? archives = null)
 {
     /// <summary>What a host with an etcd member needs.</summary>
@@ -18,6 +18,10 @@ public sealed class MachinePackages(Action<string> say, string? archives = null)
     internal Installation Machine { get; init; } = Installation.OfThisMachine;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Those of the packages whose programs this machine lacks.</summary>
+    public static IReadOnlyList<string> MissingOf(IEnumerable<string> packages) =>
+        [.. packages.Where(name => !Installation.OfThisMachine.Has(Package.Named(name)))];
 
     /// <exception cref="ClusterException">Something is missing and cannot be installed here; says what would install it.</exception>
     public async Task EnsureAsync(IReadOnlyList<string> packages, CancellationToken cancel)
@@ -46,6 +50,10 @@ public sealed class MachinePackages(Action<string> say, string? archives = null)
         if (manager is null)
             throw NotInstalled(missing, "it has no apt, dnf or zypper");
         say($"Installing {Names(missing)} with {manager.Name}");
+        if (archives is not null && await manager.InstallFilesAsync(archives, missing, cancel) is { } refusal)
+            throw NotInstalled(missing, refusal);
+        if ((missing = Missing(missing)) is [])
+            return;
         if (await manager.InstallAsync(missing, cancel) is { } failure)
             throw NotInstalled(missing, failure);
         if (Missing(missing.Where(p => p.IsKnown)) is [_, ..] absent)

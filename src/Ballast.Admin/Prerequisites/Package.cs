@@ -5,7 +5,7 @@ namespace Ballast.Admin.Prerequisites;
 /// <param name="Programs">If the machine has all of these, it needs no package.</param>
 internal sealed record Package(string Name, params IReadOnlyList<string> Programs)
 {
-    private static readonly Package[] Known =
+    public static IReadOnlyList<Package> Known { get; } =
     [
         new("etcd-server", "etcd")
         {

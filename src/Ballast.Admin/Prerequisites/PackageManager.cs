@@ -31,21 +31,38 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
 
     /// <summary>Installs the packages. Their services are not started, now or at boot.</summary>
     /// <returns>Null on success, else the reason.</returns>
-    public async Task<string?> InstallAsync(IReadOnlyList<Package> packages, CancellationToken cancel)
+    public Task<string?> InstallAsync(IReadOnlyList<Package> packages, CancellationToken cancel) =>
+        InstallAsync(packages, Arguments(packages), cancel);
+
+    /// <summary>Installs a folder's <c>.deb</c> or <c>.rpm</c> files, if it has any: the packages, and all else as what they depend on.</summary>
+    /// <inheritdoc cref="InstallAsync(IReadOnlyList{Package}, CancellationToken)"/>
+    public async Task<string?> InstallFilesAsync(string folder, IReadOnlyList<Package> packages, CancellationToken cancel)
     {
-        var failure = kind == Apt ? await InstallByAptAsync(packages, cancel) : await RunAsync(Arguments(packages), cancel);
+        // A program that the machine has is never replaced, and one that it does not need is not added.
+        var unwanted = Package.Known.Select(kind.NameOf).Except(packages.Select(kind.NameOf)).ToList();
+        var files = Directory
+            .GetFiles(Path.GetFullPath(folder), kind == Apt ? "*.deb" : "*.rpm")
+            .Where(file => !unwanted.Contains(FileName().Match(Path.GetFileName(file)).Groups["package"].Value))
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        return files.Count == 0 ? null : await InstallAsync(packages, [.. kind.Install, .. files], cancel);
+    }
+
+    private async Task<string?> InstallAsync(IReadOnlyList<Package> packages, string[] arguments, CancellationToken cancel)
+    {
+        var failure = kind == Apt ? await InstallByAptAsync(arguments, cancel) : await RunAsync(arguments, cancel);
         // Also after a failure, which may have installed some.
         await DisableServicesAsync(packages, cancel);
         return failure;
     }
 
-    private async Task<string?> InstallByAptAsync(IReadOnlyList<Package> packages, CancellationToken cancel)
+    private async Task<string?> InstallByAptAsync(string[] arguments, CancellationToken cancel)
     {
         using var policy = machine.Find("invoke-rc.d") is { } starter ? new ServicePolicy(Path.GetDirectoryName(starter)!) : null;
-        if (await RunAsync(Arguments(packages), cancel) is null)
+        if (await RunAsync(arguments, cancel) is null)
             return null;
         // The package lists may be old or missing. The other two refresh theirs unasked.
-        return await RunAsync(["update"], cancel) ?? await RunAsync(Arguments(packages), cancel);
+        return await RunAsync(["update"], cancel) ?? await RunAsync(arguments, cancel);
     }
 
     private string[] Arguments(IEnumerable<Package> packages) => [.. kind.Install, .. packages.Select(kind.NameOf).Distinct()];
@@ -108,6 +125,10 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
         RegexOptions.ExplicitCapture
     )]
     private static partial Regex Locked();
+
+    /// <summary><c>NAME_VERSION_ARCH.deb</c> or <c>NAME-VERSION-RELEASE.ARCH.rpm</c>.</summary>
+    [GeneratedRegex(@"^((?<package>[^_]+)_.*\.deb|(?<package>.+)-[^-]+-[^-]+\.rpm)$", RegexOptions.ExplicitCapture)]
+    private static partial Regex FileName();
 
     internal sealed record Kind(string Program, string[] Install, Func<Package, string> NameOf)
     {

@@ -11,7 +11,7 @@ namespace Ballast.Admin.Rollouts;
 /// <param name="Process">Its process ID on that machine.</param>
 /// <param name="Machine">The machine's boot and the PID namespace that the id belongs to.</param>
 /// <param name="StartTicks">When it was started: with the id it names the process permanently.</param>
-internal sealed partial record ChangeHolder(string Command, string Host, int Process, string Machine, long StartTicks)
+public sealed partial record ChangeHolder(string Command, string Host, int Process, string Machine, long StartTicks)
 {
     /// <summary>This process.</summary>
     public static ChangeHolder Self(string command) =>

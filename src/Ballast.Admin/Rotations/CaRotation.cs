@@ -46,6 +46,9 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
 
     private RotationKeyExchange Exchange => new(hostSet.First, _keys, CertificateKey, steps, time);
 
+    public static async Task<bool> IsUnderWayAsync(ApiClient api, CancellationToken cancel) =>
+        await new RotationRecord(api).FindAsync(cancel) is not null;
+
     /// <returns>Null if no rotation was in progress, and none was wanted.</returns>
     /// <exception cref="ClusterException">Something is missing, or not healthy enough to continue.</exception>
     public async Task<RotationOutcome?> RunAsync(CancellationToken cancel)

@@ -10,6 +10,7 @@ namespace Ballast.Admin.Setup;
 public static class BackupSettingsMap
 {
     private const string Namespace = "kube-system";
+    private const string OwnTarget = "onEveryControlPlane";
     private const string Name = BackupSettings.Component;
 
     /// <summary>Null if backups are not scheduled.</summary>
@@ -25,7 +26,7 @@ public static class BackupSettingsMap
             && data.TryGetValue("keep", out var text)
             && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var keep)
             && keep > 0
-            ? new(BackupSchedule.Parse(schedule).ToString(), keep, target)
+            ? new(BackupSchedule.Parse(schedule).ToString(), keep, target) { OnEveryControlPlane = data.ContainsKey(OwnTarget) }
             : throw new ClusterException($"the ConfigMap {Namespace}/{Name} is damaged: it must have schedule, keep and target")
             {
                 Hint = "ballast etcd snapshot schedule SCHEDULE --target TARGET writes it again",
@@ -41,6 +42,8 @@ public static class BackupSettingsMap
             ["keep"] = settings.Keep.ToString(CultureInfo.InvariantCulture),
             ["target"] = settings.Target,
         };
+        if (settings.OnEveryControlPlane)
+            data[OwnTarget] = "true";
         if (await maps.FindAsync(Namespace, Name, cancel) is not { } map)
             await maps.CreateAsync(
                 new()
@@ -50,7 +53,7 @@ public static class BackupSettingsMap
                 },
                 cancel
             );
-        else if (!data.All(d => map.Data is { } there && there.TryGetValue(d.Key, out var value) && value == d.Value))
+        else if (map.Data is not { } there || there.ContainsKey(OwnTarget) != settings.OnEveryControlPlane || data.Except(there).Any())
             await maps.UpdateAsync(map with { Data = data }, cancel);
     }
 

@@ -14,6 +14,7 @@ using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Serving;
+using Ballast.ComponentBase.Supervision;
 using Ballast.Etcd;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -46,7 +47,8 @@ public static class BackupControllerCommand
             using var client = ClientFactory.FromFlag("kubeconfig", flags.Kubeconfig.Value, Component);
             await using var process = new ElectedProcess(settings.Election, client, context);
 
-            using var target = new GuardedTarget(BackupTarget.Open(flags.Target.Value, flags.S3Credentials.Value), () => process.MayAct);
+            var isOwn = flags.OwnTarget.Value;
+            using var target = new GuardedTarget(BackupTarget.Open(flags.Target.Value, flags.S3Credentials.Value), () => isOwn || process.MayAct);
             using var etcd = new EtcdClient(flags.Etcd, context.Time);
             var store = new BackupStore(target, context.Time);
             var proof = new SnapshotProof(
@@ -61,11 +63,19 @@ public static class BackupControllerCommand
                 EncryptionConfig = () => ClusterEtcd.EncryptionConfigOf(host),
             };
             var work = new BackupWork(store, etcd, host, flags.Key.Value, proof, context.Time);
-            return await process.RunAsync(
-                Server(flags, process.Health, context),
-                async term =>
-                {
-                    using var leader = ClientFactory.Create(flags.Kubeconfig.Value, Component, process.Fence);
+            var server = Server(flags, process.Health, context);
+            if (!isOwn)
+                return await process.RunAsync(server, term => TakeBackupsAsync(process.Fence, term), cancel);
+            // Nobody else writes to this target, so no election is needed. It goes on: status and upgrades take the Lease as a sign of life.
+            await using var own = new Supervisor(context.Logs.CreateLogger<BackupController>(), cancel);
+            _ = own.Start(Component, stop => TakeBackupsAsync(null, stop));
+            var elected = process.RunAsync(server, term => Task.Delay(Timeout.Infinite, term), own.Stopping);
+            await await Task.WhenAny(elected, own.Failed);
+            return await elected;
+
+            async Task TakeBackupsAsync(WriteFence? fence, CancellationToken term)
+            {
+                    using var leader = ClientFactory.Create(flags.Kubeconfig.Value, Component, fence);
                     await using var events = new EventRecorder(
                         leader,
                         Component,
@@ -85,9 +95,7 @@ public static class BackupControllerCommand
                         context.Logs.CreateLogger<BackupController>()
                     );
                     await new BackupController(settings.Schedule, flags.Keep.Value, store, work, reports, context.Time).RunAsync(term);
-                },
-                cancel
-            );
+            }
         }
         catch (ClusterException wrong)
         {
@@ -159,6 +167,9 @@ public static class BackupControllerCommand
             flags.String("kubeconfig", "", "Path to kubeconfig file with authorization and master location information.");
 
         public LeaderElectionFlags LeaderElection { get; } = new(flags, Component);
+
+        public Flag<bool> OwnTarget { get; } =
+            flags.Bool("own-target", false, "--target is a folder of this control plane alone: take backups whoever leads.");
 
         public Flag<string> RootDirectory { get; } = flags.String("root-dir", "/", "The folder that holds this control plane's files.");
 

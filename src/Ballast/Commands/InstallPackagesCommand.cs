@@ -36,7 +36,7 @@ internal static class InstallPackagesCommand
     public static Option<string?> ArchivesOption() =>
         new("--archives")
         {
-            Description = "A folder with upstream's releases of etcd, containerd, runc or the CNI plugins, to install missing ones from.",
+            Description = "A folder to install missing programs from: .deb or .rpm files, or upstream's releases of etcd, containerd, runc, CNI.",
             HelpName = "DIR",
         };
 }

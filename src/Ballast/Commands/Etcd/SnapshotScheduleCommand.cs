@@ -49,14 +49,18 @@ internal static class SnapshotScheduleCommand
                 }
                 else if (result.GetValue(cron) is { } text)
                 {
+                    var kept = target.Named(result) is null ? await schedule.FindAsync(cancel) : null;
                     await SetAsync(
                         result,
                         schedule,
                         new(
                             BackupSchedule.Parse(text).ToString(),
                             SnapshotPruneCommand.Checked(result.GetValue(keep)),
-                            target.Named(result) ?? (await schedule.FindAsync(cancel))?.Target ?? throw Missing("--target TARGET")
-                        ),
+                            target.Named(result) ?? kept?.Target ?? throw Missing("--target TARGET")
+                        )
+                        {
+                            OnEveryControlPlane = kept?.OnEveryControlPlane == true,
+                        },
                         cancel
                     );
                 }

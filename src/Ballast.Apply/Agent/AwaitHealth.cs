@@ -1,0 +1,34 @@
+using Ballast.Admin;
+using Ballast.Admin.HostSets;
+using Ballast.Admin.Status;
+using Ballast.ComponentBase.Waiting;
+
+namespace Ballast.Apply.Agent;
+
+/// <summary>What <c>status</c> says on this control plane, once nothing is wrong or the time is over.</summary>
+internal sealed record AwaitHealth(TimeSpan Timeout) : Request<ClusterHealth>
+{
+    private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(1);
+
+    protected override async Task<ClusterHealth> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        var reader = new StatusReader(new MachineHostSet(agent.Paths, agent.Program, agent.Time).StatusSource, agent.Time);
+        var poll = new Poll(PollEvery, Timeout, agent.Time);
+        ClusterHealth health;
+        do
+        {
+            try
+            {
+                var status = await reader.ReadAsync(cancel);
+                health = new(status.Budget.MayFail, status.Budget.Summary, status.Problems);
+            }
+            catch (ClusterException silent)
+            {
+                health = new(FailureBudget.None.MayFail, FailureBudget.None.Summary, [silent.Message]);
+            }
+        } while (health.Problems.Count > 0 && await poll.NextAsync(cancel));
+        return health;
+    }
+}
+
+internal sealed record ClusterHealth(int MayFail, string Summary, IReadOnlyList<string> Problems);

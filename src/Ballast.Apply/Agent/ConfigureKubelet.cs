@@ -1,0 +1,13 @@
+using Ballast.Admin.Upgrades;
+
+namespace Ballast.Apply.Agent;
+
+/// <summary>Restarts this host's kubelet with the file's settings.</summary>
+internal sealed record ConfigureKubelet(HostEntry Entry, ClusterDocuments Cluster) : Request<bool>
+{
+    protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        await new KubeletChange(agent.Paths, Cluster.Read(), Entry.Settings(), agent.Program, agent.Steps, agent.Time).RunAsync(cancel);
+        return true;
+    }
+}

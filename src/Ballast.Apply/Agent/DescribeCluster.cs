@@ -1,0 +1,88 @@
+using System.Net;
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Rollouts;
+using Ballast.Admin.Rotations;
+using Ballast.Admin.Setup;
+using Ballast.Admin.Upgrades;
+using Ballast.Apply.Facts;
+using Ballast.Client;
+using k8s.Models;
+
+namespace Ballast.Apply.Agent;
+
+/// <summary>Compares the cluster of this control plane with the file, and changes nothing.</summary>
+/// <param name="HasEtcdHosts">Whether an external etcd is the file's. If not, its members are somebody else's concern.</param>
+internal sealed record DescribeCluster(ClusterDocuments Cluster, bool HasEtcdHosts) : Request<ClusterFacts>
+{
+    private const int KubeletPort = 10250;
+
+    protected override async Task<ClusterFacts> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        using var api = agent.Api();
+        var current = await ClusterObjects.ConfigurationAsync(api, cancel);
+        var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items;
+        var members = current.ExternalEtcd is null || HasEtcdHosts ? await MembersAsync(agent, cancel) : [];
+        var hosts = await Task.WhenAll(nodes.Select(node => HostOfAsync(node, members, cancel)));
+        var role = current.ExternalEtcd is null ? ClusterFileRole.Witness : ClusterFileRole.Etcd;
+        var alone = members.Where(member => hosts.All(host => host.Member?.Id != member.Id));
+        return Compared(
+            current,
+            new()
+            {
+                Name = current.ClusterName,
+                Endpoint = current.ControlPlaneEndpoint,
+                Authorities = Authorities.In(agent.Paths.Pki("ca.crt")),
+                Hosts = [.. hosts, .. alone.Select(member => new KnownHost(member.Called, AddressOf(member), role, null, FactsOf(member)))],
+                IsRotatingCas = await CaRotation.IsUnderWayAsync(api, cancel),
+                Backups = await BackupSettingsMap.FindAsync(api, cancel),
+            }
+        );
+    }
+
+    private ClusterFacts Compared(ClusterConfiguration current, ClusterFacts facts)
+    {
+        var wanted = Cluster.Read();
+        if (wanted.ProxyConfiguration != current.ProxyConfiguration)
+            facts = facts with { Warnings = ["the KubeProxyConfiguration is not the one that the cluster was made with, which stays"] };
+        try
+        {
+            return facts with { HasOtherConfiguration = new ConfigurationChange(wanted, []).On(current).Render() != current.Render() };
+        }
+        catch (ClusterException fixedForLife)
+        {
+            return facts with { Problems = [fixedForLife.Message] };
+        }
+    }
+
+    private static async Task<IReadOnlyList<MemberStatus>> MembersAsync(HostAgent agent, CancellationToken cancel)
+    {
+        using var etcd = await new MachineEtcd(HostIdentity.Read(agent.Paths), agent.Time).ConnectAsync(cancel);
+        return await new EtcdMembership(etcd, agent.Time).AfterElectionAsync(cancel);
+    }
+
+    private static async Task<KnownHost> HostOfAsync(V1Node node, IReadOnlyList<MemberStatus> members, CancellationToken cancel)
+    {
+        var reported = node.Status?.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address;
+        var address = IPAddress.TryParse(reported, out var parsed) ? parsed : null;
+        var member = members.FirstOrDefault(m => AddressOf(m) == $"{address}" && (m.Name.Length == 0 || m.Name == node.Name()));
+        return new(
+            node.Name(),
+            $"{address}",
+            node.IsControlPlane || member is not null ? ClusterFileRole.ControlPlane : ClusterFileRole.Worker,
+            new(
+                node.IsReady && address is not null && await ListeningPort.AnswersAsync(address, KubeletPort, cancel),
+                node.GetAnnotation(NodeDrain.CordonedAnnotation) is not null,
+                LabelNodes.MetadataOf(node),
+                LabelNodes.ManagedOf(node)
+            ),
+            member is null ? null : FactsOf(member)
+        );
+    }
+
+    private static MemberFacts FactsOf(MemberStatus member) => new(member.Id, member.Healthy, member.Learner);
+
+    private static string AddressOf(MemberStatus member) => new Uri(member.PeerUrl).DnsSafeHost;
+}

@@ -1,0 +1,73 @@
+using Ballast.Admin;
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Rollouts;
+using Ballast.Client;
+using k8s.Models;
+
+namespace Ballast.Apply.Agent;
+
+internal sealed record DrainNode(string Node) : Request<string>
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
+
+    protected override async Task<string> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        using var api = agent.Api();
+        return await new NodeDrain(api, Node, agent.Time).RunAsync(Timeout, cancel);
+    }
+}
+
+/// <summary>Takes what is left of a machine out of the cluster. A member that is healthy by now is never removed.</summary>
+/// <param name="Node">Null to keep it.</param>
+/// <param name="Member">The id of its etcd member; null for none.</param>
+/// <param name="Answers">Whether a machine is up at its address, and has reset the leader's connections.</param>
+internal sealed record ForgetHost(string? Node, string? Member, bool Answers) : Request<bool>
+{
+    private static readonly TimeSpan UntilOthersAreDone = TimeSpan.FromMinutes(2);
+
+    /// <summary>Its pods go at once. They would wait for a kubelet's word, and a new node of its name would inherit them.</summary>
+    public static async Task DeleteNodeAsync(ApiClient api, string name, CancellationToken cancel)
+    {
+        var (nodes, pods) = (api.Resources<V1Node>(), api.Resources<V1Pod>());
+        if (await nodes.FindAsync(null, name, cancel) is { } node)
+            await nodes.TryDeleteAsync(null, name, node.Uid(), cancel);
+        var scope = new ListScope(FieldSelector: $"spec.nodeName={name}");
+        foreach (var space in (await pods.ListAsync(scope, cancel)).Items.Select(pod => pod.Namespace()).Distinct())
+            await pods.DeleteCollectionAsync(scope with { Namespace = space }, new() { GracePeriodSeconds = 0 }, cancel);
+    }
+
+    protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        if (Member is not null)
+            await ChangeLock.HoldAsync(
+                agent.Paths.Kubeconfig("admin.conf"),
+                "ballast apply",
+                agent.Steps,
+                agent.Time,
+                (_, token) => RemoveMemberAsync(agent, Member, token),
+                cancel,
+                UntilOthersAreDone
+            );
+        using var api = agent.Api();
+        if (Node is not null)
+            await DeleteNodeAsync(api, Node, cancel);
+        return true;
+    }
+
+    private async Task<bool> RemoveMemberAsync(HostAgent agent, string id, CancellationToken cancel)
+    {
+        using var etcd = await new MachineEtcd(HostIdentity.Read(agent.Paths), agent.Time).ConnectAsync(cancel);
+        var membership = new EtcdMembership(etcd, agent.Time);
+        if (await FindAsync() is null)
+            return false;
+        if (!Answers)
+            await new SilentMember(etcd, agent.Steps, agent.Time).WaitUntilRemovableAsync(id, cancel);
+        if (await FindAsync() is { Healthy: true } back)
+            throw new ClusterException($"the etcd member {back.Called} is healthy again, so it was not removed");
+        await membership.RemoveAsync(id, cancel);
+        return true;
+
+        async Task<MemberStatus?> FindAsync() => (await membership.AfterElectionAsync(cancel)).FirstOrDefault(member => member.Id == id);
+    }
+}

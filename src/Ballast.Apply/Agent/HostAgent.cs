@@ -1,0 +1,80 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Ballast.Admin;
+using Ballast.Admin.Hosts;
+using Ballast.Client;
+using Ballast.Etcd;
+using k8s.Autorest;
+
+namespace Ballast.Apply.Agent;
+
+/// <summary>
+/// The part of <c>apply</c> that runs on a host, so that nothing but SSH has to lead there. It reads one request from standard input, and
+/// writes the answer. Both ends are the same build, so the format is nobody else's concern.
+/// </summary>
+public sealed class HostAgent(HostPaths paths, string program, ISteps steps, TimeProvider time)
+{
+    public const string Command = "apply-agent";
+
+    public HostPaths Paths => paths;
+
+    /// <summary>Full path of the executable.</summary>
+    public string Program => program;
+
+    public ISteps Steps => steps;
+
+    public TimeProvider Time => time;
+
+    /// <exception cref="ClusterException">The request failed.</exception>
+    public async Task AnswerAsync(Stream input, Stream output, CancellationToken cancel)
+    {
+        try
+        {
+            var request = await JsonSerializer.DeserializeAsync<Request>(input, cancellationToken: cancel) ?? throw new JsonException();
+            await JsonSerializer.SerializeAsync(output, await request.AnswerAsync(this, cancel), cancellationToken: cancel);
+        }
+        catch (Exception other) when (other is JsonException or NotSupportedException)
+        {
+            throw new ClusterException("only ballast apply of the same build can use this command", 2);
+        }
+        catch (Exception silent) when (silent is HttpOperationException or HttpRequestException or EtcdException)
+        {
+            throw new ClusterException($"{(silent is EtcdException ? "etcd" : "the API")} refused or did not answer: {silent.ApiMessage}");
+        }
+        catch (Exception late) when (late is OperationCanceledException or TimeoutException && !cancel.IsCancellationRequested)
+        {
+            throw new ClusterException("the cluster did not answer in time");
+        }
+    }
+
+    /// <summary>The API as this control plane's administrator; past the endpoint, where the host has a way of its own.</summary>
+    internal ApiClient Api() =>
+        ClientFactory.Create(paths.Kubeconfig(File.Exists(paths.Kubeconfig("super-admin.conf")) ? "super-admin.conf" : "admin.conf"), "ballast");
+}
+
+[JsonDerivedType(typeof(InspectHost), nameof(InspectHost))]
+[JsonDerivedType(typeof(DescribeCluster), nameof(DescribeCluster))]
+[JsonDerivedType(typeof(InviteHosts), nameof(InviteHosts))]
+[JsonDerivedType(typeof(RevokeToken), nameof(RevokeToken))]
+[JsonDerivedType(typeof(DrainNode), nameof(DrainNode))]
+[JsonDerivedType(typeof(ForgetHost), nameof(ForgetHost))]
+[JsonDerivedType(typeof(LabelNodes), nameof(LabelNodes))]
+[JsonDerivedType(typeof(ConfigureKubelet), nameof(ConfigureKubelet))]
+[JsonDerivedType(typeof(ScheduleBackups), nameof(ScheduleBackups))]
+[JsonDerivedType(typeof(AwaitBackup), nameof(AwaitBackup))]
+[JsonDerivedType(typeof(CheckEndpoint), nameof(CheckEndpoint))]
+[JsonDerivedType(typeof(AdoptRestored), nameof(AdoptRestored))]
+[JsonDerivedType(typeof(AwaitHealth), nameof(AwaitHealth))]
+internal abstract record Request
+{
+    internal abstract Task<object> AnswerAsync(HostAgent agent, CancellationToken cancel);
+}
+
+/// <summary>A piece of work for a <see cref="HostAgent"/>. Each is safe to repeat.</summary>
+internal abstract record Request<TAnswer> : Request
+    where TAnswer : notnull
+{
+    internal sealed override async Task<object> AnswerAsync(HostAgent agent, CancellationToken cancel) => await RunAsync(agent, cancel);
+
+    protected abstract Task<TAnswer> RunAsync(HostAgent agent, CancellationToken cancel);
+}

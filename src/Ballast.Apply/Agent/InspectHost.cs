@@ -1,0 +1,133 @@
+using System.Net;
+using System.Security.Cryptography;
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
+using Ballast.Admin.Manifests;
+using Ballast.Admin.Phases;
+using Ballast.Admin.Prerequisites;
+using Ballast.Admin.Setup;
+using Ballast.Admin.Tokens;
+using Ballast.Admin.Upgrades;
+using Ballast.Apply.Facts;
+
+namespace Ballast.Apply.Agent;
+
+/// <summary>Compares this machine with the file, and changes nothing.</summary>
+/// <param name="Program">Where this build is, or will be, installed.</param>
+/// <param name="Files">The SHA-256 of each file that it should have, by path.</param>
+internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, string Program, IReadOnlyDictionary<string, string> Files)
+    : Request<HostFacts>
+{
+    private bool IsNode => Entry.Role is ClusterFileRole.ControlPlane or ClusterFileRole.Worker;
+
+    protected override async Task<HostFacts> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        var (paths, cluster) = (agent.Paths, Cluster.Read());
+        var hostName = HostConfiguration.NodeName(Dns.GetHostName());
+        var host = new Host(Entry.Name ?? hostName, IPAddress.Parse(Entry.Address), paths);
+        var facts = new HostFacts
+        {
+            HostName = hostName,
+            HasAddress = (await new LocalHost(host, Program, agent.Time).AddressesAsync(cancel)).Contains(host.Address),
+            Authorities = Authorities.In(paths.Pki("ca.crt")),
+            Setup = SetupOf(paths),
+            Unfinished = UnfinishedWork.On(paths),
+            MissingPackages = MachinePackages.MissingOf(Packages(cluster)),
+            StaleFiles = [.. Files.Where(file => HashOf(file.Key) != file.Value).Select(file => file.Key)],
+            Backups = BackupsOf(paths),
+        };
+        if (facts is { HasAddress: true, IsFinished: true })
+            facts = await ComparedAsync(facts, cluster, agent, cancel);
+        else if (facts.HasAddress)
+            facts = await CheckedAsync(facts, host, cluster, agent, cancel);
+        return facts with { Now = agent.Time.GetUtcNow() };
+    }
+
+    private bool HasEtcd(ClusterConfiguration cluster) => !IsNode || (Entry.Role == ClusterFileRole.ControlPlane && cluster.ExternalEtcd is null);
+
+    private string[] Packages(ClusterConfiguration cluster) =>
+        [
+            .. HasEtcd(cluster) ? MachinePackages.ForEtcd : [],
+            .. !IsNode ? []
+            : Entry.CriSocket is null ? MachinePackages.ForContainers
+            : cluster.ProxyDisabled ? []
+            : MachinePackages.ForProxy,
+        ];
+
+    private JoinedAs? SetupOf(HostPaths paths)
+    {
+        if (!File.Exists(paths.KubeletFlags) || !File.Exists(paths.KubeletConfig) || HostIdentity.Address(paths) is not { } address)
+            return null;
+        var etcd = File.Exists(paths.Manifest("etcd")) ? ManifestDifference.Read(paths.Manifest("etcd")) : null;
+        if (HostIdentity.NodeName(paths) is { } node)
+            return new(node, $"{address}", HostIdentity.IsControlPlane(paths) ? ClusterFileRole.ControlPlane : ClusterFileRole.Worker);
+        return etcd is null ? null : new(ManifestDifference.FlagOf(etcd, "name") ?? "", $"{address}", IsNode ? ClusterFileRole.Etcd : Entry.Role);
+    }
+
+    private static BackupSetup? BackupsOf(HostPaths paths)
+    {
+        var files = new HostBackups(paths);
+        return BackupSettings.Find(paths) is { } settings
+            ? new(settings, TextOf(files.KeyFile), settings.IsFolder ? null : TextOf(files.S3CredentialsFile))
+            : null;
+
+        static string? TextOf(string? file) => file is null ? null : File.ReadAllText(file).Trim();
+    }
+
+    private static string? HashOf(string file) => File.Exists(file) ? Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))) : null;
+
+    /// <summary>What <c>init</c> or <c>join</c> would find.</summary>
+    private async Task<HostFacts> CheckedAsync(
+        HostFacts facts,
+        Host host,
+        ClusterConfiguration cluster,
+        HostAgent agent,
+        CancellationToken cancel
+    )
+    {
+        using var context = new PhaseContext(cluster, host, Entry.Settings(), Program, agent.Steps, agent.Time)
+        {
+            IsControlPlane = Entry.Role == ClusterFileRole.ControlPlane,
+            IsNode = IsNode,
+            HasEtcd = HasEtcd(cluster),
+            // As for a host that joins, the files for an external etcd are still to come.
+            JoinToken = BootstrapToken.Generate(),
+        };
+        var findings = (await PreflightPhase.FindAsync(context, cancel))
+            .Where(finding => finding.Check != "EtcdVersion" || !facts.MissingPackages.Contains("etcd-server"))
+            .ToLookup(finding => finding.IsError, finding => $"[{finding.Check}] {finding.Sentence}");
+        return facts with { Problems = [.. findings[true]], Warnings = [.. findings[false]] };
+    }
+
+    /// <summary>What <c>upgrade plan</c> would find.</summary>
+    private async Task<HostFacts> ComparedAsync(HostFacts facts, ClusterConfiguration cluster, HostAgent agent, CancellationToken cancel)
+    {
+        if (new HostProcesses(agent.Paths).List().All(process => process.Component != "kubelet"))
+            return facts with { IsStopped = true };
+        if (IsNode)
+            facts = facts with { KubeletChanges = new KubeletChange(agent.Paths, cluster, Entry.Settings(), Program, agent.Steps, agent.Time).Plan() };
+        try
+        {
+            var upgrade = new ClusterUpgrade(new MachineHostSet(agent.Paths, Program, agent.Time), Program, agent.Steps, agent.Time);
+            var plan = (await upgrade.PlanAsync(new(cluster, []), cancel)).Where(c => c.Host == facts.Setup!.Name && c.IsNeeded);
+            return facts with { Changes = [.. plan.SelectMany(InWords).Distinct()] };
+        }
+        catch (ClusterException refused) when (refused.ExitCode == 2)
+        {
+            return facts; // The file asks for what no upgrade can change, and the cluster's facts say so once for all hosts.
+        }
+        catch (Exception silent) when (silent is ClusterException or IOException or OperationCanceledException && !cancel.IsCancellationRequested)
+        {
+            return facts with { Warnings = [$"whether it needs an upgrade is unknown: {silent.Message}"] };
+        }
+    }
+
+    /// <summary>A new build is the same news for every component.</summary>
+    private static IEnumerable<string> InWords(ComponentChange change) =>
+        change
+            .Changes.DefaultIfEmpty($"{change.Current} → {change.Target}")
+            .Where(what => change.Changes.Count == 1 || !what.StartsWith("image ", StringComparison.Ordinal))
+            .Select(what => what.StartsWith("program ", StringComparison.Ordinal) ? what : $"{change.Component} {what}");
+}

@@ -1,0 +1,60 @@
+using Ballast.Admin;
+using Ballast.Admin.Files;
+using Ballast.Admin.HostSets;
+using Ballast.Admin.Manifests;
+using Ballast.Admin.Setup;
+using Ballast.Apply.Facts;
+using Ballast.Apply.Machines;
+using Ballast.Backups;
+using Ballast.Backups.Schedules;
+using Ballast.Backups.Targets;
+using Ballast.ComponentBase.Waiting;
+
+namespace Ballast.Apply.Agent;
+
+/// <summary>What <c>etcd snapshot schedule</c> does on this control plane.</summary>
+/// <param name="Setup">Null to stop taking backups.</param>
+internal sealed record ScheduleBackups(BackupSetup? Setup) : Request<bool>
+{
+    protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        var schedule = new ScheduledBackups(new MachineHostSet(agent.Paths, agent.Program, agent.Time), agent.Time);
+        if (Setup is null)
+            return await schedule.RemoveAsync(cancel);
+        var (key, credentials) = (Path.Combine(Machine.Scratch, "backup.key"), Path.Combine(Machine.Scratch, "s3-credentials"));
+        try
+        {
+            AtomicFile.Write(key, Setup.Key + "\n", AtomicFile.Secret);
+            AtomicFile.Write(credentials, Setup.S3Credentials + "\n", AtomicFile.Secret);
+            return await schedule.ApplyAsync(Setup.Settings, key, Setup.S3Credentials is null ? null : credentials, cancel) is [_, ..];
+        }
+        finally
+        {
+            File.Delete(key);
+            File.Delete(credentials);
+        }
+    }
+}
+
+/// <summary>Waits until this control plane sees a backup that was restored.</summary>
+internal sealed record AwaitBackup(TimeSpan Timeout) : Request<BackupVerdict>
+{
+    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
+
+    protected override async Task<BackupVerdict> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        var settings = BackupSettings.Find(agent.Paths) ?? throw new ClusterException("this control plane takes no backups");
+        using var target = BackupTarget.Open(settings.Target, new HostBackups(agent.Paths).S3CredentialsFile);
+        var (store, poll) = (new BackupStore(target, agent.Time), new Poll(PollEvery, Timeout, agent.Time));
+        do
+        {
+            if ((await store.ListAsync(cancel)).LastOrDefault(backup => backup.Proof is not null) is { } last)
+                return last.Proven ? new(last.Name, null) : new(null, $"the backup {last.Name} could not be restored: {last.Proof!.Reason}");
+        } while (await poll.NextAsync(cancel));
+        return new(null, $"no backup in {settings.Target} is proven yet: see ballast logs backup-controller");
+    }
+}
+
+/// <param name="Proven">The name of the newest backup with a verdict, if that is good.</param>
+/// <param name="Problem">Otherwise, what is wrong.</param>
+internal sealed record BackupVerdict(string? Proven, string? Problem);

@@ -1,0 +1,34 @@
+using Ballast.Apply.Ssh;
+
+namespace Ballast.Apply;
+
+/// <param name="ProgramFolder">Where this build is. Hosts get a copy of it.</param>
+public sealed record ApplyOptions(string ProgramFolder)
+{
+    public bool DryRun { get; init; }
+
+    /// <summary>Remove the hosts that the file does not have.</summary>
+    public bool Prune { get; init; }
+
+    /// <summary>How many hosts are prepared at once, and how many workers join at once.</summary>
+    public int Parallel { get; init; } = 10;
+
+    /// <summary>How many workers may be drained at once.</summary>
+    public int MaxUnavailable { get; init; } = 1;
+
+    /// <summary>This build's archives for other processors.</summary>
+    public IReadOnlyList<string> Packages { get; init; } = [];
+
+    /// <summary>A folder with what hosts without internet need; null for none.</summary>
+    public string? Archives { get; init; }
+
+    /// <summary>Null not to restore.</summary>
+    public RestoreOptions? Restore { get; init; }
+
+    public SshOptions Ssh { get; init; } = new();
+}
+
+/// <param name="Target">A folder on this machine, or a bucket.</param>
+/// <param name="Backup">Its name; null for the newest that is proven.</param>
+/// <param name="KeyFile">Null for that of the cluster's file.</param>
+public sealed record RestoreOptions(string Target, string? Backup, string? KeyFile);

@@ -1,0 +1,45 @@
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Manifests;
+
+namespace Ballast.Apply.Facts;
+
+/// <summary>What a control plane says of its cluster.</summary>
+internal sealed record ClusterFacts
+{
+    public string Name { get; init; } = "";
+
+    public string Endpoint { get; init; } = "";
+
+    public IReadOnlyList<string> Authorities { get; init; } = [];
+
+    public IReadOnlyList<KnownHost> Hosts { get; init; } = [];
+
+    /// <summary>Whether the file's flags differ from those that the cluster has stored.</summary>
+    public bool HasOtherConfiguration { get; init; }
+
+    public bool IsRotatingCas { get; init; }
+
+    public BackupSettings? Backups { get; init; }
+
+    /// <summary>What applying the file's manifests would change.</summary>
+    public IReadOnlyList<string> ManifestChanges { get; init; } = [];
+
+    /// <summary>What the file asks for and a running cluster cannot change.</summary>
+    public IReadOnlyList<string> Problems { get; init; } = [];
+
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+}
+
+/// <summary>A host that the cluster knows: by its Node, its etcd member, or both.</summary>
+/// <param name="Address">Empty for a Node that has reported none.</param>
+internal sealed record KnownHost(string Name, string Address, ClusterFileRole Role, NodeFacts? Node, MemberFacts? Member)
+{
+    public bool IsAlive => Node?.IsAlive == true || Member?.IsHealthy == true;
+}
+
+/// <param name="IsAlive">It is Ready and its kubelet answers. Ready alone lasts for 50 s after its machine has died.</param>
+/// <param name="IsUpgrading">An upgrade has cordoned it, and has not finished.</param>
+/// <param name="Managed">Those of its labels and taints that came from the file.</param>
+internal sealed record NodeFacts(bool IsAlive, bool IsUpgrading, NodeMetadata Metadata, NodeMetadata Managed);
+
+internal sealed record MemberFacts(string Id, bool IsHealthy, bool IsLearner);

@@ -1,0 +1,71 @@
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Manifests;
+
+namespace Ballast.Apply.Facts;
+
+/// <summary>What a machine says of itself.</summary>
+internal sealed record HostFacts
+{
+    public string HostName { get; init; } = "";
+
+    /// <summary>Whether the address that the file gives it is one of its own.</summary>
+    public bool HasAddress { get; init; } = true;
+
+    public DateTimeOffset Now { get; init; }
+
+    /// <summary>The hashes of the cluster CAs that it trusts: none on an empty machine, two during a rotation.</summary>
+    public IReadOnlyList<string> Authorities { get; init; } = [];
+
+    /// <summary>Null until it has a kubelet.</summary>
+    public JoinedAs? Setup { get; init; }
+
+    public Unfinished Unfinished { get; init; }
+
+    /// <summary>It has been set up, but its kubelet does not run.</summary>
+    public bool IsStopped { get; init; }
+
+    /// <summary>What an upgrade to this build and the file's flags would change.</summary>
+    public IReadOnlyList<string> Changes { get; init; } = [];
+
+    /// <summary>How its kubelet's settings differ from the file's.</summary>
+    public IReadOnlyList<string> KubeletChanges { get; init; } = [];
+
+    public IReadOnlyList<string> MissingPackages { get; init; } = [];
+
+    /// <summary>The files for registries that are not as the cluster's file says.</summary>
+    public IReadOnlyList<string> StaleFiles { get; init; } = [];
+
+    /// <summary>Null if it takes none.</summary>
+    public BackupSetup? Backups { get; init; }
+
+    public IReadOnlyList<string> Problems { get; init; } = [];
+
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    public bool IsEmpty => Setup is null && Authorities.Count == 0 && Unfinished == Unfinished.Nothing;
+
+    public bool IsFinished => Setup is not null && Unfinished == Unfinished.Nothing;
+}
+
+internal sealed record JoinedAs(string Name, string Address, ClusterFileRole Role);
+
+/// <summary>All that a control plane needs to take backups.</summary>
+/// <param name="Key">Null for whichever key the cluster has, or else a new one.</param>
+/// <param name="S3Credentials">Null for a folder, or for the machines' instance role.</param>
+internal sealed record BackupSetup(BackupSettings Settings, string? Key, string? S3Credentials)
+{
+    public override string ToString() => Settings.ToString();
+}
+
+/// <summary>What was begun on a host. The host itself keeps this, so that any later run can finish it.</summary>
+internal enum Unfinished
+{
+    Nothing,
+    Init,
+    Join,
+
+    /// <summary>The three parts of a restore: a control plane with the backup's CAs, its data, and its new addresses.</summary>
+    RestoreInit,
+    RestoreData,
+    RestoreAddresses,
+}

@@ -1,0 +1,59 @@
+using Ballast.Admin.Configuration;
+
+namespace Ballast.Apply.Facts;
+
+/// <summary>All that a plan is made from.</summary>
+/// <param name="Name">The cluster's, in the file.</param>
+/// <param name="Hosts">Those of the file, in its order.</param>
+internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
+{
+    /// <summary>Null if there is none yet, or if it does not answer.</summary>
+    public ClusterFacts? Cluster { get; init; }
+
+    /// <summary>Why no control plane could describe the cluster, although there are some.</summary>
+    public string? ClusterError { get; init; }
+
+    /// <summary>The hosts that the cluster has and the file has not. They are asked only if they are to be removed.</summary>
+    public IReadOnlyList<SurveyedHost> Others { get; init; } = [];
+
+    /// <summary>What the file asks for; null if it turns backups off.</summary>
+    public BackupSetup? Backups { get; init; }
+
+    /// <summary>False if the file says nothing of backups.</summary>
+    public bool NamesBackups { get; init; }
+
+    public int Manifests { get; init; }
+
+    /// <summary>The backup to restore; null for none.</summary>
+    public RestoreFacts? Restore { get; init; }
+
+    public bool Prune { get; init; }
+
+    public string Version { get; init; } = "";
+}
+
+/// <summary>A host as the file wants it, and as it is.</summary>
+/// <param name="Name">The file's, or else the one that the machine has.</param>
+/// <param name="Facts">Null if it could not be asked.</param>
+internal sealed record SurveyedHost(string Name, string Address, ClusterFileRole Role, HostFacts? Facts)
+{
+    public NodeMetadata Metadata { get; init; } = NodeMetadata.None;
+
+    /// <summary>Why there are no facts.</summary>
+    public string Error { get; init; } = "";
+
+    /// <summary>It did not answer at all. One that answers with the wrong key, or refuses the user, is not down.</summary>
+    public bool IsDown { get; init; }
+
+    /// <summary>It has this build, and that is its <c>ballast</c>.</summary>
+    public bool IsInstalled { get; init; }
+
+    /// <summary>How far its clock is ahead of this machine's.</summary>
+    public TimeSpan ClockAhead { get; init; }
+
+    public bool IsNode => Role is ClusterFileRole.ControlPlane or ClusterFileRole.Worker;
+}
+
+/// <param name="Name">The backup's.</param>
+/// <param name="Authorities">The hashes of its cluster CAs.</param>
+internal sealed record RestoreFacts(string Name, IReadOnlyList<string> Authorities);

@@ -1,0 +1,67 @@
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Apply.Agent;
+using Ballast.Apply.Facts;
+using Ballast.Backups;
+using Ballast.Backups.Targets;
+
+namespace Ballast.Apply.Machines;
+
+/// <summary>A backup in a private folder on this machine, checked against its hashes and opened with its key.</summary>
+internal sealed class FetchedBackup : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("ballast-restore-");
+
+    public RestoreFacts Facts { get; private set; } = new("", []);
+
+    public string Snapshot => Path.Combine(_folder.FullName, "snapshot.db");
+
+    /// <summary>The CAs and keys, with their paths on a host. They are only in memory.</summary>
+    public IReadOnlyList<HostFile> Pki { get; private set; } = [];
+
+    /// <exception cref="ClusterException">There is no such backup, it is damaged, or the key is not its key.</exception>
+    public static async Task<FetchedBackup> FetchAsync(RestoreOptions from, ClusterFile file, TimeProvider time, CancellationToken cancel)
+    {
+        if (file.Cluster.ExternalEtcd is not null)
+            throw new ClusterException("--restore-from builds a cluster with etcd on its control planes, and this file's etcd is external", 2);
+        var key = BackupKey.Read(
+            from.KeyFile ?? file.Backups.KeyFile ?? throw new ClusterException("--restore-from needs the backup's key: --backup-key FILE", 2)
+        );
+        var isBucket = from.Target.Contains("://", StringComparison.Ordinal);
+        using var target = BackupTarget.Open(isBucket ? from.Target : Path.GetFullPath(from.Target), file.Backups.S3CredentialsFile);
+        var store = new BackupStore(target, time);
+        var backup = Choose(await store.ListAsync(cancel), from);
+        var fetched = new FetchedBackup();
+        try
+        {
+            await fetched.OpenAsync(store, backup, key, cancel);
+            return fetched;
+        }
+        catch
+        {
+            fetched.Dispose();
+            throw;
+        }
+    }
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    private static Backup Choose(IReadOnlyList<StoredBackup> all, RestoreOptions from) =>
+        all.LastOrDefault(backup => from.Backup is null ? backup.Proven : backup.Name == from.Backup)?.Backup
+        ?? throw new ClusterException($"{from.Target} has no {(from.Backup is null ? "proven backup" : $"backup {from.Backup}")}")
+        {
+            Hint = all.Count == 0 ? "name the folder or bucket that has the files snapshot-*.json" : $"--backup {all[^1].Name}",
+        };
+
+    private async Task OpenAsync(BackupStore store, Backup backup, BackupKey key, CancellationToken cancel)
+    {
+        var (archive, root) = (Path.Combine(_folder.FullName, backup.Name + ".pki"), Path.Combine(_folder.FullName, "root"));
+        if (await store.FetchAsync(backup.Pki, archive, cancel) is { } damaged)
+            throw new ClusterException(damaged);
+        Pki = [.. PkiArchive.Unpack(archive, key, root).Select(f => new HostFile(f[root.Length..], File.ReadAllText(f), File.GetUnixFileMode(f)))];
+        Facts = new(backup.Name, Authorities.In(new Admin.Hosts.HostPaths(root).Pki("ca.crt")));
+        Directory.Delete(root, recursive: true);
+        if (await store.FetchAsync(backup.Snapshot, Snapshot, cancel) is { } cut)
+            throw new ClusterException(cut);
+    }
+}

@@ -1,0 +1,66 @@
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Apply.Facts;
+using Ballast.Backups;
+
+namespace Ballast.Apply.Machines;
+
+/// <summary>The cluster's file and all that it and the options name on this machine, read and checked before any host is reached.</summary>
+internal sealed class Inputs(ClusterFile file, ApplyOptions options) : IDisposable
+{
+    /// <summary>Where each control plane keeps its backups if they share no target.</summary>
+    private const string OwnBackups = "/var/backups/etcd";
+
+    public ClusterFile File => file;
+
+    public ApplyOptions Options => options;
+
+    public ProgramPackage Package { get; } = new(options.ProgramFolder, options.Packages);
+
+    public IReadOnlyDictionary<ClusterFileHost, IReadOnlyList<HostFile>> Files { get; } =
+        file.Hosts.ToDictionary(host => host, host => HostSetup.FilesOf(file, host));
+
+    /// <summary>Null if the file turns them off.</summary>
+    public BackupSetup? Backups { get; } = BackupsOf(file.Backups, file.Backups.KeyFile ?? options.Restore?.KeyFile);
+
+    /// <summary>Null if nothing is to be restored.</summary>
+    public FetchedBackup? Restore { get; private set; }
+
+    /// <exception cref="ClusterException">One of them cannot be used.</exception>
+    public static async Task<Inputs> ReadAsync(
+        ClusterFile file,
+        ApplyOptions options,
+        IApplyProgress progress,
+        TimeProvider time,
+        CancellationToken cancel
+    )
+    {
+        if (options.Archives is { } archives && !Directory.Exists(archives))
+            throw new ClusterException($"--archives {archives} is not a folder", 2);
+        var inputs = new Inputs(file, options);
+        if (options.Restore is { } restore)
+            await progress.RunAsync(
+                "",
+                $"Fetch the backup from {restore.Target}",
+                async () => inputs.Restore = await FetchedBackup.FetchAsync(restore, file, time, cancel)
+            );
+        return inputs;
+    }
+
+    public void Dispose() => Restore?.Dispose();
+
+    private static BackupSetup? BackupsOf(BackupPlan plan, string? keyFile)
+    {
+        if (!plan.Enabled)
+            return null;
+        if (keyFile is not null)
+            BackupKey.Read(keyFile);
+        return new(
+            new(plan.Schedule, plan.Keep, plan.Target ?? OwnBackups) { OnEveryControlPlane = plan.Target is null },
+            TextOf(keyFile),
+            TextOf(plan.S3CredentialsFile)
+        );
+
+        static string? TextOf(string? path) => path is null ? null : System.IO.File.ReadAllText(path).Trim();
+    }
+}

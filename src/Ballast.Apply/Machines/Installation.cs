@@ -1,0 +1,108 @@
+using System.Security.Cryptography;
+using Ballast.Admin;
+using Ballast.Admin.Files;
+
+namespace Ballast.Apply.Machines;
+
+/// <summary>
+/// Brings this build to one machine, in two steps. An upload lies in a hidden folder, from which it checks the host. Only when every host
+/// has passed is it moved to where packages put it.
+/// </summary>
+internal sealed class Installation(Machine machine, ProgramPackage package)
+{
+    public const string Folder = "/opt/ballast";
+
+    private const string Probe = """
+        for tool in flock tar gzip; do
+          command -v $tool >/dev/null || { echo "it lacks the program $tool: install that first" >&2; exit 1; }
+        done
+        [ -d /run/systemd/system ] || { echo "systemd does not run on it" >&2; exit 1; }
+        uname -m
+        if [ ! -x "$1/ballast" ]; then echo absent
+        elif [ "$(readlink -f /usr/bin/ballast)" = "$(readlink -f "$1/ballast")" ]; then echo default
+        else echo present; fi
+        """;
+
+    /// <summary>Also clears away what killed runs have left.</summary>
+    private const string Unpack = """
+        umask 022
+        find "$(dirname "$1")" -maxdepth 1 -name '.upload-*' -mmin +180 -exec rm -rf {} +
+        tar -xzmf "$1/program.tar.gz" -C "$1" --no-same-owner
+        rm "$1/program.tar.gz"
+        """;
+
+    private const string Commit = """
+        upload=$1 home=$2
+        if [ ! -x "$home/ballast" ]; then
+          sync -f "$upload"
+          mv -T "$upload/$(basename "$home")" "$home"
+        fi
+        chmod 755 "$(dirname "$home")"
+        rm -rf "$upload"
+        [ ! -x "$home/register" ] || "$home/register"
+        [ "$(readlink -f /usr/bin/ballast)" = "$(readlink -f "$home/ballast")" ] || ln -sfn "$home/ballast" /usr/bin/ballast
+        """;
+
+    private readonly string _upload = $"{Folder}/.upload-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
+    private bool _hasUpload;
+    private string _architecture = "";
+
+    /// <summary>Makes the program usable on the machine.</summary>
+    /// <param name="uploading">Is told if that will take a while.</param>
+    /// <returns>Whether it is installed already, as the machine's <c>ballast</c>.</returns>
+    /// <exception cref="ClusterException">The machine cannot run it.</exception>
+    public async Task<bool> PrepareAsync(Func<Func<Task>, Task> uploading, CancellationToken cancel)
+    {
+        var found = (await machine.ShellAsync(Probe, [package.Home], cancel)).Split('\n');
+        _architecture = ProgramPackage.ArchitectureOf(found[0]);
+        machine.Program = $"{package.Home}/ballast";
+        if (found[1] == "absent")
+            await uploading(() => UploadAsync(cancel));
+        return found[1] == "default";
+    }
+
+    public async Task CommitAsync(CancellationToken cancel)
+    {
+        await machine.ShellAsync(Commit, [_upload, package.Home], cancel);
+        (machine.Program, _hasUpload) = ($"{package.Home}/ballast", false);
+    }
+
+    /// <summary>Installs missing programs: from the files of a folder on this machine, and otherwise from the host's repositories.</summary>
+    public async Task AddPackagesAsync(IReadOnlyList<string> packages, string? archives, CancellationToken cancel)
+    {
+        if (archives is null)
+        {
+            await machine.RunAsync(["install-packages", .. packages], cancel);
+            return;
+        }
+        _hasUpload = true;
+        await machine.ShellAsync("""install -d -m 755 "$1" """, [_upload], cancel);
+        foreach (var file in Directory.EnumerateFiles(archives).Where(file => !IsForOtherProcessor(Path.GetFileName(file))))
+        {
+            await using var content = File.OpenRead(file);
+            await machine.Host.WriteFileAsync($"{_upload}/{Path.GetFileName(file)}", content, AtomicFile.Public, cancel);
+        }
+        await machine.RunAsync(["install-packages", "--archives", _upload, .. packages], cancel);
+        await DiscardAsync(cancel);
+    }
+
+    /// <summary>Leaves a machine on which nothing was installed as it was found.</summary>
+    public async Task DiscardAsync(CancellationToken cancel)
+    {
+        if (_hasUpload)
+            await machine.ShellAsync("""rm -rf "$1"; rmdir --ignore-fail-on-non-empty "$2" """, [_upload, Folder], cancel);
+        _hasUpload = false;
+    }
+
+    private bool IsForOtherProcessor(string file) =>
+        Array.Exists(_architecture == "amd64" ? ["arm64", "aarch64"] : ["amd64", "x86_64"], (string word) => file.Contains(word, StringComparison.Ordinal));
+
+    private async Task UploadAsync(CancellationToken cancel)
+    {
+        await using var content = await package.OpenAsync(_architecture);
+        _hasUpload = true;
+        await machine.Host.WriteFileAsync($"{_upload}/program.tar.gz", content, AtomicFile.Secret, cancel);
+        await machine.ShellAsync(Unpack, [_upload], cancel);
+        machine.Program = $"{_upload}/{package.Version}/ballast";
+    }
+}

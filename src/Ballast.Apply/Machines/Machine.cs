@@ -1,0 +1,103 @@
+using System.Text;
+using System.Text.Json;
+using Ballast.Admin;
+using Ballast.Admin.Files;
+using Ballast.Admin.Hosts;
+using Ballast.Apply.Agent;
+using Ballast.Apply.Facts;
+using Ballast.ComponentBase.Processes;
+
+namespace Ballast.Apply.Machines;
+
+/// <summary>A host, and this build's program on it.</summary>
+/// <param name="warn">Gets the host's name and each warning of its program.</param>
+internal sealed class Machine(IHost host, Action<string, string> warn)
+{
+    /// <summary>For secrets on their way to a command. It is in memory, and gone after a reboot.</summary>
+    public const string Scratch = "/run/ballast-apply";
+
+    /// <summary>Commands limit their own waits. An installation may wait for apt's lock, and an upgrade for evictions.</summary>
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromHours(1);
+
+    public IHost Host => host;
+
+    /// <summary>Its node's name, once that is known.</summary>
+    public string Name { get; set; } = host.Name;
+
+    /// <summary>Where this build is on the host: installed, or only uploaded so far.</summary>
+    public string Program { get; set; } = "";
+
+    /// <summary>Runs a command of <c>ballast</c>.</summary>
+    /// <returns>Its output.</returns>
+    /// <exception cref="ClusterException">It has failed; has its message and hint.</exception>
+    public Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken cancel) => RunAsync(arguments, "", cancel);
+
+    /// <summary>Runs a command with <c>--config</c>.</summary>
+    public async Task RunWithAsync(IReadOnlyList<string> arguments, string configuration, CancellationToken cancel)
+    {
+        const string File = $"{Scratch}/kubeadm.yaml";
+        await WriteAsync(File, configuration, AtomicFile.Secret, cancel);
+        try
+        {
+            await RunAsync([.. arguments, "--config", File], cancel);
+        }
+        catch (ClusterException)
+        {
+            await host.DeleteFileAsync(File, cancel);
+            throw;
+        }
+        await host.DeleteFileAsync(File, cancel);
+    }
+
+    /// <exception cref="ClusterException">The request has failed.</exception>
+    public async Task<TAnswer> AskAsync<TAnswer>(Request<TAnswer> request, CancellationToken cancel)
+        where TAnswer : notnull =>
+        JsonSerializer.Deserialize<TAnswer>(await RunAsync([HostAgent.Command], JsonSerializer.Serialize<Request>(request), cancel))!;
+
+    /// <returns>Its output.</returns>
+    /// <exception cref="ClusterException">It has failed.</exception>
+    public async Task<string> ShellAsync(string script, IReadOnlyList<string> arguments, CancellationToken cancel)
+    {
+        var result = await host.RunAsync(new("sh", ["-ec", script, "sh", .. arguments]) { Timeout = TimeSpan.FromMinutes(10) }, cancel);
+        return result.Failure is { } failure ? throw new ClusterException(failure) : result.Output.Trim();
+    }
+
+    public async Task WriteAsync(string path, string text, UnixFileMode mode, CancellationToken cancel)
+    {
+        using var content = new MemoryStream(Encoding.UTF8.GetBytes(text));
+        await host.WriteFileAsync(path, content, mode, cancel);
+    }
+
+    public async Task UploadAsync(string file, string path, CancellationToken cancel)
+    {
+        await using var content = File.OpenRead(file);
+        await host.WriteFileAsync(path, content, AtomicFile.Secret, cancel);
+    }
+
+    /// <summary>Notes on the host what is being done to it.</summary>
+    public Task NoteAsync(Unfinished work, CancellationToken cancel) =>
+        work == Unfinished.Nothing
+            ? host.DeleteFileAsync(UnfinishedWork.FileOn(host.Paths), cancel)
+            : WriteAsync(UnfinishedWork.FileOn(host.Paths), $"{work}\n", AtomicFile.Public, cancel);
+
+    /// <summary>A command of a killed run takes a moment to end. Under this lock, the next one waits for it.</summary>
+    private async Task<string> RunAsync(IReadOnlyList<string> arguments, string input, CancellationToken cancel)
+    {
+        var command = new ProcessSpec("flock", ["--no-fork", $"{Scratch}.command", Program, .. arguments]);
+        var result = await host.RunAsync(command with { Input = input, Timeout = CommandTimeout }, cancel);
+        var lines = result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        foreach (var line in lines.Where(line => line.StartsWith("! ", StringComparison.Ordinal)))
+            warn(Name, line[2..]);
+        return result.ExitCode == 0 ? result.Output : throw FailureIn(lines, result);
+    }
+
+    private static ClusterException FailureIn(string[] lines, ProcessResult result)
+    {
+        const string Try = "  try: ";
+        var start = Array.FindLastIndex(lines, line => line.StartsWith("ballast ", StringComparison.Ordinal) && line.Contains(": ", StringComparison.Ordinal));
+        if (start < 0)
+            return new(lines.FirstOrDefault(line => line.StartsWith("Unhandled exception", StringComparison.Ordinal)) ?? result.Failure!);
+        var said = lines[start..].ToLookup(line => line.StartsWith(Try, StringComparison.Ordinal));
+        return new(string.Join('\n', said[false]).Split(": ", 2)[1]) { Hint = said[true].FirstOrDefault()?[Try.Length..] };
+    }
+}

@@ -1,0 +1,142 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Apply.Agent;
+using Ballast.Apply.Facts;
+using Ballast.Apply.Plans;
+using Ballast.Apply.Ssh;
+
+namespace Ballast.Apply.Machines;
+
+/// <summary>Asks every host what it is, and one control plane what the cluster is. What fails is a fact too.</summary>
+internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progress, TimeProvider time)
+{
+    private readonly ClusterFile _file = inputs.File;
+
+    public async Task<Survey> RunAsync(CancellationToken cancel)
+    {
+        var survey = new Survey(_file.Cluster.ClusterName, [])
+        {
+            Backups = inputs.Backups,
+            NamesBackups = _file.Given.Contains("backups"),
+            Restore = inputs.Restore?.Facts,
+            Prune = inputs.Options.Prune,
+            Version = inputs.Package.Version,
+        };
+        await progress.RunAsync(
+            "",
+            $"Check {Fleet.Count(fleet.Hosts.Count)}",
+            async () =>
+            {
+                survey = await WithClusterAsync(survey with { Hosts = await InspectAsync(fleet.Hosts, cancel) }, cancel);
+                survey = survey with { Hosts = [.. survey.Hosts.Zip(fleet.Hosts, (host, way) => Named(host, way, survey.Cluster))] };
+                if (survey.Prune)
+                    survey = survey with { Others = await InspectAsync(await fleet.ConnectAsync([.. Unlisted(survey)], cancel), cancel) };
+            }
+        );
+        return survey;
+    }
+
+    private async Task<SurveyedHost[]> InspectAsync(IReadOnlyList<FleetHost> hosts, CancellationToken cancel)
+    {
+        var found = new SurveyedHost[hosts.Count];
+        await Parallel.ForAsync(
+            0,
+            hosts.Count,
+            new ParallelOptions { MaxDegreeOfParallelism = inputs.Options.Parallel, CancellationToken = cancel },
+            async (i, token) => found[i] = await InspectAsync(hosts[i], token)
+        );
+        return found;
+    }
+
+    private async Task<SurveyedHost> InspectAsync(FleetHost host, CancellationToken cancel)
+    {
+        var (entry, machine) = (host.Entry, host.Machine);
+        var silent = new SurveyedHost(machine.Name, $"{entry.Address}", entry.Role, null) { Metadata = MetadataOf(entry) };
+        if (host.Error is { } error)
+            return Failed(error);
+        try
+        {
+            var isInstalled = await host.Installation.PrepareAsync(work => progress.RunAsync(machine.Name, "Upload ballast", work), cancel);
+            var files = inputs.Files.GetValueOrDefault(entry, []).ToDictionary(file => file.Path, file => HashOf(file.Text));
+            var request = new InspectHost(HostEntry.Of(_file, entry), DocumentsFor(_file, entry), $"{inputs.Package.Home}/ballast", files);
+            var facts = await machine.AskAsync(request, cancel);
+            return silent with
+            {
+                Name = entry.Name ?? facts.Setup?.Name ?? facts.HostName,
+                Facts = facts,
+                IsInstalled = isInstalled,
+                ClockAhead = facts.Now - time.GetUtcNow(),
+            };
+        }
+        catch (Exception failed) when (failed is IOException or ClusterException)
+        {
+            return Failed(failed);
+        }
+
+        SurveyedHost Failed(Exception why) =>
+            silent with
+            {
+                Error = why.Message,
+                IsDown = why is SshException { Failure: SshFailure.Unreachable },
+            };
+    }
+
+    public static ClusterDocuments DocumentsFor(ClusterFile file, ClusterFileHost host) =>
+        ClusterDocuments.Of(host.Role == ClusterFileRole.Etcd ? file.ClusterOfEtcdHosts : file.Cluster);
+
+    /// <summary>Any finished control plane will do, so the cluster does not depend on its first.</summary>
+    private async Task<Survey> WithClusterAsync(Survey survey, CancellationToken cancel)
+    {
+        List<string> errors = [];
+        var request = new DescribeCluster(ClusterDocuments.Of(_file.Cluster), _file.Hosts.Any(host => host.Role == ClusterFileRole.Etcd));
+        foreach (var (host, way) in survey.Hosts.Zip(fleet.Hosts))
+        {
+            if (host is not { Role: ClusterFileRole.ControlPlane, Facts: { IsFinished: true, Setup.Role: ClusterFileRole.ControlPlane } })
+                continue;
+            try
+            {
+                var cluster = await way.Machine.AskAsync(request, cancel);
+                fleet.ControlPlane = way.Machine;
+                return survey with { Cluster = cluster };
+            }
+            catch (Exception failed) when (failed is IOException or ClusterException)
+            {
+                errors.Add($"{host.Name}: {failed.Message}");
+            }
+        }
+        return errors.Count == 0 ? survey : survey with { ClusterError = string.Join("; ", errors) };
+    }
+
+    /// <summary>A host that is down and has no name in the file goes by that of its Node.</summary>
+    private static SurveyedHost Named(SurveyedHost host, FleetHost way, ClusterFacts? cluster)
+    {
+        if (host.Facts is null && way.Entry.Name is null && cluster?.Hosts.FirstOrDefault(k => k.Address == host.Address) is { } known)
+            host = host with { Name = known.Name };
+        way.Machine.Name = host.Name;
+        return host;
+    }
+
+    /// <summary>The file no longer says how to reach them, so they get its defaults.</summary>
+    private IEnumerable<ClusterFileHost> Unlisted(Survey survey) =>
+        from known in new Roster(survey).Unlisted
+        where known.Address.Length > 0
+        select new ClusterFileHost
+        {
+            Name = known.Name,
+            Address = IPAddress.Parse(known.Address),
+            Role = known.Role,
+            Ssh = _file.Ssh with { Host = known.Address },
+        };
+
+    private static NodeMetadata MetadataOf(ClusterFileHost host) =>
+        new(
+            host.NodeLabels,
+            host.Taints?.Select(taint => new NodeTaint(taint.Key, taint.Value ?? "", taint.Effect)).ToList()
+                ?? (host.Role == ClusterFileRole.ControlPlane ? NodeMetadata.OfControlPlane.Taints : [])
+        );
+
+    private static string HashOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+}

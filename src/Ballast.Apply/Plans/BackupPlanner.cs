@@ -1,0 +1,40 @@
+using Ballast.Admin.Configuration;
+using Ballast.Apply.Facts;
+
+namespace Ballast.Apply.Plans;
+
+/// <summary>Decides which backups are taken, with which key, and which control planes lack that.</summary>
+internal sealed class BackupPlanner(Survey survey)
+{
+    /// <summary>Null for no backups. Its key is null if the cluster has none yet.</summary>
+    public BackupSetup? Wanted
+    {
+        get
+        {
+            if (survey.Backups is not { } asked)
+                return null;
+            var present = ControlPlanes.Select(h => h.Facts!.Backups).OfType<BackupSetup>().ToList();
+            // A file that does not mention backups must not move them from a bucket to the control planes' own disks.
+            var settings = survey.NamesBackups ? asked.Settings : survey.Cluster?.Backups ?? asked.Settings;
+            return new(
+                settings,
+                asked.Key ?? present.Select(p => p.Key).FirstOrDefault(key => key is not null),
+                settings.IsFolder ? null : asked.S3Credentials ?? present.Find(p => p.Settings.Target == settings.Target)?.S3Credentials
+            );
+        }
+    }
+
+    private IEnumerable<SurveyedHost> ControlPlanes => survey.Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts: not null });
+
+    public IEnumerable<PlanStep> Steps()
+    {
+        var wanted = Wanted;
+        var differing = ControlPlanes.Where(h => h.Facts!.Backups != wanted).ToList();
+        if (differing.Count == 0 && survey.Cluster is { } cluster && cluster.Backups != wanted?.Settings)
+            differing.AddRange(ControlPlanes.Take(1));
+        var description = wanted?.Settings is { } settings
+            ? $"Take backups at \"{settings.Schedule}\" (UTC) into {settings.Target}"
+            : "Stop taking backups";
+        return differing.Select(host => new PlanStep(host.Name, StepAction.Backups, description));
+    }
+}

@@ -1,0 +1,49 @@
+using System.Text.Json.Serialization;
+using Ballast.Apply.Facts;
+
+namespace Ballast.Apply.Plans;
+
+/// <summary>What would make the cluster match the file. With any problem, nothing of it is done.</summary>
+/// <param name="Skipped">Hosts that are left as they are, although they may not match the file; a sentence each.</param>
+public sealed record Plan(
+    IReadOnlyList<PlanStep> Steps,
+    IReadOnlyList<string> Problems,
+    IReadOnlyList<string> Warnings,
+    IReadOnlyList<string> Skipped
+)
+{
+    /// <summary>What every control plane is to have; null for no backups.</summary>
+    internal BackupSetup? Backups { get; init; }
+}
+
+/// <param name="Host">Empty for the cluster as a whole.</param>
+public sealed record PlanStep(string Host, StepAction Action, string Description)
+{
+    /// <summary>What the cluster is to forget, for <see cref="StepAction.Forget"/> and <see cref="StepAction.Remove"/>.</summary>
+    internal KnownHost? Known { get; init; }
+}
+
+[JsonConverter(typeof(JsonStringEnumConverter<StepAction>))]
+public enum StepAction
+{
+    Install,
+
+    /// <summary>Takes the etcd member or the Node of a machine that is gone out of the cluster.</summary>
+    Forget,
+
+    /// <summary>Drains a host and resets it.</summary>
+    Remove,
+    StartEtcd,
+    Init,
+    Restore,
+    JoinEtcd,
+    JoinControlPlane,
+    JoinWorker,
+    UpgradeEtcd,
+    UpgradeControlPlane,
+    UpgradeWorker,
+    ConfigureKubelet,
+    Label,
+    Backups,
+    Manifests,
+}

@@ -1,0 +1,251 @@
+using Ballast.Admin.Configuration;
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Apply.Facts;
+
+namespace Ballast.Apply.Plans;
+
+/// <summary>Makes a plan from a survey. It asks nobody, so every decision can be tested in a table.</summary>
+internal sealed class Planner
+{
+    private readonly Survey _survey;
+    private readonly Roster _roster;
+    private readonly List<SurveyedHost> _joining;
+    private readonly List<PlanStep> _steps = [];
+    private readonly List<string> _problems = [];
+    private readonly List<string> _warnings = [];
+
+    private Planner(Survey survey)
+    {
+        (_survey, _roster) = (survey, new(survey));
+        _joining = [.. _roster.Joining];
+    }
+
+    private IEnumerable<SurveyedHost> Reached => _survey.Hosts.Where(h => h.Facts is not null);
+
+    private IEnumerable<SurveyedHost> Running => Reached.Except(_joining).Where(h => !h.Facts!.IsStopped);
+
+    public static Plan For(Survey survey) => new Planner(survey).Make();
+
+    /// <summary>
+    /// Dead members go first, because etcd admits none while one is missing. Live hosts go only when their successors have joined. Control
+    /// planes are upgraded once the quorum is whole, and before any worker is newer than they are.
+    /// </summary>
+    private Plan Make()
+    {
+        var backups = new BackupPlanner(_survey);
+        _problems.AddRange(new HostChecks(_survey, _roster).Problems());
+        _warnings.AddRange(Reached.SelectMany(h => h.Facts!.Warnings.Select(warning => $"{h.Name}: {warning}")));
+        _warnings.AddRange(_survey.Cluster?.Warnings ?? []);
+        Install();
+        ForgetReplaced();
+        Remove(_roster.Unlisted.Where(k => !k.IsAlive));
+        Create();
+        Join(ClusterFileRole.Etcd, StepAction.JoinEtcd);
+        Join(ClusterFileRole.ControlPlane, StepAction.JoinControlPlane);
+        Join(ClusterFileRole.Witness, StepAction.JoinEtcd);
+        UpgradeControlPlanes();
+        ConfigureKubelets(ClusterFileRole.ControlPlane);
+        Join(ClusterFileRole.Worker, StepAction.JoinWorker);
+        Label();
+        Remove(_roster.Unlisted.Where(k => k.IsAlive));
+        Upgrade(ClusterFileRole.Worker, StepAction.UpgradeWorker);
+        ConfigureKubelets(ClusterFileRole.Worker);
+        _steps.AddRange(backups.Steps());
+        Manifests();
+        CheckQuorum();
+        CheckRotation();
+        return new(_problems.Count > 0 ? [] : _steps, _problems, _warnings, [.. Skipped()]) { Backups = backups.Wanted };
+    }
+
+    private void Add(SurveyedHost host, StepAction action, string description) => _steps.Add(new(host.Name, action, description));
+
+    private void Install()
+    {
+        foreach (var host in Reached)
+        {
+            string[] missing =
+            [
+                .. host.IsInstalled ? [] : (string[])[$"ballast {_survey.Version}"],
+                .. host.Facts!.MissingPackages,
+                .. host.Facts.StaleFiles,
+            ];
+            if (missing.Length > 0)
+                Add(host, StepAction.Install, $"Install {string.Join(", ", missing)}");
+        }
+    }
+
+    private void ForgetReplaced()
+    {
+        foreach (var (old, successor) in _roster.Replaced)
+        {
+            var isReinstalled = old.Address == successor.Address;
+            if (old.Member?.IsHealthy == true || (old.IsAlive && !isReinstalled))
+                _problems.Add(
+                    $"{successor.Name}: the cluster's {old.Name} is alive at {old.Address}: switch that machine off, or give the new one "
+                        + "another name and address"
+                );
+            // A machine that comes back as what it was keeps its Node, with the labels and pods that it had.
+            var gone = isReinstalled && old.Name == successor.Name && old.Role == successor.Role ? old with { Node = null } : old;
+            if (gone is not { Node: null, Member: null })
+                Forget(gone, isReinstalled ? "its machine was reinstalled" : $"its machine at {old.Address} is gone");
+        }
+    }
+
+    private void Forget(KnownHost gone, string why)
+    {
+        var what =
+            gone.Node is null ? "etcd member"
+            : gone.Member is null ? "node"
+            : "etcd member and node";
+        _steps.Add(new(gone.Name, StepAction.Forget, $"Remove its {what}: {why}") { Known = gone });
+    }
+
+    private void Remove(IEnumerable<KnownHost> unlisted)
+    {
+        // Workers first: a control plane may be what their pods are moved by.
+        foreach (var known in unlisted.OrderBy(k => k.Role != ClusterFileRole.Worker))
+        {
+            var machine = _survey.Others.FirstOrDefault(h => h.Name == known.Name);
+            if (!_survey.Prune)
+                _warnings.Add($"{known.Name} is in the cluster, but not in the file: --prune removes it");
+            else if (_survey.Cluster!.Endpoint.StartsWith(ClusterConfiguration.WithPort(known.Address, 0)[..^1], StringComparison.Ordinal))
+                _problems.Add($"{known.Name} cannot be removed: its address is the cluster's endpoint");
+            else if (machine?.Facts is { } facts && facts.Setup?.Name == known.Name && IsOwn(facts))
+                _steps.Add(new(known.Name, StepAction.Remove, known is { IsAlive: true, Node: not null } ? "Drain and reset" : "Reset") { Known = known });
+            else if (machine?.Facts is not null || !known.IsAlive)
+                Forget(known, machine?.Facts is null ? "it does not answer" : "its machine has left");
+            else
+                _problems.Add(
+                    $"{known.Name} is to be removed and still runs, but cannot be reset ({machine?.Error}): describe the way to "
+                        + $"{known.Address} in ~/.ssh/config, or run on it: ballast reset"
+                );
+        }
+
+        bool IsOwn(HostFacts facts) => facts.Authorities.Intersect(_survey.Cluster!.Authorities).Any();
+    }
+
+    private void Create()
+    {
+        if (_survey.Cluster is not null)
+        {
+            if (_survey.Restore is not null)
+                _warnings.Add("the cluster exists, so no backup is restored; to take it back to one: ballast etcd snapshot restore");
+            return;
+        }
+        foreach (var host in _joining.Where(h => h.Role == ClusterFileRole.Etcd))
+            Add(host, StepAction.StartEtcd, "Start an etcd member");
+        _joining.RemoveAll(h => h.Role == ClusterFileRole.Etcd);
+        var planes = _joining.FindAll(h => h.Role == ClusterFileRole.ControlPlane);
+        if ((planes.Find(h => h.Facts!.Unfinished is not (Unfinished.Nothing or Unfinished.Join)) ?? planes.FirstOrDefault()) is not { } first)
+            return;
+        _joining.Remove(first);
+        if (_survey.Restore is { } backup)
+            Add(first, StepAction.Restore, $"Restore the cluster from {backup.Name}");
+        else
+            Add(first, StepAction.Init, "Create the cluster");
+    }
+
+    private void Join(ClusterFileRole role, StepAction action)
+    {
+        foreach (var host in _joining.Where(h => h.Role == role))
+            Add(host, action, $"{(host.Facts!.IsEmpty ? "Join" : "Finish joining")} as a {HostChecks.Word(role)}");
+    }
+
+    private void UpgradeControlPlanes()
+    {
+        if (_survey.Cluster is not { } cluster)
+            return;
+        Upgrade(ClusterFileRole.Etcd, StepAction.UpgradeEtcd);
+        Upgrade(ClusterFileRole.ControlPlane, StepAction.UpgradeControlPlane);
+        if (cluster.HasOtherConfiguration)
+        {
+            // These have joined with the flags that the cluster had stored.
+            foreach (var host in _joining.Where(h => h.Role == ClusterFileRole.ControlPlane))
+                Add(host, StepAction.UpgradeControlPlane, "Take the file's flags");
+            if (!Has(StepAction.UpgradeControlPlane) && Running.FirstOrDefault(h => h.Role == ClusterFileRole.ControlPlane) is { } first)
+                Add(first, StepAction.UpgradeControlPlane, "Store the file's configuration");
+        }
+        Upgrade(ClusterFileRole.Witness, StepAction.UpgradeEtcd);
+    }
+
+    private void Upgrade(ClusterFileRole role, StepAction action)
+    {
+        foreach (var host in Running.Where(h => h.Role == role && _survey.Cluster is not null))
+        {
+            if (host.Facts!.Changes.Count > 0)
+                Add(host, action, $"Upgrade: {string.Join("; ", host.Facts.Changes)}");
+            else if (_roster.Of(host)?.Node?.IsUpgrading == true)
+                Add(host, action, "Finish its upgrade");
+        }
+    }
+
+    /// <summary>A control plane also stores the settings, for the hosts that join after it.</summary>
+    private void ConfigureKubelets(ClusterFileRole role)
+    {
+        var differing = Running.Where(h => h.Role == role && h.Facts!.KubeletChanges.Count > 0).ToList();
+        foreach (var host in differing)
+            Add(host, StepAction.ConfigureKubelet, $"Restart the kubelet: {string.Join(", ", host.Facts!.KubeletChanges)}");
+        foreach (var host in _joining.Where(h => h.Role == role && role == ClusterFileRole.ControlPlane && differing.Count > 0))
+            Add(host, StepAction.ConfigureKubelet, "Give the kubelet the file's settings");
+    }
+
+    /// <summary>A Node is in the API, so a host that is down gets its labels too.</summary>
+    private void Label()
+    {
+        foreach (var host in _survey.Hosts.Where(h => h.IsNode))
+        {
+            var usual = host.Role == ClusterFileRole.ControlPlane ? NodeMetadata.OfControlPlane : NodeMetadata.None;
+            var node = _roster.Of(host)?.Node ?? new(IsAlive: false, IsUpgrading: false, usual, usual);
+            var changes = node.Metadata.ChangesTo(node.Metadata.With(host.Metadata, node.Managed));
+            // Also what it has already must be on record as the file's, or it would stay when it leaves the file.
+            if ((changes.Count > 0 ? changes : node.Managed.ChangesTo(host.Metadata)) is [_, ..] all)
+                Add(host, StepAction.Label, $"Set labels and taints: {string.Join(", ", all)}");
+        }
+    }
+
+    private void Manifests()
+    {
+        if (_survey.Cluster is { ManifestChanges: [_, ..] changes })
+            _steps.Add(new("", StepAction.Manifests, $"Apply the manifests: {string.Join(", ", changes)}"));
+        else if (_survey.Cluster is null && (_survey.Manifests > 0 || _survey.Restore is not null))
+            _steps.Add(new("", StepAction.Manifests, $"Apply the manifests: {_survey.Manifests} objects"));
+    }
+
+    private void CheckQuorum()
+    {
+        var ill = _roster.IllMembers.Select(k => k.Name).ToList();
+        if (ill.Count > 0 && Has(StepAction.JoinControlPlane, StepAction.JoinEtcd, StepAction.UpgradeControlPlane, StepAction.UpgradeEtcd))
+            _problems.Add(
+                $"no etcd member can join or restart while that of {string.Join(" and ", ill)} is not healthy: repair it, or take its host "
+                    + "out of the file and add --prune"
+            );
+        var leaving = _steps.Select(s => s.Known).Where(k => k?.Member is { IsLearner: false }).ToList();
+        var voters = (_survey.Cluster?.Hosts ?? []).Where(k => k.Member is { IsLearner: false }).ToList();
+        var size = new QuorumSize(voters.Count - leaving.Count(k => !k!.IsAlive), voters.Count(k => k.Member!.IsHealthy));
+        var joined = _steps.Count(s => s.Action is StepAction.JoinControlPlane or StepAction.JoinEtcd);
+        size = new(size.Voters + joined, size.Healthy + joined);
+        foreach (var known in leaving.Where(k => k!.IsAlive))
+        {
+            if (size.RefusalToRemove(known!.Name, known.Member!.IsHealthy) is { } refusal)
+                _problems.Add(refusal);
+            size = size.Without(known.Member.IsHealthy);
+        }
+    }
+
+    private void CheckRotation()
+    {
+        if (_survey.Cluster?.IsRotatingCas == true && _joining.Count > 0)
+            _problems.Add("no host can join while the CAs are being replaced: finish that first, with ballast certs rotate-ca");
+    }
+
+    private bool Has(params StepAction[] actions) => _steps.Exists(step => actions.Contains(step.Action));
+
+    private IEnumerable<string> Skipped() =>
+        [
+            .. _survey.Hosts.Where(h => h.IsDown && _roster.Of(h) is not null).Select(h => $"{h.Name} is left as it is: {h.Error}"),
+            .. Reached
+                .Except(_joining)
+                .Where(h => h.Facts!.IsStopped)
+                .Select(h => $"{h.Name} is left as it is: its kubelet does not run; see on it: systemctl status kubelet"),
+        ];
+}

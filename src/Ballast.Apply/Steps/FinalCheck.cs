@@ -1,0 +1,69 @@
+using System.Text;
+using Ballast.Admin;
+using Ballast.Admin.Manifests;
+using Ballast.Apply.Agent;
+using Ballast.Apply.Machines;
+using Ballast.Apply.Plans;
+
+namespace Ballast.Apply.Steps;
+
+/// <summary>Looks at the result: the endpoint, a proven backup, and all that <c>status</c> looks at.</summary>
+internal sealed class FinalCheck(Inputs inputs, Fleet fleet, Plan plan, IApplyProgress progress)
+{
+    private static readonly TimeSpan UntilProven = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan UntilHealthy = TimeSpan.FromMinutes(2);
+
+    private readonly Machine _plane = fleet.ControlPlane!;
+    private readonly List<string> _problems = [];
+
+    public async Task<ClusterSummary> RunAsync(CancellationToken cancel)
+    {
+        var backups = plan.Backups is { } setup ? await BackupsAsync(setup.Settings, cancel) : null;
+        ClusterSummary summary = null!;
+        await progress.RunAsync("", "Check the cluster", async () => summary = await SummaryAsync(backups, cancel));
+        return summary;
+    }
+
+    private async Task<ClusterSummary> SummaryAsync(BackupSummary? backups, CancellationToken cancel)
+    {
+        // Only what this run has started is worth waiting for, and nothing is whole while a host is down.
+        var health = await _plane.AskAsync(new AwaitHealth(plan is { Steps: [_, ..], Skipped: [] } ? UntilHealthy : TimeSpan.Zero), cancel);
+        var (found, problem) = await new EndpointCheck(inputs.File, _plane).RunAsync(cancel);
+        var path = _plane.Host.Paths.Kubeconfig("admin.conf");
+        var kubeconfig = await _plane.Host.ReadFileAsync(path, cancel) ?? throw new ClusterException($"{_plane.Name} has no {path}");
+        string[] problems = [.. plan.Skipped, .. problem is null ? [] : (string[])[problem], .. _problems, .. health.Problems];
+        return new(inputs.File.Cluster.Server, found, backups, health.MayFail, health.Summary, problems)
+        {
+            Kubeconfig = Encoding.UTF8.GetString(kubeconfig),
+        };
+    }
+
+    private async Task<BackupSummary> BackupsAsync(BackupSettings settings, CancellationToken cancel)
+    {
+        var changed = plan.Steps.Where(step => step.Action == StepAction.Backups).Select(step => fleet[step.Host].Machine).ToList();
+        var asked = settings.OnEveryControlPlane && changed.Count > 0 ? changed : [_plane];
+        var verdicts = await Task.WhenAll(asked.Select(machine => VerdictAsync(machine, isNew: changed.Count > 0, cancel)));
+        _problems.AddRange(asked.Zip(verdicts).Where(v => v.Second.Problem is not null).Select(v => $"{v.First.Name}: {v.Second.Problem}"));
+        return new(
+            settings.Schedule,
+            settings.Target,
+            settings.OnEveryControlPlane,
+            verdicts[0].Proven,
+            BackupSettings.KeyOn(_plane.Host.Paths),
+            inputs.Backups!.Key is not null
+        );
+    }
+
+    private async Task<BackupVerdict> VerdictAsync(Machine machine, bool isNew, CancellationToken cancel)
+    {
+        if (!isNew)
+            return await machine.AskAsync(new AwaitBackup(TimeSpan.Zero), cancel);
+        BackupVerdict verdict = null!;
+        await progress.RunAsync(
+            machine.Name,
+            "Wait until a backup is proven",
+            async () => verdict = await machine.AskAsync(new AwaitBackup(UntilProven), cancel)
+        );
+        return verdict;
+    }
+}

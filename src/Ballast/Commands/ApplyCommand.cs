@@ -1,0 +1,159 @@
+using System.CommandLine;
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Files;
+using Ballast.Admin.Hosts;
+using Ballast.Apply;
+using Ballast.Apply.Agent;
+
+namespace Ballast.Commands;
+
+/// <summary><c>ballast apply</c>.</summary>
+internal sealed class ApplyCommand
+{
+    private readonly Option<string> _file = new("-f", "--file")
+    {
+        Description = "The cluster's file. 'ballast config example' prints one.",
+        HelpName = "FILE",
+        Required = true,
+    };
+
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Check all hosts and show the plan, but change nothing." };
+
+    private readonly Option<bool> _prune = new("--prune") { Description = "Drain and remove the hosts that the file does not have." };
+
+    private readonly Option<int> _parallel = Limit("--parallel", 10, "How many hosts are prepared at once, and how many workers join at once.");
+
+    private readonly Option<int> _maxUnavailable = Limit("--max-unavailable", 1, "How many workers are drained and upgraded at once.");
+
+    private readonly Option<string[]> _packages = new("--package")
+    {
+        Description = "This build's .tar.gz for hosts with another processor. Can be given several times.",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<string?> _archives = new("--archives")
+    {
+        Description = "A folder with what hosts without internet lack: .deb or .rpm files, or upstream's releases of etcd and containerd.",
+        HelpName = "DIR",
+    };
+
+    private readonly Option<string?> _restoreFrom = new("--restore-from")
+    {
+        Description = "Build the cluster from a backup in this folder or bucket.",
+        HelpName = "TARGET",
+    };
+
+    private readonly Option<string?> _backup = new("--backup")
+    {
+        Description = "The backup to restore. Default: the newest that is proven.",
+        HelpName = "NAME",
+    };
+
+    private readonly Option<string?> _backupKey = new("--backup-key")
+    {
+        Description = "The key of the backup to restore. Default: backups.keyFile.",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<string?> _kubeconfig = new("--kubeconfig-out")
+    {
+        Description = "Where to write the administrator's kubeconfig. Default: ~/.kube/ballast/NAME.conf.",
+        HelpName = "FILE",
+    };
+
+    private readonly Output _output;
+
+    private ApplyCommand(Command command)
+    {
+        Option[] options = [_file, _dryRun, _prune, _parallel, _maxUnavailable, _packages, _archives, _restoreFrom, _backup, _backupKey, _kubeconfig];
+        foreach (var option in options)
+            command.Options.Add(option);
+        _output = new(command);
+    }
+
+    public static Command Create()
+    {
+        var command = new Command(
+            "apply",
+            "Make a cluster of machines match a file, over SSH: create, grow, repair, upgrade. Exit code 3 if something is wrong afterwards."
+        ).WithExamples(
+            "ballast apply -f cluster.yaml --dry-run",
+            "ballast apply -f cluster.yaml",
+            "ballast apply -f cluster.yaml --prune",
+            "ballast apply -f cluster.yaml --restore-from ./backups --backup-key backup.key"
+        );
+        command.OnRun(new ApplyCommand(command).RunAsync);
+        return command;
+    }
+
+    /// <summary>What <c>apply</c> runs on the hosts.</summary>
+    public static Command CreateAgent()
+    {
+        var command = new Command(HostAgent.Command, "Answer one request of apply, from standard input.") { Hidden = true };
+        command.OnRun(
+            async (_, cancel) =>
+            {
+                var agent = new HostAgent(new HostPaths("/"), Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
+                await agent.AnswerAsync(Console.OpenStandardInput(), Console.OpenStandardOutput(), cancel);
+                return 0;
+            }
+        );
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult result, CancellationToken cancel)
+    {
+        var (path, options, isJson) = (result.GetValue(_file)!, OptionsOf(result), _output.IsJson(result));
+        var file = ClusterFile.Read(path, ClusterFileUse.Machines, InitCommand.Components);
+        var console = new ApplyConsole(isJson ? Console.Error : Console.Out, TimeProvider.System);
+        foreach (var warning in file.Warnings)
+            console.Warn("", warning);
+        var done = await new ClusterApply(file, options, console, TimeProvider.System).RunAsync(cancel);
+        var kubeconfig = done.Cluster is null ? null : Keep(done.Cluster.Kubeconfig, result.GetValue(_kubeconfig), done.Name);
+        if (isJson)
+            Output.WriteJson(new { done.Name, options.DryRun, done.Plan, Kubeconfig = kubeconfig, done.Cluster });
+        if (done.Plan.Problems is { Count: > 0 } problems)
+            throw new ClusterException($"nothing was changed, because of {(problems.Count == 1 ? "this problem" : $"these {problems.Count} problems")}");
+        if (done.Cluster is { } cluster && !isJson)
+            ApplyConsole.Summarize(done, cluster, kubeconfig!, file, path);
+        return done.Cluster?.Problems.Count > 0 ? 3 : 0;
+    }
+
+    private ApplyOptions OptionsOf(ParseResult result)
+    {
+        var (from, backup, key) = (result.GetValue(_restoreFrom), result.GetValue(_backup), result.GetValue(_backupKey));
+        if (from is null && (backup ?? key) is not null)
+            throw new ClusterException($"{(backup is null ? _backupKey : _backup).Name} is only for --restore-from", 2);
+        return new(AppContext.BaseDirectory)
+        {
+            DryRun = result.GetValue(_dryRun),
+            Prune = result.GetValue(_prune),
+            Parallel = result.GetValue(_parallel),
+            MaxUnavailable = result.GetValue(_maxUnavailable),
+            Packages = result.GetValue(_packages) ?? [],
+            Archives = result.GetValue(_archives),
+            Restore = from is null ? null : new(from, backup, key),
+        };
+    }
+
+    /// <summary>Not beside the cluster's file, which is usually in a repository.</summary>
+    private static string Keep(string kubeconfig, string? given, string name)
+    {
+        var home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
+        var path = Path.GetFullPath(given ?? Path.Combine(home, ".kube/ballast", $"{Uri.EscapeDataString(name)}.conf"));
+        AtomicFile.Write(path, kubeconfig, AtomicFile.Secret);
+        return path;
+    }
+
+    private static Option<int> Limit(string name, int usual, string description)
+    {
+        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => usual, HelpName = "N" };
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens is [var given] && int.TryParse(given.Value, out var number) && number < 1)
+                result.AddError($"{name} must be at least 1");
+        });
+        return option;
+    }
+}
