@@ -1,0 +1,233 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Ballast.Integration.Tests.Applications;
+using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Hosts.Platforms;
+
+namespace Ballast.Integration.Tests.Hosts.Apply;
+
+/// <summary>From empty Debian 13 machines with sshd, and without internet, to a cluster.</summary>
+[Trait("Category", "Long")]
+public sealed class ApplyTests
+{
+    private const string Pool = "10.0.1.200";
+
+    [Fact]
+    public async Task Five_empty_machines_become_a_cluster_that_serves_an_Ingress()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 cp2 cp3 w1 w2");
+        await laptop.DescribeAsync(machines, $"virtualAddress: {Laptop.VirtualAddress}\nloadBalancerServices: {{pool: [{Pool}]}}");
+
+        var output = await laptop.RunAsync("ballast apply -f cluster.yaml", limit: TimeSpan.FromMinutes(15));
+
+        laptop.Site.Tell(output.Error + output.Output);
+        Assert.Equal(0, output.Code);
+        Assert.Contains("Failure budget: 1. Any one control-plane host may fail.", output.Output, StringComparison.Ordinal);
+        Assert.Contains("store it elsewhere", output.Output, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"\b[a-z0-9]{6}\.[a-z0-9]{16}\b|\b[0-9a-f]{64}\b", output.Error + output.Output);
+        Assert.Equal("cp1 cp2 cp3 w1 w2", await laptop.NodesAsync());
+        foreach (var plane in machines[..3])
+            Assert.Matches(@"\bproven\b", await plane.MustAsync("ballast etcd snapshot list"));
+        await SecondRunChangesNothingAsync(laptop, machines);
+        await DoctorIsContentAsync(laptop);
+        await ServesAnIngressAsync(laptop, machines[3]);
+        laptop.Site.HasPassed = true;
+    }
+
+    /// <summary>Also without apt's cache: what the hosts lack comes from a folder on the laptop.</summary>
+    [Fact]
+    public async Task All_hosts_are_checked_first_and_a_killed_run_goes_on()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 w1");
+        var (plane, worker) = (machines[0], machines[1]);
+        await laptop.DescribeAsync(machines, "");
+        await plane.MustAsync("systemctl enable etcd");
+        await worker.MustAsync("mkdir -p /etc/kubernetes/pki; cat /usr/share/ca-certificates/mozilla/ISRG_Root_X1.crt >/etc/kubernetes/pki/ca.crt");
+
+        var refused = await laptop.RunAsync("ballast apply -f cluster.yaml");
+
+        Assert.Equal(1, refused.Code);
+        Assert.Contains("✗ cp1: [Service-etcd]", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("✗ w1: it belongs to a cluster", refused.Error, StringComparison.Ordinal);
+        foreach (var machine in machines)
+            Assert.Equal("", await machine.MustAsync("ls -A /opt; command -v ballast nft || true"));
+
+        await plane.MustAsync("systemctl disable etcd");
+        await worker.MustAsync("rm -r /etc/kubernetes");
+        await laptop.MustAsync($"mkdir archives; cp {await PackageFilesAsync(worker)} archives");
+        await worker.MustAsync("apt-get clean");
+        await laptop.KillApplyAtAsync("cp1: Create the cluster", "--archives archives");
+        await laptop.KillApplyAtAsync("w1: Join");
+        var both = await Task.WhenAll(laptop.RunAsync("ballast apply -f cluster.yaml"), laptop.RunAsync("ballast apply -f cluster.yaml"));
+        laptop.Site.Tell(string.Concat(both.Select(run => run.Error + run.Output)));
+        Assert.Equal([0, 1], both.Select(run => run.Code).Order());
+        Assert.Contains("is changing this cluster", both.MaxBy(run => run.Code)!.Error, StringComparison.Ordinal);
+        Assert.Equal("cp1 w1", await laptop.NodesAsync());
+
+        await SettingsFollowTheFileAsync(laptop, plane, worker);
+        await laptop.DescribeAsync([plane], "");
+        Assert.Equal("UpgradeControlPlane cp1, ConfigureKubelet cp1", await laptop.ApplyAsync("--dry-run"));
+        Assert.Contains("Remove w1", await laptop.ApplyAsync("--prune"), StringComparison.Ordinal);
+        Assert.Equal("cp1", await laptop.NodesAsync());
+        Assert.Equal("", await worker.MustAsync("find /etc/kubernetes -type f"));
+        laptop.Site.HasPassed = true;
+    }
+
+
+    [Fact]
+    public async Task Five_machines_take_at_most_three_times_as_long_as_init_and_one_join()
+    {
+        var clock = new Stopwatch();
+        await using (var pair = await SshDatacenter.CreateAsync(hasBallast: true))
+        {
+            var two = await pair.MachinesAsync("cp1 cp2");
+            clock.Start();
+            var init = await two[0].MustAsync($"ballast init --control-plane-vip {Laptop.VirtualAddress} --upload-certs");
+            await two[1].MustAsync(init.Split('\n').Single(line => line.Contains("--certificate-key ", StringComparison.Ordinal)));
+            clock.Stop();
+            pair.Site.HasPassed = true;
+        }
+        var baseline = clock.Elapsed;
+        await using var laptop = await SshDatacenter.CreateAsync();
+        await laptop.DescribeAsync(await laptop.MachinesAsync("cp1 cp2 cp3 w1 w2"));
+
+        clock.Restart();
+        await laptop.ApplyAsync();
+
+        var ratio = clock.Elapsed / baseline;
+        laptop.Site.Tell($"init and one join: {baseline.TotalSeconds:0} s; apply: {clock.Elapsed.TotalSeconds:0} s; ratio {ratio:0.00}");
+        laptop.Site.HasPassed = true;
+        Assert.InRange(ratio, 0, 3);
+    }
+
+    private static async Task<string> PackageFilesAsync(DebianMachine machine)
+    {
+        var files = await machine.MustAsync(
+            "for name in $(apt-get install -s --no-install-recommends nftables conntrack | awk '/^Inst/ { print $2 }'); do "
+                + "ls -v /var/cache/apt/archives/${name}_*.deb | tail -n 1; done"
+        );
+        return string.Join(' ', files.Split('\n').Select(machine.PathOf));
+    }
+
+    private static async Task SettingsFollowTheFileAsync(SshDatacenter laptop, DebianMachine plane, DebianMachine worker)
+    {
+        const string Documents = """
+            ---
+            apiVersion: kubeadm.k8s.io/v1beta4
+            kind: ClusterConfiguration
+            scheduler: {extraArgs: [{name: v, value: "2"}]}
+            ---
+            apiVersion: kubelet.config.k8s.io/v1beta1
+            kind: KubeletConfiguration
+            maxPods: 50
+            """;
+        const string Node = "get node w1 -o 'jsonpath={.metadata.labels.disk} {.spec.taints[*].key} {.status.capacity.pods}'";
+        await laptop.DescribeAsync([Laptop.Entry(plane), Laptop.Entry(worker, "labels: {disk: ssd}, taints: [\"gpu=true:NoSchedule\"]")], Documents);
+        Assert.Equal("UpgradeControlPlane cp1, ConfigureKubelet cp1, Label w1, ConfigureKubelet w1", await laptop.ApplyAsync());
+        Assert.Equal("ssd gpu 50", await laptop.KubectlAsync(Node));
+        await plane.MustAsync("grep -q -- --v=2 /etc/kubernetes/manifests/kube-scheduler.yaml");
+
+        await laptop.DescribeAsync([plane, worker], Documents);
+        Assert.Equal("Label w1", await laptop.ApplyAsync());
+        Assert.Equal("50", await laptop.KubectlAsync(Node));
+    }
+
+    private static async Task SecondRunChangesNothingAsync(SshDatacenter laptop, DebianMachine[] machines)
+    {
+        const string State = "find /etc/kubernetes /etc/systemd/system -type f -printf '%p %T@\\n' | sort; systemctl show -p MainPID kubelet";
+        var before = await Task.WhenAll(machines.Select(machine => machine.MustAsync(State)));
+        Assert.Equal("", await laptop.ApplyAsync());
+        Assert.Equal(before, await Task.WhenAll(machines.Select(machine => machine.MustAsync(State))));
+    }
+
+    /// <summary>How fast this machine's disk is says nothing about <c>apply</c>.</summary>
+    private static async Task DoctorIsContentAsync(SshDatacenter laptop)
+    {
+        var doctor = await laptop.RunAsync("ballast doctor -f cluster.yaml -o json");
+        laptop.Site.Tell(doctor.Error + doctor.Output);
+        var findings = JsonNode.Parse(doctor.Output)!["findings"]!.AsArray();
+        Assert.NotEmpty(findings);
+        Assert.DoesNotContain(findings, f => $"{f!["severity"]}" is not ("ok" or "advice") && $"{f["check"]}" != "etcd-latency");
+    }
+
+    private static async Task ServesAnIngressAsync(SshDatacenter laptop, DebianMachine worker)
+    {
+        await ContainerCluster.WriteBusyboxAsync(worker.PathOf("/srv/busybox.tar"), ContainerCluster.Image);
+        await worker.MustAsync("ballast image load /srv/busybox.tar");
+        var file = await File.ReadAllTextAsync(Path.Combine(laptop.Folder, "cluster.yaml"));
+        var traefik = Environment.GetEnvironmentVariable("TRAEFIK");
+        if (string.IsNullOrEmpty(traefik))
+            laptop.Site.Tell("SKIPPED: the Ingress, because TRAEFIK names no program. The application gets the address itself");
+        else
+            File.Copy(traefik, worker.PathOf("/srv/traefik"));
+        await File.WriteAllTextAsync(Path.Combine(laptop.Folder, "web.yaml"), string.IsNullOrEmpty(traefik) ? Web("LoadBalancer") : Web("ClusterIP") + Traefik);
+        await laptop.WriteClusterFileAsync(file + "manifests: [web.yaml]\n");
+
+        Assert.Equal("Manifests", await laptop.ApplyAsync());
+
+        await TestCluster.EventuallyAsync(
+            async () => (await laptop.RunAsync($"curl -fsS -m 5 -H 'Host: web.example.com' http://{Pool}")).Output.Trim() == "hello",
+            Laptop.Timeout,
+            $"the application answers at {Pool}"
+        );
+        laptop.Site.Tell($"the application answers at {Pool}");
+    }
+
+    private static string Web(string type) =>
+        $$$"""
+            apiVersion: v1
+            kind: Service
+            metadata: {name: web}
+            spec: {type: {{{type}}}, selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
+            ---
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: web, labels: {app: web}}
+            spec:
+              nodeName: w1
+              containers: [{name: web, image: "{{{ContainerCluster.Image}}}", command: [sh, -c, "cd /tmp; echo hello >index.html; exec httpd -f -p 8080"]}]
+
+            """;
+
+    private static string Traefik =>
+        $$$"""
+            ---
+            apiVersion: networking.k8s.io/v1
+            kind: Ingress
+            metadata: {name: web}
+            spec:
+              rules:
+              - host: web.example.com
+                http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80} }} }]}
+            ---
+            apiVersion: v1
+            kind: ServiceAccount
+            metadata: {name: traefik, namespace: kube-system}
+            ---
+            apiVersion: rbac.authorization.k8s.io/v1
+            kind: ClusterRoleBinding
+            metadata: {name: traefik}
+            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}
+            subjects: [{kind: ServiceAccount, name: traefik, namespace: kube-system}]
+            ---
+            apiVersion: v1
+            kind: Service
+            metadata: {name: traefik, namespace: kube-system}
+            spec: {type: LoadBalancer, selector: {app: traefik}, ports: [{port: 80, targetPort: 8000}]}
+            ---
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: traefik, namespace: kube-system, labels: {app: traefik}}
+            spec:
+              nodeName: w1
+              serviceAccountName: traefik
+              volumes: [{name: program, hostPath: {path: /srv/traefik}}]
+              containers:
+              - name: traefik
+                image: "{{{ContainerCluster.Image}}}"
+                command: [/traefik, "--entrypoints.web.address=:8000", --providers.kubernetesingress, --global.checknewversion=false]
+                volumeMounts: [{name: program, mountPath: /traefik}]
+            """;
+}

@@ -1,0 +1,87 @@
+using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Hosts.Platforms;
+
+namespace Ballast.Integration.Tests.Hosts.Apply;
+
+/// <summary>What happens to a cluster of <c>apply</c> over the years, under a client that writes all the time and loses nothing.</summary>
+[Trait("Category", "Long")]
+public sealed class ClusterLifeTests
+{
+    [Fact]
+    public async Task It_grows_is_upgraded_and_gets_new_CAs()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 cp2 cp3 w1");
+        await laptop.DescribeAsync(machines[..1]);
+        await laptop.ApplyAsync();
+        var writer = new SteadyWriter(laptop);
+        await writer.StartAsync(machines[0]);
+
+        await laptop.DescribeAsync(machines);
+        Assert.Contains("JoinControlPlane cp2, JoinControlPlane cp3, JoinWorker w1", await laptop.ApplyAsync(), StringComparison.Ordinal);
+        await writer.HasLostNothingAsync();
+
+        var next = await laptop.NextBuildAsync();
+        Assert.EndsWith(
+            "UpgradeControlPlane cp1, UpgradeControlPlane cp2, UpgradeControlPlane cp3, UpgradeWorker w1",
+            await laptop.ApplyAsync(program: next),
+            StringComparison.Ordinal
+        );
+        foreach (var machine in machines)
+            Assert.Equal("/opt/ballast/9.9.9/ballast", await machine.MustAsync("readlink /proc/$(systemctl show -P MainPID kubelet)/exe"));
+        await writer.HasLostNothingAsync();
+
+        var before = await machines[3].MustAsync("cat /etc/kubernetes/pki/ca.crt");
+        laptop.Site.Tell((await laptop.RunAsync($"{next} certs rotate-ca -f cluster.yaml --yes 2>&1", limit: TimeSpan.FromMinutes(20))).MustSucceed().Output);
+        Assert.NotEqual(before, await machines[3].MustAsync("cat /etc/kubernetes/pki/ca.crt"));
+        Assert.Equal("", await laptop.ApplyAsync(program: next));
+        await writer.HasLostNothingAsync();
+        laptop.Site.HasPassed = true;
+    }
+
+    [Fact]
+    public async Task Its_first_control_plane_is_wiped_and_then_all_machines_are_lost()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var old = await laptop.MachinesAsync("cp1 cp2 cp3");
+        await laptop.DescribeAsync(old);
+        await laptop.ApplyAsync();
+        var writer = new SteadyWriter(laptop);
+        await writer.StartAsync(old[0]);
+
+        await old[0].SwitchOffAsync();
+        await writer.HasLostNothingAsync();
+        Assert.Equal("", await laptop.ApplyAsync(code: 3));
+        await laptop.WipeAsync(old[0]);
+        Assert.Equal("Install cp1, Forget cp1, JoinControlPlane cp1, Backups cp1", await laptop.ApplyAsync());
+        await writer.HasLostNothingAsync();
+
+        var written = (await laptop.KubectlAsync("get configmaps -o name")).Split('\n');
+        await FetchNewBackupAsync(laptop, old);
+        foreach (var machine in old)
+            await machine.SwitchOffAsync();
+        await laptop.DescribeAsync(await laptop.MachinesAsync("cp4 w1"), "virtualAddress: 10.0.1.101");
+        await laptop.MustAsync($"cp {Laptop.Kubeconfig} old.conf");
+
+        Assert.Contains("Restore cp4", await laptop.ApplyAsync("--restore-from backups --backup-key backup.key"), StringComparison.Ordinal);
+
+        Assert.Equal("cp4 w1", await laptop.NodesAsync());
+        var restored = await laptop.MustAsync("kubectl --kubeconfig old.conf --server https://10.0.1.101:6443 get configmaps -o name");
+        Assert.Empty(written.Except(restored.Split('\n')));
+        Assert.Equal("", await laptop.ApplyAsync("--restore-from backups --backup-key backup.key"));
+        laptop.Site.HasPassed = true;
+    }
+
+    /// <summary>From the control plane that was replaced, with the key of one that was not.</summary>
+    private static async Task FetchNewBackupAsync(SshDatacenter laptop, DebianMachine[] planes)
+    {
+        await planes[0].MustAsync("ballast etcd snapshot schedule '* * * * *'");
+        var due = $"snapshot-{DateTime.UtcNow:yyyyMMdd'T'HHmmss}Z";
+        await TestCluster.EventuallyAsync(
+            async () => string.CompareOrdinal(await planes[0].MustAsync("cd /var/backups/etcd; ls *.proof.json | tail -n 1"), due) > 0,
+            Laptop.Timeout,
+            "a new backup is proven"
+        );
+        await laptop.MustAsync($"cp -a {planes[0].PathOf("/var/backups/etcd")} backups; cp -a {planes[1].PathOf("/etc/kubernetes/backup/key")} backup.key");
+    }
+}

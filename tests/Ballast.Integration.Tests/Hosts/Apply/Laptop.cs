@@ -1,0 +1,83 @@
+using System.Text.Json.Nodes;
+using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Hosts.Platforms;
+
+namespace Ballast.Integration.Tests.Hosts.Apply;
+
+/// <summary>What an operator does with <c>apply</c> in an <see cref="SshDatacenter"/>. All machines share the link of zone 1.</summary>
+internal static class Laptop
+{
+    public const string VirtualAddress = "10.0.1.100";
+
+    public const string Kubeconfig = ".kube/ballast/prod.conf";
+
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
+
+    /// <summary>A line of <c>hosts</c>. The machine's name says its role.</summary>
+    public static string Entry(DebianMachine machine, string more = "") =>
+        $"- {{address: {machine.Address}, zone: z{machine.Name[^1]}, role: {RoleOf(machine)}{(more.Length == 0 ? "" : ", ")}{more}}}";
+
+    extension(SshDatacenter laptop)
+    {
+        public Task<DebianMachine[]> MachinesAsync(string names) => laptop.AddAsync([.. names.Split(' ').Select(name => (name, 1))]);
+
+        public Task DescribeAsync(IEnumerable<DebianMachine> hosts, string more = $"virtualAddress: {VirtualAddress}") =>
+            laptop.DescribeAsync(hosts.Select(host => Entry(host)), more);
+
+        public Task DescribeAsync(IEnumerable<string> entries, string more) =>
+            laptop.WriteClusterFileAsync($"name: prod\nhosts:\n{string.Join('\n', entries)}\n{more}\n");
+
+        /// <returns>The steps that it took, like <c>Install w1, JoinWorker w1</c>.</returns>
+        public async Task<string> ApplyAsync(string flags = "", int code = 0, string program = "ballast")
+        {
+            var result = await laptop.RunAsync($"{program} apply -f cluster.yaml -o json {flags}", limit: TimeSpan.FromMinutes(15));
+            laptop.Site.Tell($"apply {flags}\n{result.Error}");
+            Assert.True(result.Code == code, $"exit code {result.Code}\n{result.Output}");
+            return string.Join(", ", JsonNode.Parse(result.Output)!["plan"]!["steps"]!.AsArray().Select(s => $"{s!["action"]} {s["host"]}".Trim()));
+        }
+
+        /// <summary>Kills a run as soon as it has begun a step.</summary>
+        public async Task KillApplyAtAsync(string step, string flags = "")
+        {
+            using var apply = laptop.Start($"apply -f cluster.yaml {flags}");
+            List<string> lines = [];
+            try
+            {
+                while (await apply.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken) is { } line)
+                {
+                    lines.Add(line);
+                    if (line.StartsWith($"… {step}", StringComparison.Ordinal))
+                        return;
+                }
+                Assert.Fail($"apply did not come to \"{step}\"");
+            }
+            finally
+            {
+                apply.Kill();
+                await apply.WaitForExitAsync(CancellationToken.None);
+                laptop.Site.Tell($"apply is killed\n{string.Join('\n', lines)}");
+            }
+        }
+
+        public async Task<string> KubectlAsync(string arguments, string? input = null) =>
+            (await laptop.RunAsync($"kubectl --kubeconfig {Kubeconfig} --request-timeout 30s {arguments}", input)).MustSucceed().Output.Trim();
+
+        public Task<string> NodesAsync() => laptop.KubectlAsync("get nodes -o 'jsonpath={.items[*].metadata.name}'");
+
+        /// <summary>This build under another version, which to a host is another program.</summary>
+        public async Task<string> NextBuildAsync()
+        {
+            var folder = Path.GetDirectoryName(TestCluster.Program);
+            await laptop.MustAsync($"cp -al {folder}/. next 2>/dev/null || cp -a {folder}/. next; rm next/VERSION; echo 9.9.9 >next/VERSION");
+            return "next/ballast";
+        }
+    }
+
+    private static string RoleOf(DebianMachine machine) =>
+        machine.Name[..^1] switch
+        {
+            "cp" => "control-plane",
+            "w" => "worker",
+            var other => other,
+        };
+}
