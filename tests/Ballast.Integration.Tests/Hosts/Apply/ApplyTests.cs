@@ -149,7 +149,7 @@ public sealed class ApplyTests
         laptop.Site.Tell(doctor.Error + doctor.Output);
         var findings = JsonNode.Parse(doctor.Output)!["findings"]!.AsArray();
         Assert.NotEmpty(findings);
-        Assert.DoesNotContain(findings, f => $"{f!["severity"]}" is not ("ok" or "advice") && $"{f["check"]}" != "etcd-latency");
+        Assert.DoesNotContain(findings, f => $"{f!["severity"]}" is not ("Ok" or "Advice") && $"{f["check"]}" != "etcd-latency");
     }
 
     private static async Task ServesAnIngressAsync(SshDatacenter laptop, DebianMachine worker)
