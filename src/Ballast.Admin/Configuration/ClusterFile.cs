@@ -24,6 +24,9 @@ public sealed record ClusterFile
     /// <summary>In the file's order. Empty only in a file for <c>up</c> that counts its hosts.</summary>
     public IReadOnlyList<ClusterFileHost> Hosts { get; init; } = [];
 
+    /// <summary>What a host gets that has no settings of its own. It names no host.</summary>
+    public SshSettings Ssh { get; init; } = new("");
+
     /// <summary>What all hosts share, from both kinds of document. With hosts of the role etcd, etcd is external.</summary>
     public ClusterConfiguration Cluster { get; init; } = new();
 

@@ -32,6 +32,7 @@ internal sealed class ClusterFileReader
         var read = new ClusterFile
         {
             Name = _root["name"].Parsed(ClusterName.Check),
+            Ssh = SshSettings.From(_root["ssh"], new(""), _folder),
             ControlPlaneDefaults = init.IsSet ? ofInit : ofJoin,
             OtherDefaults = join.IsSet ? ofJoin : ofInit,
             VirtualAddress = _root["virtualAddress"].HostAddress(),
@@ -64,12 +65,11 @@ internal sealed class ClusterFileReader
 
     private List<ClusterFileHost> Hosts(ClusterFile read)
     {
-        var ssh = SshSettings.From(_root["ssh"], new(""), _folder);
         return
         [
             .. _root["hosts"]
                 .Items()
-                .Select(entry => ClusterFileHost.From(entry, ssh, _folder))
+                .Select(entry => ClusterFileHost.From(entry, read.Ssh, _folder))
                 .Select(host => host.IsNode ? host with { Taints = host.Taints ?? read.DefaultsOf(host).Taints } : host),
         ];
     }
