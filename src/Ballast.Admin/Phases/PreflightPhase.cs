@@ -53,7 +53,12 @@ public sealed class PreflightPhase : IPhase
         foreach (var check in Checks)
             findings.AddRange(await check.RunAsync(context, cancel));
         return findings.ConvertAll(finding =>
-            ignored.Contains(finding.Check, StringComparer.OrdinalIgnoreCase) || ignored.Contains("all") ? finding with { IsError = false } : finding
+            ignored.Contains(finding.Check, StringComparer.OrdinalIgnoreCase) || ignored.Contains("all")
+                ? finding with
+                {
+                    IsError = false,
+                }
+                : finding
         );
     }
 }

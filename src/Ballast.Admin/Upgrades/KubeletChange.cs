@@ -13,7 +13,14 @@ namespace Ballast.Admin.Upgrades;
 
 /// <summary>Gives a machine's kubelet the flags and the configuration that it would get if it joined now. Its pods go on running.</summary>
 /// <param name="program">Full path of the ballast executable.</param>
-public sealed class KubeletChange(HostPaths paths, ClusterConfiguration cluster, HostConfiguration settings, string program, ISteps steps, TimeProvider time)
+public sealed class KubeletChange(
+    HostPaths paths,
+    ClusterConfiguration cluster,
+    HostConfiguration settings,
+    string program,
+    ISteps steps,
+    TimeProvider time
+)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
@@ -85,15 +92,27 @@ public sealed class KubeletChange(HostPaths paths, ClusterConfiguration cluster,
 
     private Daemon Wanted()
     {
-        using var context = new PhaseContext(cluster, _host, new MachineRuntime(paths, steps).AsBefore(settings with { Runtime = null }), program, steps, time)
+        using var context = new PhaseContext(
+            cluster,
+            _host,
+            new MachineRuntime(paths, steps).AsBefore(settings with { Runtime = null }),
+            program,
+            steps,
+            time
+        )
         {
             IsControlPlane = HostIdentity.IsControlPlane(paths),
         };
         return KubeletStartPhase.Daemon(context);
     }
 
-    private string Configuration() => SharedKubeletConfiguration.On(_host, SharedKubeletConfiguration.Default(cluster), HostPatches.KeptOn(paths));
+    private string Configuration() =>
+        SharedKubeletConfiguration.On(_host, SharedKubeletConfiguration.Default(cluster), HostPatches.KeptOn(paths));
 
     private Dictionary<string, string?> Fields(string text) =>
-        ConfigurationFile.Parse(text, paths.KubeletConfig).Document().Entries().ToDictionary(f => f.Key, f => f.Value.Value?.ToJsonString());
+        ConfigurationFile
+            .Parse(text, paths.KubeletConfig)
+            .Document()
+            .Entries()
+            .ToDictionary(f => f.Key, f => f.Value.Value?.ToJsonString());
 }

@@ -49,7 +49,10 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 
     /// <summary>The API as this control plane's administrator; past the endpoint, where the host has a way of its own.</summary>
     internal ApiClient Api() =>
-        ClientFactory.Create(paths.Kubeconfig(File.Exists(paths.Kubeconfig("super-admin.conf")) ? "super-admin.conf" : "admin.conf"), "ballast");
+        ClientFactory.Create(
+            paths.Kubeconfig(File.Exists(paths.Kubeconfig("super-admin.conf")) ? "super-admin.conf" : "admin.conf"),
+            "ballast"
+        );
 }
 
 [JsonDerivedType(typeof(InspectHost), nameof(InspectHost))]

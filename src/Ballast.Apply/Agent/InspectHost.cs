@@ -45,7 +45,8 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         return facts with { Now = agent.Time.GetUtcNow() };
     }
 
-    private bool HasEtcd(ClusterConfiguration cluster) => !IsNode || (Entry.Role == ClusterFileRole.ControlPlane && cluster.ExternalEtcd is null);
+    private bool HasEtcd(ClusterConfiguration cluster) =>
+        !IsNode || (Entry.Role == ClusterFileRole.ControlPlane && cluster.ExternalEtcd is null);
 
     private string[] Packages(ClusterConfiguration cluster) =>
         [
@@ -63,7 +64,9 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         var etcd = File.Exists(paths.Manifest("etcd")) ? ManifestDifference.Read(paths.Manifest("etcd")) : null;
         if (HostIdentity.NodeName(paths) is { } node)
             return new(node, $"{address}", HostIdentity.IsControlPlane(paths) ? ClusterFileRole.ControlPlane : ClusterFileRole.Worker);
-        return etcd is null ? null : new(ManifestDifference.FlagOf(etcd, "name") ?? "", $"{address}", IsNode ? ClusterFileRole.Etcd : Entry.Role);
+        return etcd is null
+            ? null
+            : new(ManifestDifference.FlagOf(etcd, "name") ?? "", $"{address}", IsNode ? ClusterFileRole.Etcd : Entry.Role);
     }
 
     private static BackupSetup? BackupsOf(HostPaths paths)
@@ -76,7 +79,8 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         static string? TextOf(string? file) => file is null ? null : File.ReadAllText(file).Trim();
     }
 
-    private static string? HashOf(string file) => File.Exists(file) ? Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))) : null;
+    private static string? HashOf(string file) =>
+        File.Exists(file) ? Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))) : null;
 
     /// <summary>What <c>init</c> or <c>join</c> would find.</summary>
     private async Task<HostFacts> CheckedAsync(
@@ -107,7 +111,10 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         if (new HostProcesses(agent.Paths).List().All(process => process.Component != "kubelet"))
             return facts with { IsStopped = true };
         if (IsNode)
-            facts = facts with { KubeletChanges = new KubeletChange(agent.Paths, cluster, Entry.Settings(), Program, agent.Steps, agent.Time).Plan() };
+            facts = facts with
+            {
+                KubeletChanges = new KubeletChange(agent.Paths, cluster, Entry.Settings(), Program, agent.Steps, agent.Time).Plan(),
+            };
         try
         {
             var upgrade = new ClusterUpgrade(new MachineHostSet(agent.Paths, Program, agent.Time), Program, agent.Steps, agent.Time);
@@ -118,7 +125,8 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         {
             return facts; // The file asks for what no upgrade can change, and the cluster's facts say so once for all hosts.
         }
-        catch (Exception silent) when (silent is ClusterException or IOException or OperationCanceledException && !cancel.IsCancellationRequested)
+        catch (Exception silent)
+            when (silent is ClusterException or IOException or OperationCanceledException && !cancel.IsCancellationRequested)
         {
             return facts with { Warnings = [$"whether it needs an upgrade is unknown: {silent.Message}"] };
         }

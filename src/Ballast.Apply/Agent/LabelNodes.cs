@@ -24,7 +24,9 @@ internal sealed record LabelNodes(IReadOnlyDictionary<string, NodeMetadata> Node
         var usual = node.IsControlPlane ? NodeMetadata.OfControlPlane : NodeMetadata.None;
         try
         {
-            var noted = node.GetAnnotation(Annotation) is { } text ? JsonSerializer.Deserialize<NodeMetadata>(text, JsonSerializerOptions.Web) : null;
+            var noted = node.GetAnnotation(Annotation) is { } text
+                ? JsonSerializer.Deserialize<NodeMetadata>(text, JsonSerializerOptions.Web)
+                : null;
             return noted is { Labels: not null, Taints: not null } ? OnlyPossible(noted) : usual;
         }
         catch (JsonException)
@@ -34,7 +36,10 @@ internal sealed record LabelNodes(IReadOnlyDictionary<string, NodeMetadata> Node
 
         // A kubelet may write its node's annotations, and must not shed its role's label that way.
         static NodeMetadata OnlyPossible(NodeMetadata noted) =>
-            new(noted.Labels.Where(label => label.Key != NodeRoles.ControlPlaneLabel).ToDictionary(), [.. noted.Taints.OfType<NodeTaint>()]);
+            new(
+                noted.Labels.Where(label => label.Key != NodeRoles.ControlPlaneLabel).ToDictionary(),
+                [.. noted.Taints.OfType<NodeTaint>()]
+            );
     }
 
     protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
@@ -59,7 +64,12 @@ internal sealed record LabelNodes(IReadOnlyDictionary<string, NodeMetadata> Node
             [
                 .. next.Taints.Select(taint =>
                     had.FirstOrDefault(old => taint == new NodeTaint(old.Key, old.Value ?? "", old.Effect))
-                    ?? new() { Key = taint.Key, Value = taint.Value.Length == 0 ? null : taint.Value, Effect = taint.Effect }
+                    ?? new()
+                    {
+                        Key = taint.Key,
+                        Value = taint.Value.Length == 0 ? null : taint.Value,
+                        Effect = taint.Effect,
+                    }
                 ),
             ];
             try

@@ -49,7 +49,9 @@ internal sealed record AwaitBackup(TimeSpan Timeout) : Request<BackupVerdict>
         do
         {
             if ((await store.ListAsync(cancel)).LastOrDefault(backup => backup.Proof is not null) is { } last)
-                return last.Proven ? new(last.Name, null) : new(null, $"the backup {last.Name} could not be restored: {last.Proof!.Reason}");
+                return last.Proven
+                    ? new(last.Name, null)
+                    : new(null, $"the backup {last.Name} could not be restored: {last.Proof!.Reason}");
         } while (await poll.NextAsync(cancel));
         return new(null, $"no backup in {settings.Target} is proven yet: see ballast logs backup-controller");
     }

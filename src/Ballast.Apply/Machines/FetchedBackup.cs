@@ -23,9 +23,14 @@ internal sealed class FetchedBackup : IDisposable
     public static async Task<FetchedBackup> FetchAsync(RestoreOptions from, ClusterFile file, TimeProvider time, CancellationToken cancel)
     {
         if (file.Cluster.ExternalEtcd is not null)
-            throw new ClusterException("--restore-from builds a cluster with etcd on its control planes, and this file's etcd is external", 2);
+            throw new ClusterException(
+                "--restore-from builds a cluster with etcd on its control planes, and this file's etcd is external",
+                2
+            );
         var key = BackupKey.Read(
-            from.KeyFile ?? file.Backups.KeyFile ?? throw new ClusterException("--restore-from needs the backup's key: --backup-key FILE", 2)
+            from.KeyFile
+                ?? file.Backups.KeyFile
+                ?? throw new ClusterException("--restore-from needs the backup's key: --backup-key FILE", 2)
         );
         var isBucket = from.Target.Contains("://", StringComparison.Ordinal);
         using var target = BackupTarget.Open(isBucket ? from.Target : Path.GetFullPath(from.Target), file.Backups.S3CredentialsFile);
@@ -58,7 +63,12 @@ internal sealed class FetchedBackup : IDisposable
         var (archive, root) = (Path.Combine(_folder.FullName, backup.Name + ".pki"), Path.Combine(_folder.FullName, "root"));
         if (await store.FetchAsync(backup.Pki, archive, cancel) is { } damaged)
             throw new ClusterException(damaged);
-        Pki = [.. PkiArchive.Unpack(archive, key, root).Select(f => new HostFile(f[root.Length..], File.ReadAllText(f), File.GetUnixFileMode(f)))];
+        Pki =
+        [
+            .. PkiArchive
+                .Unpack(archive, key, root)
+                .Select(f => new HostFile(f[root.Length..], File.ReadAllText(f), File.GetUnixFileMode(f))),
+        ];
         Facts = new(backup.Name, Authorities.In(new Admin.Hosts.HostPaths(root).Pki("ca.crt")));
         Directory.Delete(root, recursive: true);
         if (await store.FetchAsync(backup.Snapshot, Snapshot, cancel) is { } cut)

@@ -33,7 +33,9 @@ internal sealed class Fleet(Inputs inputs, IApplyProgress progress) : IAsyncDisp
     public FleetHost this[string name] => Hosts.Concat(_all).First(host => host.Machine.Name == name);
 
     public Task ConnectAsync(CancellationToken cancel) =>
-        progress.RunAsync("", $"Connect to {Count(inputs.File.Hosts.Count)}", async () => Hosts = await ConnectAsync(inputs.File.Hosts, cancel));
+        progress.RunAsync("", $"Connect to {Count(inputs.File.Hosts.Count)}", async () =>
+            Hosts = await ConnectAsync(inputs.File.Hosts, cancel)
+        );
 
     /// <summary>A host that cannot be reached is no failure yet: that is for the plan to judge.</summary>
     public async Task<IReadOnlyList<FleetHost>> ConnectAsync(IReadOnlyList<ClusterFileHost> entries, CancellationToken cancel)

@@ -39,10 +39,8 @@ internal sealed class Inputs(ClusterFile file, ApplyOptions options) : IDisposab
             throw new ClusterException($"--archives {archives} is not a folder", 2);
         var inputs = new Inputs(file, options);
         if (options.Restore is { } restore)
-            await progress.RunAsync(
-                "",
-                $"Fetch the backup from {restore.Target}",
-                async () => inputs.Restore = await FetchedBackup.FetchAsync(restore, file, time, cancel)
+            await progress.RunAsync("", $"Fetch the backup from {restore.Target}", async () =>
+                inputs.Restore = await FetchedBackup.FetchAsync(restore, file, time, cancel)
             );
         return inputs;
     }

@@ -95,7 +95,9 @@ internal sealed class Installation(Machine machine, ProgramPackage package)
     }
 
     private bool IsForOtherProcessor(string file) =>
-        Array.Exists(_architecture == "amd64" ? ["arm64", "aarch64"] : ["amd64", "x86_64"], (string word) => file.Contains(word, StringComparison.Ordinal));
+        Array.Exists(_architecture == "amd64" ? ["arm64", "aarch64"] : ["amd64", "x86_64"], (string word) =>
+            file.Contains(word, StringComparison.Ordinal)
+        );
 
     private async Task UploadAsync(CancellationToken cancel)
     {

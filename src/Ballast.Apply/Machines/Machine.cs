@@ -94,7 +94,9 @@ internal sealed class Machine(IHost host, Action<string, string> warn)
     private static ClusterException FailureIn(string[] lines, ProcessResult result)
     {
         const string Try = "  try: ";
-        var start = Array.FindLastIndex(lines, line => line.StartsWith("ballast ", StringComparison.Ordinal) && line.Contains(": ", StringComparison.Ordinal));
+        var start = Array.FindLastIndex(lines, line =>
+            line.StartsWith("ballast ", StringComparison.Ordinal) && line.Contains(": ", StringComparison.Ordinal)
+        );
         if (start < 0)
             return new(lines.FirstOrDefault(line => line.StartsWith("Unhandled exception", StringComparison.Ordinal)) ?? result.Failure!);
         var said = lines[start..].ToLookup(line => line.StartsWith(Try, StringComparison.Ordinal));

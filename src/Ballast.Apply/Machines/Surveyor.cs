@@ -25,17 +25,13 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             Prune = inputs.Options.Prune,
             Version = inputs.Package.Version,
         };
-        await progress.RunAsync(
-            "",
-            $"Check {Fleet.Count(fleet.Hosts.Count)}",
-            async () =>
-            {
-                survey = await WithClusterAsync(survey with { Hosts = await InspectAsync(fleet.Hosts, cancel) }, cancel);
-                survey = survey with { Hosts = [.. survey.Hosts.Zip(fleet.Hosts, (host, way) => Named(host, way, survey.Cluster))] };
-                if (survey.Prune)
-                    survey = survey with { Others = await InspectAsync(await fleet.ConnectAsync([.. Unlisted(survey)], cancel), cancel) };
-            }
-        );
+        await progress.RunAsync("", $"Check {Fleet.Count(fleet.Hosts.Count)}", async () =>
+        {
+            survey = await WithClusterAsync(survey with { Hosts = await InspectAsync(fleet.Hosts, cancel) }, cancel);
+            survey = survey with { Hosts = [.. survey.Hosts.Zip(fleet.Hosts, (host, way) => Named(host, way, survey.Cluster))] };
+            if (survey.Prune)
+                survey = survey with { Others = await InspectAsync(await fleet.ConnectAsync([.. Unlisted(survey)], cancel), cancel) };
+        });
         return survey;
     }
 

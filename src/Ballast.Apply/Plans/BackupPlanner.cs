@@ -24,7 +24,8 @@ internal sealed class BackupPlanner(Survey survey)
         }
     }
 
-    private IEnumerable<SurveyedHost> ControlPlanes => survey.Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts: not null });
+    private IEnumerable<SurveyedHost> ControlPlanes =>
+        survey.Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts: not null });
 
     public IEnumerable<PlanStep> Steps()
     {

@@ -64,7 +64,11 @@ internal sealed class HostChecks(Survey survey, Roster roster)
     /// <summary>Against the control planes' median, since this machine's clock does not matter to the cluster.</summary>
     private IEnumerable<string> Clock(SurveyedHost host, HostFacts facts)
     {
-        var clocks = survey.Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts: not null }).Select(h => h.ClockAhead).Order().ToList();
+        var clocks = survey
+            .Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts: not null })
+            .Select(h => h.ClockAhead)
+            .Order()
+            .ToList();
         if (facts.IsFinished || clocks.Count == 0)
             yield break;
         var ahead = host.ClockAhead - clocks[(clocks.Count - 1) / 2];

@@ -111,7 +111,12 @@ internal sealed class Planner
             else if (_survey.Cluster!.Endpoint.StartsWith(ClusterConfiguration.WithPort(known.Address, 0)[..^1], StringComparison.Ordinal))
                 _problems.Add($"{known.Name} cannot be removed: its address is the cluster's endpoint");
             else if (machine?.Facts is { } facts && facts.Setup?.Name == known.Name && IsOwn(facts))
-                _steps.Add(new(known.Name, StepAction.Remove, known is { IsAlive: true, Node: not null } ? "Drain and reset" : "Reset") { Known = known });
+                _steps.Add(
+                    new(known.Name, StepAction.Remove, known is { IsAlive: true, Node: not null } ? "Drain and reset" : "Reset")
+                    {
+                        Known = known,
+                    }
+                );
             else if (machine?.Facts is not null || !known.IsAlive)
                 Forget(known, machine?.Facts is null ? "it does not answer" : "its machine has left");
             else
@@ -136,7 +141,10 @@ internal sealed class Planner
             Add(host, StepAction.StartEtcd, "Start an etcd member");
         _joining.RemoveAll(h => h.Role == ClusterFileRole.Etcd);
         var planes = _joining.FindAll(h => h.Role == ClusterFileRole.ControlPlane);
-        if ((planes.Find(h => h.Facts!.Unfinished is not (Unfinished.Nothing or Unfinished.Join)) ?? planes.FirstOrDefault()) is not { } first)
+        if (
+            (planes.Find(h => h.Facts!.Unfinished is not (Unfinished.Nothing or Unfinished.Join)) ?? planes.FirstOrDefault())
+            is not { } first
+        )
             return;
         _joining.Remove(first);
         if (_survey.Restore is { } backup)

@@ -34,12 +34,11 @@ internal sealed class Roster(Survey survey)
     public KnownHost? Of(SurveyedHost host) => _known.FirstOrDefault(known => IsSame(host, known));
 
     private bool IsWhole(SurveyedHost host) =>
-        Of(host) is { } known
-        && (!host.IsNode || known.Node is not null)
-        && (!HasMember(host) || known.Member is { IsLearner: false });
+        Of(host) is { } known && (!host.IsNode || known.Node is not null) && (!HasMember(host) || known.Member is { IsLearner: false });
 
     private bool HasMember(SurveyedHost host) =>
-        !host.IsNode || (host.Role == ClusterFileRole.ControlPlane && _known.Any(k => k is { Member: not null, Role: ClusterFileRole.ControlPlane }));
+        !host.IsNode
+        || (host.Role == ClusterFileRole.ControlPlane && _known.Any(k => k is { Member: not null, Role: ClusterFileRole.ControlPlane }));
 
     private static bool IsSame(SurveyedHost host, KnownHost known) =>
         host.Facts switch

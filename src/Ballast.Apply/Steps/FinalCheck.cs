@@ -59,10 +59,8 @@ internal sealed class FinalCheck(Inputs inputs, Fleet fleet, Plan plan, IApplyPr
         if (!isNew)
             return await machine.AskAsync(new AwaitBackup(TimeSpan.Zero), cancel);
         BackupVerdict verdict = null!;
-        await progress.RunAsync(
-            machine.Name,
-            "Wait until a backup is proven",
-            async () => verdict = await machine.AskAsync(new AwaitBackup(UntilProven), cancel)
+        await progress.RunAsync(machine.Name, "Wait until a backup is proven", async () =>
+            verdict = await machine.AskAsync(new AwaitBackup(UntilProven), cancel)
         );
         return verdict;
     }

@@ -37,7 +37,8 @@ internal sealed class HostSteps(Inputs inputs, Fleet fleet, Survey survey)
             : fleet[name].Machine.RunAsync(["upgrade", "node"], cancel);
 
     public Task ConfigureKubeletAsync(string name, CancellationToken cancel) =>
-        fleet[name].Machine.AskAsync(new ConfigureKubelet(HostEntry.Of(_file, fleet[name].Entry), ClusterDocuments.Of(_file.Cluster)), cancel);
+        fleet[name]
+            .Machine.AskAsync(new ConfigureKubelet(HostEntry.Of(_file, fleet[name].Entry), ClusterDocuments.Of(_file.Cluster)), cancel);
 
     public Task ForgetAsync(KnownHost known, CancellationToken cancel)
     {

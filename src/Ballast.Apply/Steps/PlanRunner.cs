@@ -52,26 +52,26 @@ internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan
     private async Task EachAsync(List<PlanStep> stage, int atOnce, Func<PlanStep, Task> work, bool goesOn = false)
     {
         var failures = new ConcurrentQueue<(string Host, Exception Error)>();
-        await Parallel.ForEachAsync(
-            stage,
-            new ParallelOptions { MaxDegreeOfParallelism = atOnce },
-            async (step, _) =>
+        await Parallel.ForEachAsync(stage, new ParallelOptions { MaxDegreeOfParallelism = atOnce }, async (step, _) =>
+        {
+            try
             {
-                try
-                {
-                    if (goesOn || failures.IsEmpty)
-                        await progress.RunAsync(step.Host, step.Description, () => work(step));
-                }
-                catch (Exception failed) when (failed is ClusterException or IOException)
-                {
-                    failures.Enqueue((step.Host, failed));
-                }
+                if (goesOn || failures.IsEmpty)
+                    await progress.RunAsync(step.Host, step.Description, () => work(step));
             }
-        );
+            catch (Exception failed) when (failed is ClusterException or IOException)
+            {
+                failures.Enqueue((step.Host, failed));
+            }
+        });
         if (failures.IsEmpty)
             return;
-        var hint = failures.Select(f => f.Error is ClusterException { Hint: { } own } ? $"on {f.Host}: {own}; then " : null).FirstOrDefault();
-        throw new ClusterException(string.Join("\n  ", failures.Select(f => f.Host.Length == 0 ? f.Error.Message : $"{f.Host}: {f.Error.Message}")))
+        var hint = failures
+            .Select(f => f.Error is ClusterException { Hint: { } own } ? $"on {f.Host}: {own}; then " : null)
+            .FirstOrDefault();
+        throw new ClusterException(
+            string.Join("\n  ", failures.Select(f => f.Host.Length == 0 ? f.Error.Message : $"{f.Host}: {f.Error.Message}"))
+        )
         {
             Hint = $"{hint}run apply again: it goes on from here",
         };
@@ -97,7 +97,10 @@ internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan
     private Task ScheduleBackupsAsync(List<PlanStep> stage, CancellationToken cancel)
     {
         var setup = plan.Backups is { Key: null } keyless
-            ? keyless with { Key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) }
+            ? keyless with
+            {
+                Key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)),
+            }
             : plan.Backups;
         return EachAsync(stage, 1, step => fleet[step.Host].Machine.AskAsync(new ScheduleBackups(setup), cancel));
     }

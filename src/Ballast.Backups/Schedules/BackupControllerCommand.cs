@@ -48,7 +48,9 @@ public static class BackupControllerCommand
             await using var process = new ElectedProcess(settings.Election, client, context);
 
             var isOwn = flags.OwnTarget.Value;
-            using var target = new GuardedTarget(BackupTarget.Open(flags.Target.Value, flags.S3Credentials.Value), () => isOwn || process.MayAct);
+            using var target = new GuardedTarget(BackupTarget.Open(flags.Target.Value, flags.S3Credentials.Value), () =>
+                isOwn || process.MayAct
+            );
             using var etcd = new EtcdClient(flags.Etcd, context.Time);
             var store = new BackupStore(target, context.Time);
             var proof = new SnapshotProof(
@@ -75,26 +77,20 @@ public static class BackupControllerCommand
 
             async Task TakeBackupsAsync(WriteFence? fence, CancellationToken term)
             {
-                    using var leader = ClientFactory.Create(flags.Kubeconfig.Value, Component, fence);
-                    await using var events = new EventRecorder(
-                        leader,
-                        Component,
-                        "",
-                        context.Time,
-                        context.Logs.CreateLogger<EventRecorder>()
-                    );
-                    var reports = new BackupReports(
-                        events,
-                        new V1ObjectReference
-                        {
-                            ApiVersion = "coordination.k8s.io/v1",
-                            Kind = "Lease",
-                            NamespaceProperty = settings.Election.ResourceNamespace,
-                            Name = settings.Election.ResourceName,
-                        },
-                        context.Logs.CreateLogger<BackupController>()
-                    );
-                    await new BackupController(settings.Schedule, flags.Keep.Value, store, work, reports, context.Time).RunAsync(term);
+                using var leader = ClientFactory.Create(flags.Kubeconfig.Value, Component, fence);
+                await using var events = new EventRecorder(leader, Component, "", context.Time, context.Logs.CreateLogger<EventRecorder>());
+                var reports = new BackupReports(
+                    events,
+                    new V1ObjectReference
+                    {
+                        ApiVersion = "coordination.k8s.io/v1",
+                        Kind = "Lease",
+                        NamespaceProperty = settings.Election.ResourceNamespace,
+                        Name = settings.Election.ResourceName,
+                    },
+                    context.Logs.CreateLogger<BackupController>()
+                );
+                await new BackupController(settings.Schedule, flags.Keep.Value, store, work, reports, context.Time).RunAsync(term);
             }
         }
         catch (ClusterException wrong)

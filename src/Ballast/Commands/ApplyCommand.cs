@@ -22,7 +22,11 @@ internal sealed class ApplyCommand
 
     private readonly Option<bool> _prune = new("--prune") { Description = "Drain and remove the hosts that the file does not have." };
 
-    private readonly Option<int> _parallel = Limit("--parallel", 10, "How many hosts are prepared at once, and how many workers join at once.");
+    private readonly Option<int> _parallel = Limit(
+        "--parallel",
+        10,
+        "How many hosts are prepared at once, and how many workers join at once."
+    );
 
     private readonly Option<int> _maxUnavailable = Limit("--max-unavailable", 1, "How many workers are drained and upgraded at once.");
 
@@ -66,7 +70,20 @@ internal sealed class ApplyCommand
 
     private ApplyCommand(Command command)
     {
-        Option[] options = [_file, _dryRun, _prune, _parallel, _maxUnavailable, _packages, _archives, _restoreFrom, _backup, _backupKey, _kubeconfig];
+        Option[] options =
+        [
+            _file,
+            _dryRun,
+            _prune,
+            _parallel,
+            _maxUnavailable,
+            _packages,
+            _archives,
+            _restoreFrom,
+            _backup,
+            _backupKey,
+            _kubeconfig,
+        ];
         foreach (var option in options)
             command.Options.Add(option);
         _output = new(command);
@@ -94,7 +111,12 @@ internal sealed class ApplyCommand
         command.OnRun(
             async (_, cancel) =>
             {
-                var agent = new HostAgent(new HostPaths("/"), Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
+                var agent = new HostAgent(
+                    new HostPaths("/"),
+                    Environment.ProcessPath!,
+                    new ConsoleSteps(TimeProvider.System),
+                    TimeProvider.System
+                );
                 await agent.AnswerAsync(Console.OpenStandardInput(), Console.OpenStandardOutput(), cancel);
                 return 0;
             }
@@ -112,9 +134,20 @@ internal sealed class ApplyCommand
         var done = await new ClusterApply(file, options, console, TimeProvider.System).RunAsync(cancel);
         var kubeconfig = done.Cluster is null ? null : Keep(done.Cluster.Kubeconfig, result.GetValue(_kubeconfig), done.Name);
         if (isJson)
-            Output.WriteJson(new { done.Name, options.DryRun, done.Plan, Kubeconfig = kubeconfig, done.Cluster });
+            Output.WriteJson(
+                new
+                {
+                    done.Name,
+                    options.DryRun,
+                    done.Plan,
+                    Kubeconfig = kubeconfig,
+                    done.Cluster,
+                }
+            );
         if (done.Plan.Problems is { Count: > 0 } problems)
-            throw new ClusterException($"nothing was changed, because of {(problems.Count == 1 ? "this problem" : $"these {problems.Count} problems")}");
+            throw new ClusterException(
+                $"nothing was changed, because of {(problems.Count == 1 ? "this problem" : $"these {problems.Count} problems")}"
+            );
         if (done.Cluster is { } cluster && !isJson)
             ApplyConsole.Summarize(done, cluster, kubeconfig!, file, path);
         return done.Cluster?.Problems.Count > 0 ? 3 : 0;
@@ -148,7 +181,12 @@ internal sealed class ApplyCommand
 
     private static Option<int> Limit(string name, int usual, string description)
     {
-        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => usual, HelpName = "N" };
+        var option = new Option<int>(name)
+        {
+            Description = description,
+            DefaultValueFactory = _ => usual,
+            HelpName = "N",
+        };
         option.Validators.Add(result =>
         {
             if (result.Tokens is [var given] && int.TryParse(given.Value, out var number) && number < 1)

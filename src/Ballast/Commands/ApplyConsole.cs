@@ -49,7 +49,13 @@ internal sealed class ApplyConsole(TextWriter plans, TimeProvider time) : IApply
         var line = host.Length == 0 ? sentence : $"{host}: {sentence}";
         lock (_warned)
         {
-            if (_warned.Add(line.IndexOf(']', StringComparison.Ordinal) is > 0 and var end && line.Contains(": [", StringComparison.Ordinal) ? line[..end] : line))
+            if (
+                _warned.Add(
+                    line.IndexOf(']', StringComparison.Ordinal) is > 0 and var end && line.Contains(": [", StringComparison.Ordinal)
+                        ? line[..end]
+                        : line
+                )
+            )
                 Console.Error.WriteLine($"! {line}");
         }
     }

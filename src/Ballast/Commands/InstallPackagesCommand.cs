@@ -36,7 +36,8 @@ internal static class InstallPackagesCommand
     public static Option<string?> ArchivesOption() =>
         new("--archives")
         {
-            Description = "A folder to install missing programs from: .deb or .rpm files, or upstream's releases of etcd, containerd, runc, CNI.",
+            Description =
+                "A folder to install missing programs from: .deb or .rpm files, or upstream's releases of etcd, containerd, runc, CNI.",
             HelpName = "DIR",
         };
 }

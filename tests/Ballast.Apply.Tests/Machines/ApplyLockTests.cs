@@ -12,7 +12,10 @@ public sealed class ApplyLockTests : IDisposable
 
     private readonly string _file = Path.GetTempFileName();
     private readonly List<string> _warnings = [];
-    private readonly Machine _machine = new(new LocalHost(new("cp1", IPAddress.Loopback, new("/")), "", TimeProvider.System), (_, _) => { });
+    private readonly Machine _machine = new(
+        new LocalHost(new("cp1", IPAddress.Loopback, new("/")), "", TimeProvider.System),
+        (_, _) => { }
+    );
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -37,7 +40,11 @@ public sealed class ApplyLockTests : IDisposable
     [Fact]
     public async Task A_killed_run_of_this_machine_is_not_waited_for()
     {
-        await File.WriteAllTextAsync(_file, $"{Uptime() + 1000} {(ChangeHolder.Self("ballast apply") with { StartTicks = 1 }).Identity}\n", Cancel);
+        await File.WriteAllTextAsync(
+            _file,
+            $"{Uptime() + 1000} {(ChangeHolder.Self("ballast apply") with { StartTicks = 1 }).Identity}\n",
+            Cancel
+        );
         await using var next = new ApplyLock(TimeProvider.System) { File = _file };
 
         await next.TakeAsync(_machine, _warnings.Add, Cancel);
@@ -70,5 +77,6 @@ public sealed class ApplyLockTests : IDisposable
         Assert.EndsWith($" {next.Identity}\n", await File.ReadAllTextAsync(_file, Cancel), StringComparison.Ordinal);
     }
 
-    private static long Uptime() => long.Parse(File.ReadAllText("/proc/uptime").Split('.')[0], System.Globalization.CultureInfo.InvariantCulture);
+    private static long Uptime() =>
+        long.Parse(File.ReadAllText("/proc/uptime").Split('.')[0], System.Globalization.CultureInfo.InvariantCulture);
 }

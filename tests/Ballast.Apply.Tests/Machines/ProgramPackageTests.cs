@@ -25,7 +25,9 @@ public sealed class ProgramPackageTests : IDisposable
         Write("Ballast.Admin.xml");
         File.CreateSymbolicLink(Path.Combine(_folder, "kubelet"), "ballast");
 
-        await using var tar = new TarReader(new GZipStream(await new ProgramPackage(_folder, []).OpenAsync(Processors.Own), CompressionMode.Decompress));
+        await using var tar = new TarReader(
+            new GZipStream(await new ProgramPackage(_folder, []).OpenAsync(Processors.Own), CompressionMode.Decompress)
+        );
 
         List<string> entries = [];
         while (await tar.GetNextEntryAsync(cancellationToken: TestContext.Current.CancellationToken) is { } entry)
@@ -50,7 +52,10 @@ public sealed class ProgramPackageTests : IDisposable
 
     [Fact]
     public void An_archive_of_another_build_is_refused() =>
-        Assert.Equal(2, Assert.Throws<ClusterException>(() => new ProgramPackage(_folder, [Write("ballast-1.2.2-linux-arm64.tar.gz")])).ExitCode);
+        Assert.Equal(
+            2,
+            Assert.Throws<ClusterException>(() => new ProgramPackage(_folder, [Write("ballast-1.2.2-linux-arm64.tar.gz")])).ExitCode
+        );
 
     private string Write(string name, string text = "content")
     {

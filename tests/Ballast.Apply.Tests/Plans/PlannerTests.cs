@@ -20,7 +20,10 @@ public sealed class PlannerTests
             "Install witness1 cp1 cp2; Init cp1; JoinControlPlane cp2; JoinEtcd witness1; Backups cp1 cp2"
         ),
         ["a witness that is there"] = (Scene.Running("cp1 cp2 witness1"), ""),
-        ["hosts of etcd"] = (Scene.Empty("cp1 etcd1 etcd2 etcd3"), "Install cp1 etcd1 etcd2 etcd3; StartEtcd etcd1 etcd2 etcd3; Init cp1; Backups cp1"),
+        ["hosts of etcd"] = (
+            Scene.Empty("cp1 etcd1 etcd2 etcd3"),
+            "Install cp1 etcd1 etcd2 etcd3; StartEtcd etcd1 etcd2 etcd3; Init cp1; Backups cp1"
+        ),
         ["a further worker"] = (Five.Add("w3"), "Install w3; JoinWorker w3"),
         ["from one control plane to three"] = (
             Scene.Running("cp1").Add("cp2").Add("cp3"),
@@ -76,16 +79,25 @@ public sealed class PlannerTests
             Scene.Running("cp1").Outdated("cp1").WithCluster(c => c with { HasOtherConfiguration = true }).Add("cp2").Add("cp3"),
             "Install cp2 cp3; JoinControlPlane cp2 cp3; UpgradeControlPlane cp1 cp2 cp3; Backups cp2 cp3"
         ),
-        ["flags that only the hosts have yet"] = (Five.WithCluster(c => c with { HasOtherConfiguration = true }), "UpgradeControlPlane cp1"),
+        ["flags that only the hosts have yet"] = (
+            Five.WithCluster(c => c with { HasOtherConfiguration = true }),
+            "UpgradeControlPlane cp1"
+        ),
         ["a kubelet's settings"] = (Five.Facts("w2", f => f with { KubeletChanges = ["maxPods"] }), "ConfigureKubelet w2"),
         ["a new label"] = (Five.Host("w1", h => h with { Metadata = Ssd }), "Label w1"),
         ["a label that left the file"] = (Five.InCluster("w1", k => k with { Node = new(true, false, Ssd, Ssd) }), "Label w1"),
         ["a label that somebody else set"] = (Five.InCluster("w1", k => k with { Node = k.Node! with { Metadata = Ssd } }), ""),
         ["a control plane that is to run pods"] = (Five.Host("cp1", h => h with { Metadata = NodeMetadata.None }), "Label cp1"),
         ["backups turned off"] = (Five with { Backups = null }, "Backups cp1 cp2 cp3"),
-        ["a control plane with another key"] = (Five.Facts("cp3", f => f with { Backups = Scene.Backups with { Key = "other" } }), "Backups cp3"),
+        ["a control plane with another key"] = (
+            Five.Facts("cp3", f => f with { Backups = Scene.Backups with { Key = "other" } }),
+            "Backups cp3"
+        ),
         ["a restore"] = (
-            Scene.Empty("cp1 cp2 cp3") with { Restore = Backup },
+            Scene.Empty("cp1 cp2 cp3") with
+            {
+                Restore = Backup,
+            },
             "Install cp1 cp2 cp3; Restore cp1; JoinControlPlane cp2 cp3; Backups cp1 cp2 cp3; Manifests"
         ),
         ["a restore that was killed among the joins"] = (Five.Add("w3") with { Restore = Backup }, "Install w3; JoinWorker w3"),
@@ -99,14 +111,20 @@ public sealed class PlannerTests
         ),
         ["another cluster's control planes"] = (Five with { Name = "staging" }, "belong to the cluster \"prod\""),
         ["all control planes reinstalled"] = (
-            Scene.Running("cp1 w1").Wiped("cp1") with { Cluster = null },
+            Scene.Running("cp1 w1").Wiped("cp1") with
+            {
+                Cluster = null,
+            },
             "w1: it belongs to a cluster none of whose control planes is in the file"
         ),
         ["a control plane that may have a cluster, and is down"] = (
             New.Host("cp3", h => h with { Facts = null, IsDown = true, Error = "no route" }),
             "cp3: no route"
         ),
-        ["a member with a changed host key"] = (Five.Host("w1", h => h with { Facts = null, Error = "its key has changed" }), "w1: its key"),
+        ["a member with a changed host key"] = (
+            Five.Host("w1", h => h with { Facts = null, Error = "its key has changed" }),
+            "w1: its key"
+        ),
         ["a cluster without a quorum"] = (Five with { Cluster = null, ClusterError = "timeout" }, "no control plane can describe"),
         ["an address of another machine"] = (New.Facts("w1", f => f with { HasAddress = false }), "10.0.0.21 is not an address of"),
         ["two machines of one name"] = (New.Host("w2", h => h with { Name = "w1" }), "10.0.0.21 and 10.0.0.22 are both called w1"),
@@ -188,7 +206,10 @@ public sealed class PlannerTests
     public void A_file_that_says_nothing_of_backups_leaves_them_in_their_bucket()
     {
         var bucket = new BackupSetup(new("0 0 * * *", 7, "s3://bucket/prod"), "key", "credentials");
-        var survey = Scene.Running("cp1").Facts("cp1", f => f with { Backups = bucket }).WithCluster(c => c with { Backups = bucket.Settings });
+        var survey = Scene
+            .Running("cp1")
+            .Facts("cp1", f => f with { Backups = bucket })
+            .WithCluster(c => c with { Backups = bucket.Settings });
 
         Assert.Equal(("", bucket), (survey.Steps, survey.Plan.Backups));
         Assert.Equal("Backups cp1", (survey with { NamesBackups = true }).Steps);

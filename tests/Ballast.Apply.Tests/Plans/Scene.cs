@@ -10,7 +10,8 @@ internal static class Scene
 {
     public const string Ca = "sha256:ours";
 
-    public static BackupSetup Backups { get; } = new(new BackupSettings("0 * * * *", 28, "/own") { OnEveryControlPlane = true }, "key", null);
+    public static BackupSetup Backups { get; } =
+        new(new BackupSettings("0 * * * *", 28, "/own") { OnEveryControlPlane = true }, "key", null);
 
     /// <summary>Empty machines.</summary>
     public static Survey Empty(string names) =>
@@ -45,7 +46,9 @@ internal static class Scene
             {
                 Assert.Empty(survey.Plan.Problems);
                 var steps = survey.Plan.Steps;
-                return string.Concat(steps.Select((s, i) => i > 0 && steps[i - 1].Action == s.Action ? $" {s.Host}" : $"; {s.Action} {s.Host}"))
+                return string.Concat(
+                        steps.Select((s, i) => i > 0 && steps[i - 1].Action == s.Action ? $" {s.Host}" : $"; {s.Action} {s.Host}")
+                    )
                     .Trim(';', ' ');
             }
         }

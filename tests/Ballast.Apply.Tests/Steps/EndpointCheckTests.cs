@@ -14,7 +14,12 @@ public sealed class EndpointCheckTests
         [
             .. Enumerable
                 .Range(1, 3)
-                .Select(i => new ClusterFileHost { Address = IPAddress.Parse($"10.0.0.{i}"), Role = ClusterFileRole.ControlPlane, Ssh = new("") }),
+                .Select(i => new ClusterFileHost
+                {
+                    Address = IPAddress.Parse($"10.0.0.{i}"),
+                    Role = ClusterFileRole.ControlPlane,
+                    Ssh = new(""),
+                }),
         ],
     };
 

@@ -44,7 +44,9 @@ public sealed class ApplyTests
         var (plane, worker) = (machines[0], machines[1]);
         await laptop.DescribeAsync(machines, "");
         await plane.MustAsync("systemctl enable etcd");
-        await worker.MustAsync("mkdir -p /etc/kubernetes/pki; cat /usr/share/ca-certificates/mozilla/ISRG_Root_X1.crt >/etc/kubernetes/pki/ca.crt");
+        await worker.MustAsync(
+            "mkdir -p /etc/kubernetes/pki; cat /usr/share/ca-certificates/mozilla/ISRG_Root_X1.crt >/etc/kubernetes/pki/ca.crt"
+        );
 
         var refused = await laptop.RunAsync("ballast apply -f cluster.yaml");
 
@@ -74,7 +76,6 @@ public sealed class ApplyTests
         Assert.Equal("", await worker.MustAsync("find /etc/kubernetes -type f"));
         laptop.Site.HasPassed = true;
     }
-
 
     [Fact]
     public async Task Five_machines_take_at_most_three_times_as_long_as_init_and_one_join()
@@ -124,7 +125,10 @@ public sealed class ApplyTests
             maxPods: 50
             """;
         const string Node = "get node w1 -o 'jsonpath={.metadata.labels.disk} {.spec.taints[*].key} {.status.capacity.pods}'";
-        await laptop.DescribeAsync([Laptop.Entry(plane), Laptop.Entry(worker, "labels: {disk: ssd}, taints: [\"gpu=true:NoSchedule\"]")], Documents);
+        await laptop.DescribeAsync(
+            [Laptop.Entry(plane), Laptop.Entry(worker, "labels: {disk: ssd}, taints: [\"gpu=true:NoSchedule\"]")],
+            Documents
+        );
         Assert.Equal("UpgradeControlPlane cp1, ConfigureKubelet cp1, Label w1, ConfigureKubelet w1", await laptop.ApplyAsync());
         Assert.Equal("ssd gpu 50", await laptop.KubectlAsync(Node));
         await plane.MustAsync("grep -q -- --v=2 /etc/kubernetes/manifests/kube-scheduler.yaml");
@@ -136,7 +140,8 @@ public sealed class ApplyTests
 
     private static async Task SecondRunChangesNothingAsync(SshDatacenter laptop, DebianMachine[] machines)
     {
-        const string State = "find /etc/kubernetes /etc/systemd/system -type f -printf '%p %T@\\n' | sort; systemctl show -p MainPID kubelet";
+        const string State =
+            "find /etc/kubernetes /etc/systemd/system -type f -printf '%p %T@\\n' | sort; systemctl show -p MainPID kubelet";
         var before = await Task.WhenAll(machines.Select(machine => machine.MustAsync(State)));
         Assert.Equal("", await laptop.ApplyAsync());
         Assert.Equal(before, await Task.WhenAll(machines.Select(machine => machine.MustAsync(State))));
@@ -162,7 +167,10 @@ public sealed class ApplyTests
             laptop.Site.Tell("SKIPPED: the Ingress, because TRAEFIK names no program. The application gets the address itself");
         else
             File.Copy(traefik, worker.PathOf("/srv/traefik"));
-        await File.WriteAllTextAsync(Path.Combine(laptop.Folder, "web.yaml"), string.IsNullOrEmpty(traefik) ? Web("LoadBalancer") : Web("ClusterIP") + Traefik);
+        await File.WriteAllTextAsync(
+            Path.Combine(laptop.Folder, "web.yaml"),
+            string.IsNullOrEmpty(traefik) ? Web("LoadBalancer") : Web("ClusterIP") + Traefik
+        );
         await laptop.WriteClusterFileAsync(file + "manifests: [web.yaml]\n");
 
         Assert.Equal("Manifests", await laptop.ApplyAsync());

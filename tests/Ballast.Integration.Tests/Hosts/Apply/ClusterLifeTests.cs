@@ -32,7 +32,11 @@ public sealed class ClusterLifeTests
         await writer.HasLostNothingAsync();
 
         var before = await machines[3].MustAsync("cat /etc/kubernetes/pki/ca.crt");
-        laptop.Site.Tell((await laptop.RunAsync($"{next} certs rotate-ca -f cluster.yaml --yes 2>&1", limit: TimeSpan.FromMinutes(20))).MustSucceed().Output);
+        laptop.Site.Tell(
+            (await laptop.RunAsync($"{next} certs rotate-ca -f cluster.yaml --yes 2>&1", limit: TimeSpan.FromMinutes(20)))
+                .MustSucceed()
+                .Output
+        );
         Assert.NotEqual(before, await machines[3].MustAsync("cat /etc/kubernetes/pki/ca.crt"));
         Assert.Equal("", await laptop.ApplyAsync(program: next));
         await writer.HasLostNothingAsync();
@@ -82,6 +86,8 @@ public sealed class ClusterLifeTests
             Laptop.Timeout,
             "a new backup is proven"
         );
-        await laptop.MustAsync($"cp -a {planes[0].PathOf("/var/backups/etcd")} backups; cp -a {planes[1].PathOf("/etc/kubernetes/backup/key")} backup.key");
+        await laptop.MustAsync(
+            $"cp -a {planes[0].PathOf("/var/backups/etcd")} backups; cp -a {planes[1].PathOf("/etc/kubernetes/backup/key")} backup.key"
+        );
     }
 }

@@ -33,7 +33,10 @@ internal static class Laptop
             var result = await laptop.RunAsync($"{program} apply -f cluster.yaml -o json {flags}", limit: TimeSpan.FromMinutes(15));
             laptop.Site.Tell($"apply {flags}\n{result.Error}");
             Assert.True(result.Code == code, $"exit code {result.Code}\n{result.Output}");
-            return string.Join(", ", JsonNode.Parse(result.Output)!["plan"]!["steps"]!.AsArray().Select(s => $"{s!["action"]} {s["host"]}".Trim()));
+            return string.Join(
+                ", ",
+                JsonNode.Parse(result.Output)!["plan"]!["steps"]!.AsArray().Select(s => $"{s!["action"]} {s["host"]}".Trim())
+            );
         }
 
         /// <summary>Kills a run as soon as it has begun a step.</summary>
@@ -60,7 +63,9 @@ internal static class Laptop
         }
 
         public async Task<string> KubectlAsync(string arguments, string? input = null) =>
-            (await laptop.RunAsync($"kubectl --kubeconfig {Kubeconfig} --request-timeout 30s {arguments}", input)).MustSucceed().Output.Trim();
+            (await laptop.RunAsync($"kubectl --kubeconfig {Kubeconfig} --request-timeout 30s {arguments}", input))
+                .MustSucceed()
+                .Output.Trim();
 
         public Task<string> NodesAsync() => laptop.KubectlAsync("get nodes -o 'jsonpath={.items[*].metadata.name}'");
 
@@ -68,7 +73,9 @@ internal static class Laptop
         public async Task<string> NextBuildAsync()
         {
             var folder = Path.GetDirectoryName(TestCluster.Program);
-            await laptop.MustAsync($"cp -al {folder}/. next 2>/dev/null || cp -a {folder}/. next; rm next/VERSION; echo 9.9.9 >next/VERSION");
+            await laptop.MustAsync(
+                $"cp -al {folder}/. next 2>/dev/null || cp -a {folder}/. next; rm next/VERSION; echo 9.9.9 >next/VERSION"
+            );
             return "next/ballast";
         }
     }

@@ -46,5 +46,6 @@ internal sealed class SteadyWriter(SshDatacenter laptop)
         return TestCluster.EventuallyAsync(() => Task.FromResult(Acknowledged.Length > before), Laptop.Timeout, "a write is acknowledged");
     }
 
-    private string[] Lines(string name) => Path.Combine(laptop.Folder, name) is var file && File.Exists(file) ? File.ReadAllLines(file) : [];
+    private string[] Lines(string name) =>
+        Path.Combine(laptop.Folder, name) is var file && File.Exists(file) ? File.ReadAllLines(file) : [];
 }
