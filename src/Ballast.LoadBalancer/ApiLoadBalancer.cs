@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Supervision;
 using Ballast.ComponentBase.Tracing;
 using Ballast.LoadBalancer.Backends;
 using Ballast.LoadBalancer.Balancing;
@@ -8,6 +9,7 @@ using Ballast.LoadBalancer.Endpoints;
 using Ballast.LoadBalancer.Health;
 using Ballast.LoadBalancer.Proxy;
 using Ballast.LoadBalancer.Status;
+using Ballast.LoadBalancer.VirtualAddresses;
 using Microsoft.Extensions.Logging;
 using Prometheus;
 
@@ -23,6 +25,7 @@ public sealed class ApiLoadBalancer : IDisposable
     private readonly HealthMonitor _health;
     private readonly ReadyzProbe _probe;
     private readonly ProxyListener _listener;
+    private readonly VirtualFront? _front;
     private readonly EndpointsFollower? _follower;
     private readonly StatusServer? _status;
     private readonly Tracer? _tracer;
@@ -50,21 +53,14 @@ public sealed class ApiLoadBalancer : IDisposable
             time,
             logs.CreateLogger<HealthMonitor>()
         );
-        var connector = new BackendConnector(new BackendSelector(_pool, policy), _health, metrics, time);
         if (options.TracingEndpoint is { } collector)
             _tracer = new("load-balancer", $"{Environment.MachineName}/{options.Bind}", collector);
-        try
+        _listener = Listen(options.Bind, isVirtual: false);
+        if (options.VirtualBind is { } virtualBind)
         {
-            _listener = new ProxyListener(
-                options.Bind,
-                new ClientConnection(connector, metrics, _tracer, time),
-                time,
-                logs.CreateLogger<ProxyListener>()
-            );
-        }
-        catch (SocketException e)
-        {
-            throw new UsageException($"cannot listen on {options.Bind}: {e.Message}");
+            var log = logs.CreateLogger<VirtualFront>();
+            _front = new(Listen(virtualBind, isVirtual: true), options.Bind.Address, RealServers(), time, log);
+            LoadBalancerMetrics.ExposeHolder(registry, virtualBind.Address, () => _front.Holds);
         }
         if (options.Kubeconfig.Length > 0)
             _follower = new EndpointsFollower(
@@ -77,6 +73,20 @@ public sealed class ApiLoadBalancer : IDisposable
             );
         if (options.StatusBind is { } statusBind)
             _status = new StatusServer(statusBind, new StatusReport(_pool, policy, _listener), registry, logs);
+
+        ProxyListener Listen(IPEndPoint bind, bool isVirtual)
+        {
+            var selector = new BackendSelector(_pool, policy, except: isVirtual ? options.VirtualEndpoint : null);
+            var connection = new ClientConnection(new(selector, _health, metrics, time), metrics, _tracer, time);
+            try
+            {
+                return new(bind, isVirtual, connection, time, logs.CreateLogger<ProxyListener>());
+            }
+            catch (SocketException e)
+            {
+                throw new UsageException($"cannot listen on {bind}: {e.Message}");
+            }
+        }
     }
 
     /// <summary>Where clients connect.</summary>
@@ -95,12 +105,25 @@ public sealed class ApiLoadBalancer : IDisposable
         using var checking = new CancellationTokenSource();
         var health = _health.RunAsync(checking.Token);
         var following = _follower?.RunAsync(cancel) ?? Task.CompletedTask;
-        await _listener.RunAsync(_options.DrainTimeout, cancel);
+        await Supervisor.RunAsync(
+            [
+                stop => _listener.RunAsync(_options.DrainTimeout, stop),
+                stop => _front?.RunAsync(_options.DrainTimeout, stop) ?? Task.CompletedTask,
+            ],
+            cancel
+        );
         // Checks continue while connections drain: they are what moves them off a dying server.
         await checking.CancelAsync();
         await Task.WhenAll(health, following);
         if (_status is not null)
             await _status.StopAsync();
+    }
+
+    /// <summary>As the pool is at each enumeration.</summary>
+    private IEnumerable<Backend> RealServers()
+    {
+        foreach (var backend in _pool.Backends.Where(backend => backend.Address != _options.VirtualEndpoint))
+            yield return backend;
     }
 
     private static ClusterTrust LoadTrust(LoadBalancerOptions options, TimeProvider time)
@@ -131,6 +154,7 @@ public sealed class ApiLoadBalancer : IDisposable
     public void Dispose()
     {
         _listener.Dispose();
+        _front?.Dispose();
         _follower?.Dispose();
         _probe.Dispose();
         _tracer?.Dispose();

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Tracing;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.LoadBalancer.Backends;
 using Microsoft.Extensions.Logging;
 
@@ -43,19 +44,25 @@ public static class LoadBalancerCommand
                 "How long connections stay open when an API server drains or the balancer shuts down."
             );
             var tracing = flags.String("tracing-endpoint", "", "host:port of an OTLP collector that gets a span for each connection.");
+            var vip = flags.String(
+                "vip",
+                "",
+                "A virtual address to serve too. One of the balancers that are given it holds it. Needs root."
+            );
+            var vipEndpoint = flags.String(
+                "vip-endpoint",
+                "",
+                "host:port by which clients know --vip; that address with port 6443 by default. It may be one of --backends."
+            );
             return async (context, cancel) =>
             {
+                var front = Front(vip.Value, vipEndpoint.Value);
                 var options = new LoadBalancerOptions
                 {
                     Bind = new(Address(bindAddress.Name, bindAddress.Value), Port(securePort.Name, securePort.Value)),
-                    Backends =
-                    [
-                        .. backends.Value.Select(b =>
-                            BackendAddress.TryParse(b, out var address)
-                                ? address
-                                : throw new UsageException($"--{backends.Name}: \"{b}\" is not host:port")
-                        ),
-                    ],
+                    Backends = [.. backends.Value.Select(text => Backend(backends.Name, text))],
+                    VirtualBind = front?.Bind,
+                    VirtualEndpoint = front?.Endpoint,
                     Kubeconfig = kubeconfig.Value,
                     CertificateAuthority = authority.Value,
                     StateFile = stateFile.Value,
@@ -72,6 +79,19 @@ public static class LoadBalancerCommand
                 return 0;
             };
         });
+
+    private static (IPEndPoint Bind, BackendAddress Endpoint)? Front(string vip, string endpoint)
+    {
+        if (vip.Length == 0)
+            return endpoint.Length == 0 ? null : throw new UsageException("--vip-endpoint needs --vip");
+        var address = AddressRange.Unicast(vip)
+            ?? throw new UsageException($"--vip: \"{vip}\" is not an address that other machines can use, like 192.0.2.10");
+        var known = endpoint.Length == 0 ? new($"{address}", 6443) : Backend("vip-endpoint", endpoint);
+        return (new(address, known.Port), known);
+    }
+
+    private static BackendAddress Backend(string flag, string text) =>
+        BackendAddress.TryParse(text, out var address) ? address : throw new UsageException($"--{flag}: \"{text}\" is not host:port");
 
     private static IPAddress Address(string flag, string text) =>
         IPAddress.TryParse(text, out var address) ? address : throw new UsageException($"--{flag}: \"{text}\" is not an IP address");

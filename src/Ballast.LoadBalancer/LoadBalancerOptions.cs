@@ -23,6 +23,12 @@ public sealed record LoadBalancerOptions
     /// <summary>Where status and metrics are served, plain HTTP; null: nowhere.</summary>
     public IPEndPoint? StatusBind { get; init; }
 
+    /// <summary>A virtual address to compete for, and the port to serve there; null for none.</summary>
+    public IPEndPoint? VirtualBind { get; init; }
+
+    /// <summary>The backend that leads to <see cref="VirtualBind"/>. What arrives there would go round in circles through it.</summary>
+    public BackendAddress? VirtualEndpoint { get; init; }
+
     /// <summary>An OTLP collector; null for no tracing.</summary>
     public Uri? TracingEndpoint { get; init; }
 

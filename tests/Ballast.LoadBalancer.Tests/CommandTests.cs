@@ -14,6 +14,11 @@ public class CommandTests
     [InlineData("--bind-address=here", "load-balancer: --bind-address: \"here\" is not an IP address")]
     [InlineData("--status-bind-address=127.0.0.1", "load-balancer: --status-bind-address: \"127.0.0.1\" is not ip:port")]
     [InlineData("--health-check-interval=0", "load-balancer: --health-check-interval: must be more than 0")]
+    [InlineData(
+        "--vip=10.0.0.1/24",
+        "load-balancer: --vip: \"10.0.0.1/24\" is not an address that other machines can use, like 192.0.2.10"
+    )]
+    [InlineData("--vip-endpoint=api:6443", "load-balancer: --vip-endpoint needs --vip")]
     public async Task Refuses_in_one_sentence(string argument, string expected)
     {
         using var authority = new TestAuthority();

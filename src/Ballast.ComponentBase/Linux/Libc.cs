@@ -148,10 +148,13 @@ public static partial class Libc
     [LibraryImport("libc", EntryPoint = "bind", SetLastError = true)]
     public static partial int Bind(int socket, byte[] address, int length);
 
+    [LibraryImport("libc", EntryPoint = "setsockopt", SetLastError = true)]
+    public static partial int SetSocketOption(int socket, int level, int name, ReadOnlySpan<nint> value, int length);
+
     [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
     public static partial nint Send(int socket, byte[] bytes, nuint length, int flags);
 
-    [LibraryImport("libc", EntryPoint = "recv")]
+    [LibraryImport("libc", EntryPoint = "recv", SetLastError = true)]
     public static partial nint Receive(int socket, byte[] bytes, nuint length, int flags);
 
     [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]

@@ -7,6 +7,9 @@ namespace Ballast.LoadBalancer.Proxy;
 /// <summary>Accepts clients and keeps count of those being served.</summary>
 internal sealed class ProxyListener : IDisposable
 {
+    private const int SOL_IP = 0;
+    private const int IP_FREEBIND = 15;
+
     private readonly Socket _socket;
     private readonly ClientConnection _connection;
     private readonly TimeProvider _time;
@@ -16,12 +19,15 @@ internal sealed class ProxyListener : IDisposable
     private int _open = 1; // the listener itself, until it stops accepting
 
     /// <summary>Binds at once. Throws <see cref="SocketException"/> when the address cannot be bound.</summary>
-    public ProxyListener(IPEndPoint endpoint, ClientConnection connection, TimeProvider time, ILogger<ProxyListener> log)
+    /// <remarks>A virtual address need not be on this host yet.</remarks>
+    public ProxyListener(IPEndPoint endpoint, bool isVirtual, ClientConnection connection, TimeProvider time, ILogger<ProxyListener> log)
     {
         (_connection, _time, _log) = (connection, time, log);
         _socket = new(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            if (isVirtual)
+                _socket.SetRawSocketOption(SOL_IP, IP_FREEBIND, BitConverter.GetBytes(1));
             _socket.Bind(endpoint);
             _socket.Listen(4096);
             Endpoint = (IPEndPoint)_socket.LocalEndPoint!;

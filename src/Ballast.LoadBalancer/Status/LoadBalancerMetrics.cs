@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.LoadBalancer.Backends;
 using Prometheus;
 
@@ -58,6 +59,15 @@ internal sealed class LoadBalancerMetrics
                     state.WithLabels(backend.ToString(), value.ToString()).Set(backend.Health.State == value ? 1 : 0);
             }
         });
+    }
+
+    public static void ExposeHolder(CollectorRegistry registry, IPAddress address, Func<bool> holds)
+    {
+        var held = Prometheus
+            .Metrics.WithCustomRegistry(registry)
+            .CreateGauge("loadbalancer_virtual_address_held", "1 while this host holds the virtual address.", "address")
+            .WithLabels($"{address}");
+        registry.AddBeforeCollectCallback(() => held.Set(holds() ? 1 : 0));
     }
 
     public Counter.Child BytesIn { get; }

@@ -7,7 +7,7 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
 {
     // While etcd elects a leader no API server is ready, and some balancer is the first to see them recover. That must not move the
     // address, because a move breaks every connection. A balancer that does not answer at all gets no such grace.
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
     private bool _isReady;
     private long? _lastReady;

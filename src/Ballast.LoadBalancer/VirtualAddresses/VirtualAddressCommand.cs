@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Http;
+using Ballast.ComponentBase.VirtualAddresses;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.VirtualAddresses;

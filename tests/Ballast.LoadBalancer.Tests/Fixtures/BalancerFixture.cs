@@ -75,11 +75,11 @@ internal sealed class BalancerFixture : IAsyncDisposable
     }
 
     /// <summary>A new TLS connection through the balancer.</summary>
-    public async Task<SslStream> ConnectAsync()
+    public async Task<SslStream> ConnectAsync(IPEndPoint? at = null)
     {
         var cancel = TestContext.Current.CancellationToken;
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(Balancer.Endpoint, cancel);
+        await socket.ConnectAsync(at ?? Balancer.Endpoint, cancel);
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         policy.CustomTrustStore.Add(Authority.Root);
         var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
@@ -91,9 +91,9 @@ internal sealed class BalancerFixture : IAsyncDisposable
     }
 
     /// <summary>Asks over a connection of its own which server answers.</summary>
-    public async Task<string> AskNameAsync()
+    public async Task<string> AskNameAsync(IPEndPoint? at = null)
     {
-        await using var connection = await ConnectAsync();
+        await using var connection = await ConnectAsync(at);
         return await RequestAsync(connection, "/name");
     }
 

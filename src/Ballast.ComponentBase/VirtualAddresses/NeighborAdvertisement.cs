@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Ballast.ComponentBase.Commands;
 
-namespace Ballast.LoadBalancer.VirtualAddresses;
+namespace Ballast.ComponentBase.VirtualAddresses;
 
 /// <summary>
 /// Unsolicited neighbor advertisements (RFC 4861), which announce that an IPv6 address has moved to this host's MAC address.
@@ -10,6 +10,7 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 internal sealed class NeighborAdvertisement : IAnnouncements
 {
     private const byte Type = 136;
+    private const byte Override = 0x20;
     private const int Length = 32;
 
     /// <summary>Read limit per call, so that a flood cannot keep this host from sending its own announcements.</summary>
@@ -39,6 +40,7 @@ internal sealed class NeighborAdvertisement : IAnnouncements
         {
             throw Failure(refused);
         }
+        PacketFilter.Attach((int)_socket.Handle, offset: 20, address.GetAddressBytes().AsSpan(12));
     }
 
     public void Announce(bool isFit)
@@ -75,12 +77,13 @@ internal sealed class NeighborAdvertisement : IAnnouncements
     /// is not fit.
     /// </summary>
     internal static byte[] Packet(IPAddress address, byte[] hardware, bool isFit) =>
-        [Type, 0, 0, 0, 0x20, 0, 0, (byte)(isFit ? 0 : 1), .. address.GetAddressBytes(), 2, 1, .. hardware];
+        [Type, 0, 0, 0, Override, 0, 0, (byte)(isFit ? 0 : 1), .. address.GetAddressBytes(), 2, 1, .. hardware];
 
     /// <summary>The claim in another host's packet of that kind; null for any other.</summary>
     internal static Claim? Read(ReadOnlySpan<byte> packet, IPAddress address, byte[] hardware) =>
         packet.Length == Length
         && packet[0] == Type
+        && packet[4] == Override // The kernel's answers to solicitations have one more flag, and go on while the holder hangs.
         && packet[8..24].SequenceEqual(address.GetAddressBytes())
         && packet[24] == 2
         && !packet[26..].SequenceEqual(hardware)

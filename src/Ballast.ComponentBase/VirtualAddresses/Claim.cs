@@ -1,9 +1,9 @@
-namespace Ballast.LoadBalancer.VirtualAddresses;
+namespace Ballast.ComponentBase.VirtualAddresses;
 
 /// <summary>A host's claim to an address. If two hosts claim it, the greater claim wins.</summary>
-/// <param name="IsFit">Whether its load balancer can reach an API server.</param>
+/// <param name="IsFit">Whether it serves the address well: its load balancer reaches an API server, say.</param>
 /// <param name="Hardware">The unique MAC address of its interface.</param>
-internal readonly record struct Claim(bool IsFit, long Hardware)
+public readonly record struct Claim(bool IsFit, long Hardware)
 {
     /// <param name="isFit">As above.</param>
     /// <param name="hardware">Six bytes.</param>

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Ballast.LoadBalancer.VirtualAddresses;
+namespace Ballast.ComponentBase.VirtualAddresses;
 
 /// <summary>
 /// Keeps a virtual address on one of several hosts. The holder announces it several times a second, and a host that hears nothing for a
@@ -9,15 +9,9 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 /// </summary>
 /// <param name="vip">The address.</param>
 /// <param name="link">The interface to add it to.</param>
-/// <param name="isFit">Whether the local load balancer can reach an API server.</param>
+/// <param name="isFit">As in <see cref="Claim.IsFit"/>.</param>
 /// <param name="log">Logs when the address is acquired or released.</param>
-internal sealed class VirtualAddressHolder(
-    VirtualAddress vip,
-    IInterface link,
-    Func<bool> isFit,
-    TimeProvider time,
-    ILogger<VirtualAddressHolder> log
-)
+public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Func<bool> isFit, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan AnnounceEvery = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan KeepEvery = TimeSpan.FromMilliseconds(500);
@@ -31,18 +25,21 @@ internal sealed class VirtualAddressHolder(
     /// <summary>As above, for a host that is not fit itself: better than none, but others come first.</summary>
     internal static readonly TimeSpan LongSilence = TimeSpan.FromSeconds(3);
 
-    private bool _holds;
+    private volatile bool _holds;
     private long _heardAt;
     private long _lookedAt;
 
     /// <summary>Null if the address is not here.</summary>
     private long? _keptAt;
 
+    public bool Holds => _holds;
+
     /// <summary>Runs until cancelled, then removes the address.</summary>
+    /// <exception cref="Commands.UsageException">The kernel refuses, as it does while the interface is down.</exception>
     public async Task RunAsync(CancellationToken cancel)
     {
         // Remove any address left by a previous process.
-        await RemoveAsync(cancel);
+        await link.RemoveAsync(cancel);
         _heardAt = _lookedAt = time.GetTimestamp();
         try
         {
@@ -90,15 +87,7 @@ internal sealed class VirtualAddressHolder(
     {
         if (_keptAt is not { } kept || time.GetElapsedTime(kept) >= KeepEvery)
         {
-            try
-            {
-                await link.KeepAsync(Lifetime, cancel);
-            }
-            catch (TimeoutException slow)
-            {
-                log.LogWarning("{Address} could not be renewed: {Reason}", vip, slow.Message);
-                return;
-            }
+            await link.KeepAsync(Lifetime, cancel);
             if (_keptAt is null)
                 log.LogInformation("Added {Address} to {Interface} on this host", vip, vip.Interface);
             _keptAt = time.GetTimestamp();
@@ -110,24 +99,8 @@ internal sealed class VirtualAddressHolder(
 
     private async Task LetGoAsync()
     {
-        await RemoveAsync(CancellationToken.None);
+        await link.RemoveAsync(CancellationToken.None);
         _keptAt = null;
         log.LogInformation("Removed {Address} from {Interface} on this host", vip, vip.Interface);
-    }
-
-    private async Task RemoveAsync(CancellationToken cancel)
-    {
-        while (true)
-        {
-            try
-            {
-                await link.RemoveAsync(cancel);
-                return;
-            }
-            catch (TimeoutException slow)
-            {
-                log.LogWarning("{Address} could not be removed, retrying: {Reason}", vip, slow.Message);
-            }
-        }
     }
 }

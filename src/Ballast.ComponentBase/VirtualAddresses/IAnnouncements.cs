@@ -1,10 +1,10 @@
-namespace Ballast.LoadBalancer.VirtualAddresses;
+namespace Ballast.ComponentBase.VirtualAddresses;
 
 /// <summary>How hosts announce the location of an address to each other and to their neighbours.</summary>
-internal interface IAnnouncements : IDisposable
+public interface IAnnouncements : IDisposable
 {
     /// <summary>Announces that this host has the address.</summary>
-    /// <param name="isFit">Whether the local load balancer can reach an API server.</param>
+    /// <param name="isFit">As in <see cref="Claim.IsFit"/>.</param>
     void Announce(bool isFit);
 
     /// <summary>The greatest claim of others since the last call; null for none. Does not wait.</summary>

@@ -1,9 +1,9 @@
 using System.Net;
-using Ballast.LoadBalancer.VirtualAddresses;
+using Ballast.ComponentBase.VirtualAddresses;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Ballast.LoadBalancer.Tests.VirtualAddresses;
+namespace Ballast.ComponentBase.Tests.VirtualAddresses;
 
 public sealed class VirtualAddressHolderTests
 {
@@ -218,9 +218,7 @@ public sealed class VirtualAddressHolderTests
         public bool Announces => test._time.GetUtcNow() - _announced < TimeSpan.FromMilliseconds(500);
 
         public void Start() =>
-            _run = new VirtualAddressHolder(Vip, this, () => IsFit, test._time, NullLogger<VirtualAddressHolder>.Instance).RunAsync(
-                _stop.Token
-            );
+            _run = new VirtualAddressHolder(Vip, this, () => IsFit, test._time, NullLogger.Instance).RunAsync(_stop.Token);
 
         public async Task StopAsync()
         {
@@ -260,7 +258,7 @@ public sealed class VirtualAddressHolderTests
         {
             lock (_gate)
             {
-                var greatest = _heard.Aggregate((Claim?)null, (one, other) => LoadBalancer.VirtualAddresses.Claim.Greatest(one, other));
+                var greatest = _heard.Aggregate((Claim?)null, (one, other) => ComponentBase.VirtualAddresses.Claim.Greatest(one, other));
                 _heard.Clear();
                 return greatest;
             }

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Linux;
 
-namespace Ballast.LoadBalancer.VirtualAddresses;
+namespace Ballast.ComponentBase.VirtualAddresses;
 
 /// <summary>Gratuitous ARP frames, which tell neighbours that an IPv4 address has moved to this host's MAC address.</summary>
 internal sealed class GratuitousArp : IAnnouncements
@@ -37,7 +37,12 @@ internal sealed class GratuitousArp : IAnnouncements
         BitConverter.TryWriteBytes(here.AsSpan(4), index);
         _socket = Libc.Socket(AfPacket, SockRaw | SockCloexec, protocol);
         if (_socket < 0 || Libc.Bind(_socket, here, here.Length) != 0)
-            throw Failure();
+        {
+            var failure = Failure();
+            Dispose();
+            throw failure;
+        }
+        PacketFilter.Attach(_socket, offset: 28, _address);
     }
 
     public void Announce(bool isFit)

@@ -1,0 +1,56 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Waiting;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.ComponentBase.VirtualAddresses;
+
+/// <summary>
+/// A <see cref="VirtualAddressHolder"/> inside a component that has other work, and so must outlive an interface that goes down, is made
+/// anew, or is not there yet. After each failure it listens first, so a host that comes back does not take the address back.
+/// </summary>
+/// <param name="address">The address.</param>
+/// <param name="open">Finds its interface; null if this host has none on that link.</param>
+/// <param name="isFit">As in <see cref="Claim.IsFit"/>.</param>
+/// <param name="log">Gets each new obstacle once.</param>
+public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> open, Func<bool> isFit, TimeProvider time, ILogger log)
+{
+    private static readonly Backoff Search = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
+
+    private volatile VirtualAddressHolder? _holder;
+
+    public bool Holds => _holder?.Holds == true;
+
+    /// <summary>Runs until cancelled, then hands the address on.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        var (searches, reported) = (0, "");
+        while (!cancel.IsCancellationRequested)
+        {
+            var obstacle = "no interface of this host is in its subnet";
+            try
+            {
+                searches++;
+                using var link = open();
+                if (link is not null)
+                {
+                    searches = 1;
+                    await (_holder = new(link.Address, link, isFit, time, log)).RunAsync(cancel);
+                    return;
+                }
+            }
+            catch (Exception refused) when (refused is UsageException or NetworkInformationException)
+            {
+                obstacle = refused.Message;
+            }
+            finally
+            {
+                _holder = null;
+            }
+            if (obstacle != reported)
+                log.LogWarning("Leaving {Address} to the other hosts: {Reason}", address, reported = obstacle);
+            await Task.Delay(Search.After(searches), time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}
