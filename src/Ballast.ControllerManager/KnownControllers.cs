@@ -21,6 +21,7 @@ using Ballast.ControllerManager.GarbageCollection;
 using Ballast.ControllerManager.HorizontalPodAutoscalers;
 using Ballast.ControllerManager.Jobs;
 using Ballast.ControllerManager.LegacyTokenCleaning;
+using Ballast.ControllerManager.LoadBalancers;
 using Ballast.ControllerManager.LocalPaths;
 using Ballast.ControllerManager.Namespaces;
 using Ballast.ControllerManager.NodeIpam;
@@ -141,6 +142,7 @@ public static class KnownControllers
         new("node-ipam-controller", "nodeipam", "node-controller", c =>
             c.Options.PodRanges is { } ranges ? new NodeIpamController(c, ranges) : null
         ),
+        new("load-balancer-address-controller", "load-balancer-address", "service-controller", c => new LoadBalancerController(c)),
         new("service-cidr-controller", "service-cidr-controller", "service-cidrs-controller", c => new ServiceCidrController(c)),
         new(
             "validatingadmissionpolicy-status-controller",

@@ -1,10 +1,14 @@
+using System.Net;
 using Ballast.Client;
+using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Serving;
 using Ballast.ComponentBase.Supervision;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Proxy.Dns;
 using Ballast.Proxy.Kernel;
+using Ballast.Proxy.LoadBalancers;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Policies;
 using Ballast.Proxy.Services;
@@ -20,13 +24,20 @@ namespace Ballast.Proxy;
 /// </summary>
 internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkTools tools, NodeProbes probes, ComponentContext context)
 {
+    /// <summary>Finds the interface for an address of the pool.</summary>
+    public Func<IPAddress, LinuxInterface?> OpenInterface { get; init; } = address => LinuxInterface.For(address);
+
     public async Task RunAsync(CancellationToken cancel)
     {
         var informers = new SharedInformerFactory(client, context.Time, context.Logs);
         var catalog = new ServiceCatalog(informers);
         var nodes = new ClusterNodes(informers.For<V1Node>(), options.NodeName);
         var prober = new NodeProber(options, nodes, catalog.HasEndpointsOn, probes, context);
-        var services = new ServiceProxy(options, catalog, nodes, prober, tools, context);
+        var log = context.Logs.CreateLogger<KubeProxy>();
+        await using var events = new EventRecorder(client, "kube-proxy", options.NodeName, context.Time, log);
+        var services = new ServiceProxy(options, catalog, nodes, prober, tools, events, context);
+        var pool = new PoolAddresses(new(options.NodeName, catalog, nodes, prober), OpenInterface, context);
+        services.Committed += pool.Refresh;
         var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, context) : null;
         var status = new StatusEndpoints(services.Loop, () => policies?.IsReady != false, nodes, context.Time);
         await using var healthz = options.Healthz is null
@@ -37,7 +48,7 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             : await PlainServer.StartAsync(options.Metrics, StatusEndpoints.MetricsAsync, context.Logs);
         using var dns = options.Dns is null ? null : DnsServer.For(options.Dns, catalog, context);
 
-        List<(string, Func<CancellationToken, Task>)> parts = [("Services", services.RunAsync)];
+        List<(string, Func<CancellationToken, Task>)> parts = [("Services", services.RunAsync), ("Pool addresses", pool.RunAsync)];
         if (dns is not null)
             parts.Add(("DNS", dns.RunAsync));
         var routes = new PodRoutes(options, nodes, tools, context);
@@ -50,7 +61,7 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             parts.Add(("CNI configuration", new CniFile(cni, nodes, () => status.IsReady, context).RunAsync));
         // Rules that nobody keeps up to date any more would block the wrong pods.
         parts.Add(("Network policies", policies is null ? new NftTable(PolicyRules.Table, tools).DeleteAsync : policies.RunAsync));
-        await Supervisor.RunAsync([("Informers", WatchAsync), .. parts], context.Logs.CreateLogger<KubeProxy>(), cancel);
+        await Supervisor.RunAsync([("Informers", WatchAsync), .. parts], log, cancel);
 
         Task WatchAsync(CancellationToken stop)
         {

@@ -11,12 +11,14 @@ internal sealed class ServiceCatalog
 {
     private readonly IIndex<V1EndpointSlice> _byService;
     private readonly IIndex<V1EndpointSlice> _byNode;
+    private readonly IIndex<V1Service> _byOrigin;
 
     public ServiceCatalog(SharedInformerFactory informers)
     {
         (Services, Slices, Ranges) = (informers.For<V1Service>(), informers.For<V1EndpointSlice>(), informers.For<V1ServiceCIDR>());
         _byService = Slices.Store.AddIndex("service", slice => [ServiceOf(slice).ToString()]);
         _byNode = Slices.Store.AddIndex("node", slice => (slice.Endpoints ?? []).Select(e => e.NodeName).OfType<string>().Distinct());
+        _byOrigin = Services.Store.AddIndex("origin", service => AssignedAddresses.OriginOf(service) is { } origin ? [origin] : []);
     }
 
     public Informer<V1Service> Services { get; }
@@ -31,6 +33,11 @@ internal sealed class ServiceCatalog
     /// <summary>Its slices of IP addresses, in a stable order.</summary>
     public IEnumerable<V1EndpointSlice> SlicesOf(V1Service service) =>
         _byService[ObjectKey.Of(service).ToString()].Where(s => s.AddressType != "FQDN").OrderBy(s => s.Name(), StringComparer.Ordinal);
+
+    /// <summary>The Services whose load-balancer addresses are of this origin: see <see cref="AssignedAddresses.OriginOf"/>.</summary>
+    public IReadOnlyList<V1Service> WithAddresses(string origin) => _byOrigin[origin];
+
+    public static bool HasOtherProxy(V1Service service) => service.GetLabel("service.kubernetes.io/service-proxy-name") is not null;
 
     public bool HasEndpointsOn(string node) => _byNode.Count(node) > 0;
 

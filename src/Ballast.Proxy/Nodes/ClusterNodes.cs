@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Client;
 using Ballast.Client.Informers;
 using Ballast.Proxy.Kernel;
 using k8s.Models;
@@ -30,6 +31,7 @@ internal sealed class ClusterNodes(Informer<V1Node> informer, string ownName)
                     || !PodRangesOf(was).SequenceEqual(PodRangesOf(now))
                     || ZoneOf(was) != ZoneOf(now)
                     || WantsTunnel(was) != WantsTunnel(now)
+                    || IsExcluded(was) != IsExcluded(now)
                 )
                     changed();
             },
@@ -49,6 +51,8 @@ internal sealed class ClusterNodes(Informer<V1Node> informer, string ownName)
     public static IEnumerable<IPNetwork> PodRangesOf(V1Node? node) => Parsed.Networks(node?.Spec?.PodCIDRs ?? [node?.Spec?.PodCIDR ?? ""]);
 
     public static string? ZoneOf(V1Node? node) => node?.GetLabel("topology.kubernetes.io/zone");
+
+    public static bool IsExcluded(V1Node? node) => node?.GetLabel(AssignedAddresses.ExcludeLabel) is not null;
 
     /// <summary>For a link that drops packets with pod addresses, as most clouds do. Nothing on a node shows that.</summary>
     public static bool WantsTunnel(V1Node? node) => node?.GetLabel(TunnelLabel) == "vxlan";

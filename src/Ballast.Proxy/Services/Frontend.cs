@@ -49,5 +49,8 @@ internal sealed record Frontend(ObjectKey Service, FrontendKind Kind, Destinatio
     /// <summary>How long a client sticks to its endpoint; null without session affinity.</summary>
     public int? AffinitySeconds { get; init; }
 
+    /// <summary>The address may come to this node's interface, and must not lead to the node's own servers then.</summary>
+    public bool IsOfPool { get; init; }
+
     public bool IsExternal => Kind >= FrontendKind.NodePort;
 }

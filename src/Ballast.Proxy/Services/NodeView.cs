@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Proxy.LoadBalancers;
 using k8s.Models;
 
 namespace Ballast.Proxy.Services;
@@ -11,6 +12,12 @@ internal sealed record NodeView(string Name, string? Zone, IReadOnlyList<IPAddre
 {
     /// <summary>Lazy, because few clusters use external IPs.</summary>
     public Lazy<ExternalIPGuard> ExternalIPs { get; init; } = new(() => new());
+
+    /// <summary>Its primary addresses.</summary>
+    public IReadOnlyList<IPAddress> Addresses { get; init; } = [];
+
+    /// <summary>What its own processes listen on. Only known while a Service has the nodes' addresses.</summary>
+    public Listeners? Listeners { get; init; }
 
     /// <summary>An endpoint without a node, such as an API server, is judged by its address.</summary>
     public bool Reaches(V1Endpoint endpoint) => !Unreachable.Contains(endpoint.NodeName ?? endpoint.Addresses?.FirstOrDefault() ?? "");

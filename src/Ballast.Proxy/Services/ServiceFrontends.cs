@@ -15,9 +15,13 @@ internal sealed class ServiceFrontends(V1Service service, IReadOnlyList<V1Endpoi
     private const int DefaultAffinitySeconds = 10_800;
 
     private readonly V1ServiceSpec _spec = service.Spec;
+    private readonly string? _origin = AssignedAddresses.OriginOf(service);
 
     /// <summary>What <see cref="List"/> left out, and why; null if nothing.</summary>
     public string? Warning { get; private set; }
+
+    /// <summary>The ports of this node's address that <see cref="List"/> left to the node's own processes.</summary>
+    public List<Destination> Conflicts { get; } = [];
 
     /// <summary>How many ready endpoints this node has, as reported to load balancer health checks.</summary>
     public int LocalEndpoints =>
@@ -68,6 +72,7 @@ internal sealed class ServiceFrontends(V1Service service, IReadOnlyList<V1Endpoi
             Hairpins = endpoints.Hairpins,
             AffinitySeconds = AffinitySeconds,
             SourceRanges = entrance.Kind == FrontendKind.LoadBalancer ? sources : null,
+            IsOfPool = entrance.Kind == FrontendKind.LoadBalancer && _origin == AssignedAddresses.FromPool,
         };
         return frontend.IsExternal switch
         {
@@ -85,25 +90,36 @@ internal sealed class ServiceFrontends(V1Service service, IReadOnlyList<V1Endpoi
             {
                 if (Parsed.Port(kind == FrontendKind.NodePort ? port.NodePort : port.Port) is not { } number)
                     continue;
+                var destination = new Destination(address, Parsed.Protocol(port.Protocol), number);
                 if (kind == FrontendKind.ExternalIP && node.ExternalIPs.Value.Refusal(service.Namespace(), address, number) is { } refusal)
                     Warning = refusal;
-                else
-                    yield return new(kind, new(address, Parsed.Protocol(port.Protocol), number), port.Name ?? "");
+                else if (kind != FrontendKind.LoadBalancer || _origin != AssignedAddresses.OfNodes || MayTake(destination))
+                    yield return new(kind, destination, port.Name ?? "");
             }
         }
+    }
+
+    /// <summary>A port of this node's own address must have been granted in the status: the spec may have been changed since.</summary>
+    private bool MayTake(Destination port)
+    {
+        var granted = service.Status.LoadBalancer.Ingress[0].Ports ?? [];
+        if (node.Listeners is null || !granted.Any(p => p.Port == port.Port && Parsed.Protocol(p.Protocol) == port.Protocol))
+            return false;
+        if (!node.Listeners.Have(port))
+            return true;
+        Conflicts.Add(port);
+        return false;
     }
 
     private IEnumerable<(FrontendKind Kind, IPAddress Address)> Addresses()
     {
         var clusterIPs = ServiceCatalog.ClusterIPsOf(service).ToList();
         var clusterKind = service.Namespace() == "kube-system" ? FrontendKind.SystemClusterIP : FrontendKind.ClusterIP;
-        // In the mode Proxy, traffic must really pass through the load balancer (KEP-1860).
-        var balancers = service.Status?.LoadBalancer?.Ingress?.Where(ingress => ingress.IpMode != "Proxy").Select(ingress => ingress.Ip);
         (FrontendKind Kind, IEnumerable<IPAddress> Addresses)[] all =
         [
             (clusterKind, clusterIPs),
             (FrontendKind.NodePort, node.NodePortAddresses),
-            (FrontendKind.LoadBalancer, Parsed.Addresses(balancers)),
+            (FrontendKind.LoadBalancer, BalancerAddresses()),
             (FrontendKind.ExternalIP, Parsed.Addresses(_spec.ExternalIPs)),
         ];
         return from some in all
@@ -111,6 +127,15 @@ internal sealed class ServiceFrontends(V1Service service, IReadOnlyList<V1Endpoi
             where clusterIPs.Any(IPFamily.Of(address).Has) && !IPAddress.IsLoopback(address)
             select (some.Kind, address);
     }
+
+    /// <summary>
+    /// In the mode Proxy, traffic must really pass through the load balancer (KEP-1860). The nodes' addresses have that mode: each node
+    /// serves its own, because it alone knows which ports it needs for itself.
+    /// </summary>
+    private IEnumerable<IPAddress> BalancerAddresses() =>
+        _origin == AssignedAddresses.OfNodes
+            ? Parsed.Addresses(AssignedAddresses.Of(service)).Intersect(node.Addresses)
+            : Parsed.Addresses(service.Status?.LoadBalancer?.Ingress?.Where(i => i.IpMode != "Proxy").Select(i => i.Ip));
 
     private static IEnumerable<PortEndpoints.Candidate> Candidates(V1EndpointSlice slice, Discoveryv1EndpointPort port, IPFamily family)
     {

@@ -3,9 +3,11 @@ using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 using Ballast.Client;
+using Ballast.Client.Events;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Supervision;
 using Ballast.Proxy.Kernel;
+using Ballast.Proxy.LoadBalancers;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Serving;
 using k8s.Models;
@@ -31,6 +33,7 @@ internal sealed class ServiceProxy
     private readonly RuleBacklog _backlog;
     private readonly StaleFlows _flows;
     private readonly HealthCheckPorts _healthChecks;
+    private readonly PortConflicts _conflicts;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private volatile Lazy<ExternalIPGuard> _externalIPs;
@@ -43,6 +46,7 @@ internal sealed class ServiceProxy
         ClusterNodes nodes,
         NodeProber prober,
         NetworkTools tools,
+        IEventRecorder events,
         ComponentContext context
     )
     {
@@ -54,6 +58,7 @@ internal sealed class ServiceProxy
         _backlog = new(_table, destination => _claims.Winner(destination) is { } winner ? _rules.Of(winner) : [], Declared);
         _flows = new(options, tools, context);
         _healthChecks = new(() => !Loop.IsStuck, context.Logs);
+        _conflicts = new(options.NodeName, catalog, tools, events, _log);
         _externalIPs = new(CollectAddresses, LazyThreadSafetyMode.PublicationOnly);
         _view = CurrentView();
 
@@ -65,6 +70,9 @@ internal sealed class ServiceProxy
     }
 
     public SyncLoop Loop { get; }
+
+    /// <summary>The kernel has the rules for what was known a moment ago.</summary>
+    public event Action? Committed;
 
     private IEnumerable<IPNetwork> ServiceRanges => _catalog.Ranges.Store.List().SelectMany(range => Parsed.Networks(range.Spec?.Cidrs));
 
@@ -105,10 +113,12 @@ internal sealed class ServiceProxy
     private async Task SyncAsync(bool verify, CancellationToken cancel)
     {
         var (started, full) = (_time.GetTimestamp(), !_table.IsInSync);
-        RefreshView();
+        var keys = _changed.Keys;
+        await _conflicts.LookAsync(keys, verify, cancel);
+        var affected = RefreshView();
         ProxyMetrics.Syncing();
         var causes = new List<DateTimeOffset>();
-        foreach (var key in _changed.Keys)
+        foreach (var key in keys.Union(affected))
         {
             if (_changed.TryRemove(key, out var cause) && cause is not null)
                 causes.Add(cause.Value);
@@ -125,6 +135,7 @@ internal sealed class ServiceProxy
         if (full)
             _log.LogInformation("Wrote the rules of {Count} Services", _catalog.Services.Store.Count);
 
+        Committed?.Invoke();
         foreach (var destination in _mayHaveStaleFlows)
             _flows.KeepOnly(destination, [.. _claims.Winner(destination)?.Serving ?? []]);
         _mayHaveStaleFlows.Clear();
@@ -133,14 +144,16 @@ internal sealed class ServiceProxy
 
     private void Update(ObjectKey key)
     {
-        if (_catalog.Services.Store.Get(key) is not { } service || service.GetLabel("service.kubernetes.io/service-proxy-name") is not null)
+        if (_catalog.Services.Store.Get(key) is not { } service || ServiceCatalog.HasOtherProxy(service))
         {
+            _conflicts.Forget(key);
             Claim(key, []);
             _healthChecks.Remove(key);
             return;
         }
         var frontends = new ServiceFrontends(service, [.. _catalog.SlicesOf(service)], _view);
         Claim(key, frontends.List());
+        _conflicts.Report(service, frontends.Conflicts);
         if (frontends.Warning is { } warning)
             _log.LogWarning("Service {Service}: {Warning}", key, warning);
         if (Parsed.Port(service.Spec.HealthCheckNodePort) is { } port)
@@ -162,8 +175,8 @@ internal sealed class ServiceProxy
             _mayHaveStaleFlows.Add(destination);
     }
 
-    /// <summary>Marks the Services that look different from this node now.</summary>
-    private void RefreshView()
+    /// <summary>Returns the Services that look different from this node now.</summary>
+    private List<ObjectKey> RefreshView()
     {
         (var before, _view) = (_view, CurrentView());
         IEnumerable<ObjectKey> affected = [];
@@ -176,8 +189,9 @@ internal sealed class ServiceProxy
                 select ServiceCatalog.ServiceOf(slice);
         if (before.ExternalIPs != _view.ExternalIPs)
             affected = affected.Concat(_catalog.Services.Store.List().Where(s => s.Spec.ExternalIPs?.Count > 0).Select(ObjectKey.Of));
-        foreach (var service in affected)
-            _changed.TryAdd(service, null);
+        if (before.Listeners != _view.Listeners || !before.Addresses.SequenceEqual(_view.Addresses))
+            affected = affected.Concat(_catalog.WithAddresses(AssignedAddresses.OfNodes).Select(ObjectKey.Of));
+        return [.. affected];
     }
 
     private NodeView CurrentView()
@@ -188,7 +202,12 @@ internal sealed class ServiceProxy
                 : from local in IPGlobalProperties.GetIPGlobalProperties().GetUnicastAddresses()
                 where !local.Address.IsIPv6LinkLocal && _options.NodePortAddresses.Any(range => range.Contains(local.Address))
                 select new IPAddress(local.Address.GetAddressBytes());
-        return new(_options.NodeName, ClusterNodes.ZoneOf(_nodes.Own), [.. addresses], _prober.Unreachable) { ExternalIPs = _externalIPs };
+        return new(_options.NodeName, ClusterNodes.ZoneOf(_nodes.Own), [.. addresses], _prober.Unreachable)
+        {
+            ExternalIPs = _externalIPs,
+            Addresses = [.. ClusterNodes.AddressesOf(_nodes.Own)],
+            Listeners = _conflicts.Listeners,
+        };
     }
 
     private ExternalIPGuard CollectAddresses()

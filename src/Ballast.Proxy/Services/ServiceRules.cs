@@ -44,6 +44,7 @@ internal sealed class ServiceRules(ProxyOptions options)
             new NftSet(ip, "masqueraded", destination),
             new NftSet(ip, "no-endpoints", destination),
             new NftSet(ip, "cluster-ips", $"type {ip.AddressType}"),
+            new NftSet(ip, "pool-ips", $"type {ip.AddressType}"),
             new NftSet(ip, "hairpins", $"type {ip.AddressType} . {ip.AddressType}"),
             .. options.DetectByNodeCidr ? NodePods(ip, nodeRanges) : [],
             .. Translation(ip),
@@ -65,6 +66,8 @@ internal sealed class ServiceRules(ProxyOptions options)
         }
         if (!frontend.IsExternal)
             yield return new NftElement(ip, "cluster-ips", frontend.Destination.Address.InRule);
+        if (frontend.IsOfPool)
+            yield return new NftElement(ip, "pool-ips", frontend.Destination.Address.InRule);
         if (frontend.Serving.Count == 0)
         {
             yield return new NftElement(ip, "no-endpoints", key);
@@ -121,6 +124,7 @@ internal sealed class ServiceRules(ProxyOptions options)
         [
             $"{Key(ip)} @no-endpoints goto refuse",
             $"{ip} daddr @cluster-ips goto refuse",
+            $"{ip} daddr @pool-ips {HasPorts} goto refuse",
             .. serviceRanges.Select(range => $"{ip} daddr {range.InRule} drop"),
         ];
         // Reached directly, the DNS server would be an open resolver on the node's address.

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
 using Ballast.Testing;
@@ -123,7 +124,10 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         };
         using var logs = new LoggerFactory([this]);
         var probes = NodeProbes.OnNetwork(() => this[node].Socket(SocketType.Stream), TimeProvider.System) with { Ping = PingAsync };
-        await new KubeProxy(Configure(options), Api.Client, this[node].Tools, probes, new(logs, TimeProvider.System)).RunAsync(_stop.Token);
+        await new KubeProxy(Configure(options), Api.Client, this[node].Tools, probes, new(logs, TimeProvider.System))
+        {
+            OpenInterface = address => this[node].Inside(() => LinuxInterface.For(address)),
+        }.RunAsync(_stop.Token);
     }
 
     private Task<bool> PingAsync(IPAddress address, CancellationToken cancel) =>

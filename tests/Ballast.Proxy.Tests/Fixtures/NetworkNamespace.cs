@@ -116,7 +116,7 @@ internal sealed partial class NetworkNamespace(string name) : IDisposable
             await serve().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
     }
 
-    private T Inside<T>(Func<T> work) => OnOwnThread(() => SetNamespace(_handle, CLONE_NEWNET), work);
+    public T Inside<T>(Func<T> work) => OnOwnThread(() => SetNamespace(_handle, CLONE_NEWNET), work);
 
     /// <summary>The namespace is a property of a thread. This one ends afterwards.</summary>
     private static T OnOwnThread<T>(Func<int> enter, Func<T> work) =>

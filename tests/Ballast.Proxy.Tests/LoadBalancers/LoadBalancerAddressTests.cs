@@ -1,0 +1,137 @@
+using Ballast.Client;
+using Ballast.Proxy.Tests.Fixtures;
+using Ballast.Testing;
+using k8s.Models;
+
+namespace Ballast.Proxy.Tests.LoadBalancers;
+
+public sealed class LoadBalancerAddressTests(Lab lab) : LabTest(lab)
+{
+    private static readonly string[] Nodes = ["node-1", "node-2"];
+
+    private NetworkNamespace Outside => Lab["outside"];
+
+    [Theory]
+    [InlineData("moves4", "192.168.0.201", "192.168.0.201", 4, C)]
+    [InlineData("moves6", "fd00::201", "[fd00::201]", 6, "{addresses: ['fd01:2::2'], nodeName: node-2}")]
+    public async Task One_node_holds_an_address_of_the_pool_and_it_leads_only_to_its_Service(
+        string name,
+        string address,
+        string host,
+        int version,
+        string endpoint
+    )
+    {
+        await Api.EndpointsAsync(name, endpoint, version);
+        await PutAsync(name, version == 4 ? "10.96.0.1" : "fd02::1", address, AssignedAddresses.FromPool, [80]);
+        await Outside.GetsAsync($"{host}:80", "c");
+        await HolderAsync(address);
+        // Every node listens there, on all its addresses.
+        Assert.Equal(Refused, await Outside.AskAsync($"{host}:9090"));
+
+        await Api.DeleteAsync<V1Service>(name);
+        await Eventually.TrueAsync(async () => (await HoldersAsync(address)).Count == 0, "no holder");
+    }
+
+    [Fact]
+    public async Task It_leaves_a_node_that_is_cut_off_and_has_one_holder_after_that()
+    {
+        const string Address = "192.168.0.202";
+        await Api.EndpointsAsync("cut", $"{A}, {C}");
+        await PutAsync("cut", "10.96.0.2", Address, AssignedAddresses.FromPool, [80], "Local");
+        var first = await HolderAsync(Address);
+        await Outside.GetsAsync($"{Address}:80", first == "node-1" ? "a" : "c");
+
+        await Outside.IpAsync($"link set to-{first} nomaster");
+        try
+        {
+            await Outside.GetsAsync($"{Address}:80", first == "node-1" ? "c" : "a");
+        }
+        finally
+        {
+            await Outside.IpAsync($"link set to-{first} master br0");
+        }
+        await Outside.GetsAsync($"{Address}:80", await HolderAsync(Address) == "node-1" ? "a" : "c");
+    }
+
+    [Fact]
+    public async Task With_the_policy_Local_it_follows_the_pod_which_sees_its_client()
+    {
+        const string Address = "192.168.0.203";
+        await PutAsync("local", "10.96.0.3", Address, AssignedAddresses.FromPool, [80], "Local");
+        foreach (var (endpoint, node, pod) in new[] { (A, "node-1", "a"), (C, "node-2", "c"), (B, "node-1", "b") })
+        {
+            await Api.EndpointsAsync("local", endpoint);
+            await Outside.GetsAsync($"{Address}:80", $"{pod} sees 192.168.0.100");
+            Assert.Equal(node, await HolderAsync(Address));
+        }
+    }
+
+    [Fact]
+    public async Task An_address_that_another_controller_gave_is_not_announced()
+    {
+        await Api.EndpointsAsync("theirs", A);
+        await PutAsync("theirs", "10.96.0.4", "192.168.0.204", AssignedAddresses.FromPool, [80], recorded: "192.168.0.205");
+        await PutAsync("later", "10.96.0.5", "192.168.0.206", AssignedAddresses.FromPool, [80]);
+        await HolderAsync("192.168.0.206");
+        Assert.Empty(await HoldersAsync("192.168.0.204"));
+        Assert.Empty(await HoldersAsync("192.168.0.205"));
+    }
+
+    [Fact]
+    public async Task A_nodes_address_serves_the_granted_ports_that_the_node_does_not_listen_on()
+    {
+        await Api.EndpointsAsync("shared", C);
+        await PutAsync("shared", "10.96.0.6", "192.168.0.1", AssignedAddresses.OfNodes, [80, 81, 9090], granted: [80, 9090]);
+        await Outside.GetsAsync("192.168.0.1:80", "c");
+        Assert.Equal(Refused, await Outside.AskAsync("192.168.0.1:81"));
+        Assert.Equal(Refused, await Outside.AskAsync("192.168.0.2:80"));
+        foreach (var client in new[] { "outside", "node-2", "c" })
+            Assert.StartsWith("node-1 sees", await Lab[client].AskAsync("192.168.0.1:9090"), StringComparison.Ordinal);
+        await Eventually.TrueAsync(
+            async () =>
+                (await Api.Client.Resources<Corev1Event>().ListAsync(ListScope.All, CancellationToken.None)).Items.Any(e =>
+                    e is { Reason: "PortInUse", Message: "Node node-1 does not serve port 9090/TCP: a process there listens on it" }
+                ),
+            "an event"
+        );
+    }
+
+    private Task PutAsync(
+        string name,
+        string clusterIP,
+        string address,
+        string origin,
+        int[] ports,
+        string policy = "Cluster",
+        string? recorded = null,
+        int[]? granted = null
+    ) =>
+        Api.PutAsync<V1Service>(
+            name,
+            $$$"""
+            spec: {type: LoadBalancer, clusterIP: '{{{clusterIP}}}', externalTrafficPolicy: {{{policy}}}, ports: [{{{Ports(ports)}}}]},
+            status: {
+              loadBalancer: {ingress: [{ip: '{{{address}}}', ipMode: {{{(granted is null ? "VIP" : "Proxy")}}}, ports: [{{{Ports(
+                granted ?? []
+            )}}}]}]},
+              conditions: [{type: {{{AssignedAddresses.Condition}}}, status: 'True', reason: {{{origin}}}, message: '{{{recorded
+                ?? address}}}'}]}
+            """
+        );
+
+    private static string Ports(int[] ports) => string.Join(", ", ports.Select(port => $"{{port: {port}, protocol: TCP}}"));
+
+    private async Task<string> HolderAsync(string address)
+    {
+        List<string> holders = [];
+        await Eventually.TrueAsync(async () => (holders = await HoldersAsync(address)).Count == 1, $"one holder of {address}");
+        return holders[0];
+    }
+
+    private async Task<List<string>> HoldersAsync(string address)
+    {
+        var listed = await Task.WhenAll(Nodes.Select(node => Lab[node].RunAsync("ip", "-o", "address", "show", "to", address)));
+        return [.. Nodes.Where((_, i) => listed[i].Length > 0)];
+    }
+}
