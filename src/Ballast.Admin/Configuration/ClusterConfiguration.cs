@@ -4,6 +4,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Configuration;
 
@@ -28,6 +29,12 @@ public sealed record ClusterConfiguration
 
     /// <summary>The one stable name of the API: <c>HOST:PORT</c>. Empty means the first control plane's own address.</summary>
     public string ControlPlaneEndpoint { get; init; } = "";
+
+    /// <summary>An address that one control plane at a time holds; null for none. kubeadm has no such field.</summary>
+    public IPAddress? VirtualAddress { get; init; }
+
+    /// <summary>Null if not said: a new cluster then has them on, and one that exists stays as it is. kubeadm has no such field.</summary>
+    public LoadBalancerServices? LoadBalancerServices { get; init; }
 
     public string DnsDomain { get; init; } = "cluster.local";
 
@@ -117,6 +124,8 @@ public sealed record ClusterConfiguration
     /// <summary>The part of the endpoint before its port.</summary>
     public string EndpointHost => ControlPlaneEndpoint[..ControlPlaneEndpoint.LastIndexOf(':')].Trim('[', ']');
 
+    internal int EndpointPort => int.Parse(ControlPlaneEndpoint.Split(':')[^1], CultureInfo.InvariantCulture);
+
     /// <summary>The address of the Service <c>kubernetes</c>: the first of the range.</summary>
     public IPAddress FirstServiceAddress => ServiceAddress(1);
 
@@ -124,7 +133,38 @@ public sealed record ClusterConfiguration
     public IPAddress DnsAddress => ServiceAddress(10);
 
     /// <summary>The endpoint's names and the extra SANs.</summary>
-    public IEnumerable<string> NamesInCertificates => [EndpointHost, .. CertSans];
+    public IEnumerable<string> NamesInCertificates =>
+        VirtualAddress is null || $"{VirtualAddress}" == EndpointHost
+            ? [EndpointHost, .. CertSans]
+            : [EndpointHost, $"{VirtualAddress}", .. CertSans];
+
+    /// <summary>For a flag, which overrides the file.</summary>
+    /// <exception cref="ClusterException">It is no address, or does not fit the other settings.</exception>
+    public ClusterConfiguration WithVirtualAddress(string flag, string text)
+    {
+        var changed = this with { VirtualAddress = ParseVirtualAddress(text, $"{flag} ") };
+        return AddressChecks.ProblemOfVirtualAddress(changed) is { } problem
+            ? throw new ClusterException($"{flag}: {problem}", 2)
+            : changed;
+    }
+
+    internal static IPAddress ParseVirtualAddress(string text, string subject = "") =>
+        AddressRange.Unicast(text)
+        ?? throw new ClusterException(
+            $"{subject}is \"{text}\", but should be a free IP address of the control planes' subnet, like 192.0.2.10",
+            2
+        );
+
+    /// <summary>Services of type LoadBalancer are on in a new cluster, unless it has no kube-proxy, or has a cloud's.</summary>
+    internal ClusterConfiguration WithDefaultsOfNew(HostConfiguration host) =>
+        LoadBalancerServices is not null
+        || ProxyDisabled
+        || host.KubeletArguments.Concat(ControllerManagerArguments).Any(flag => flag is { Key: "cloud-provider", Value: "external" })
+            ? this
+            : this with
+            {
+                LoadBalancerServices = new(Enabled: true, []),
+            };
 
     internal ClusterConfiguration WithApiPort(int port) =>
         port == ApiPort
@@ -183,6 +223,7 @@ public sealed record ClusterConfiguration
         var document = file.Own(ClusterDocument.Kind);
         var read = ClusterDocument.Read(document);
         new ClusterChecks(document, read).Run();
+        AddressChecks.Run(document, read);
         return (read, file.Check("an upgrade"));
     }
 

@@ -4,6 +4,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Configuration;
 
@@ -28,6 +29,8 @@ internal static partial class ClusterDocument
         {
             ClusterName = document["clusterName"].Text() ?? defaults.ClusterName,
             ControlPlaneEndpoint = document["controlPlaneEndpoint"].Parsed(text => ClusterConfiguration.WithPort(text, port)) ?? "",
+            VirtualAddress = document["virtualAddress"].Parsed(text => ClusterConfiguration.ParseVirtualAddress(text)),
+            LoadBalancerServices = LoadBalancerServices.Read(document[LoadBalancerServices.Field]),
             KeyAlgorithm = document["encryptionAlgorithm"].KeyAlgorithm() ?? defaults.KeyAlgorithm,
             DnsDomain = networking["dnsDomain"].Text() ?? defaults.DnsDomain,
             ServiceSubnet = networking["serviceSubnet"].Parsed(ClusterConfiguration.Ranges) ?? defaults.ServiceSubnet,
@@ -63,6 +66,8 @@ internal static partial class ClusterDocument
             ["certificatesDir"] = "/etc/kubernetes/pki",
             ["clusterName"] = cluster.ClusterName,
             ["controlPlaneEndpoint"] = cluster.ControlPlaneEndpoint,
+            ["virtualAddress"] = cluster.VirtualAddress?.ToString(),
+            [LoadBalancerServices.Field] = cluster.LoadBalancerServices?.ToJson(),
             ["encryptionAlgorithm"] = cluster.KeyAlgorithm.Name(),
             ["kubernetesVersion"] = ClusterConfiguration.Version,
             ["networking"] = Map(

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Configuration;
 
@@ -108,7 +109,7 @@ internal sealed class ClusterFileChecks(ConfigurationField root, ClusterFile fil
                 continue;
             }
             Free(item, range);
-            if (file.VirtualAddress is { } address && range.Overlaps(new(address, address)))
+            if (file.VirtualAddress is { } address && range.Contains(address))
                 item.Refuse($"includes virtualAddress, {address}");
             foreach (var other in earlier.Where(other => other.Range.Overlaps(range)))
                 item.Refuse($"overlaps {other.Path}");
@@ -118,7 +119,7 @@ internal sealed class ClusterFileChecks(ConfigurationField root, ClusterFile fil
 
     private void Free(ConfigurationField field, AddressRange range)
     {
-        foreach (var (host, entry) in _hosts.Where(h => range.Overlaps(new(h.Host.Address, h.Host.Address))))
+        foreach (var (host, entry) in _hosts.Where(h => range.Contains(h.Host.Address)))
             field.Refuse($"{host.Address} is the address of {entry.Path}: choose what no machine has");
         OutsideNetworks(field, range);
     }
@@ -127,7 +128,7 @@ internal sealed class ClusterFileChecks(ConfigurationField root, ClusterFile fil
     {
         foreach (var (name, ranges) in new[] { ("pods", file.Cluster.PodSubnet), ("services", file.Cluster.ServiceSubnet) })
         {
-            foreach (var network in ranges.Split(',').Where(text => AddressRange.Parse(text)?.Overlaps(range) == true))
+            foreach (var network in ranges.Split(',').Where(text => range.Overlaps(IPNetwork.Parse(text))))
                 field.Refuse($"overlaps the network of {name}, {network}: choose another range in networks.{name}");
         }
     }

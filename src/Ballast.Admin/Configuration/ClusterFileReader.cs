@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Configuration;
 
@@ -114,6 +115,7 @@ internal sealed class ClusterFileReader
             DnsDomain = places.DnsDomain.Text() ?? cluster.DnsDomain,
         };
         new ClusterChecks(_shared, cluster) { Places = places, RefusesOverlap = true }.Run();
+        cluster = WithAddresses(cluster, read);
         return read with
         {
             KubernetesVersion = ClusterDocument.MinorVersion(Either(_root["kubernetesVersion"], _shared["kubernetesVersion"])),
@@ -128,6 +130,21 @@ internal sealed class ClusterFileReader
         if (own.Text() is not null && kubeadms.Text() is not null)
             kubeadms.Refuse($"is also set as {own.Path}: remove one of the two");
         return own.Text() is null && kubeadms.IsSet ? kubeadms : own;
+    }
+
+    /// <summary>What the file does not say of Services of type LoadBalancer stays unsaid, so a cluster that exists keeps its setting.</summary>
+    private ClusterConfiguration WithAddresses(ClusterConfiguration cluster, ClusterFile read)
+    {
+        foreach (var key in new[] { "virtualAddress", LoadBalancerServices.Field }.Where(key => _shared[key].IsSet))
+            _shared[key].Refuse("belongs in the first document of this file, beside hosts");
+        var services = read.LoadBalancerServices;
+        return cluster with
+        {
+            VirtualAddress = read.VirtualAddress,
+            LoadBalancerServices = _root[LoadBalancerServices.Field].IsSet
+                ? new(services.Enabled, [.. services.Pool.Select(AddressRange.Parse).OfType<AddressRange>()])
+                : null,
+        };
     }
 
     private string Endpoint(ClusterFile read, ConfigurationField named, int port)

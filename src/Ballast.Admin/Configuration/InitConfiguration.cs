@@ -44,6 +44,7 @@ public sealed record InitConfiguration
                     .Refuse($"differs from secure-port in apiServer.extraArgs, {cluster.ApiPort}: set only one");
             cluster = cluster.WithApiPort(port);
         }
+        AddressChecks.Run(shared, cluster);
         return new()
         {
             Cluster = components.AddTo(cluster, file),

@@ -25,6 +25,9 @@ public sealed class HostBalancer(Host host)
     /// <summary>The TLS server name that clients verify. Every API server's certificate is valid for it.</summary>
     public const string ServerName = "kubernetes";
 
+    /// <summary>On a control plane, the virtual address that it competes for, and the cluster's endpoint; otherwise null.</summary>
+    public (IPAddress Address, string Endpoint)? Front { get; init; }
+
     public string Server => $"https://{new IPEndPoint(host.Address, Port)}";
 
     /// <param name="seeds">The initial backends: HOST:PORT of API servers or of a load balancer in front of them.</param>
@@ -42,6 +45,7 @@ public sealed class HostBalancer(Host host)
                 $"--kubeconfig={host.Paths.Kubeconfig("kubelet.conf")}",
                 $"--state-file={host.Paths.LoadBalancerState}",
                 $"--status-bind-address={new IPEndPoint(host.Loopback, StatusPort)}",
+                .. Front is { } front ? [$"--vip={front.Address}", $"--vip-endpoint={front.Endpoint}"] : Array.Empty<string>(),
             ],
             "10m"
         )

@@ -28,7 +28,7 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
         IReadOnlyList<IPhase> phases = only is null
             ? HostPhases.Without(HostPhases.Init, init.SkipPhases)
             : [HostPhases.Find(HostPhases.Init, only)];
-        var cluster = Ipv6Ranges.For(host, AddonPhase.Without(init.SkipPhases, init.Cluster), steps);
+        var cluster = Ipv6Ranges.For(host, AddonPhase.Without(init.SkipPhases, init.Cluster), steps).WithDefaultsOfNew(init.Host);
         var startsKubelet = !dryRun && phases.Any(p => p is KubeletStartPhase);
         var settings = await new MachineRuntime(host.Paths, steps).DecideAsync(init.Host, startsKubelet, cancel);
         using var context = new PhaseContext(cluster, host, settings, program, steps, time)

@@ -18,7 +18,10 @@ public sealed class LoadBalancerPhase : IPhase
     public Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
         var beside = context.IsControlPlane ? new[] { new IPEndPoint(context.Host.Address, context.Cluster.ApiPort).ToString() } : [];
-        context.Files.LoadBalancer(context.Neighbours?.ApiServers ?? [.. beside.Append(context.Cluster.ControlPlaneEndpoint).Distinct()]);
+        context.Files.LoadBalancer(
+            context.Neighbours?.ApiServers ?? [.. beside.Append(context.Cluster.ControlPlaneEndpoint).Distinct()],
+            context.IsControlPlane
+        );
         return Task.FromResult("");
     }
 }

@@ -16,6 +16,7 @@ public sealed class PreflightPhase : IPhase
         new FirewalldCheck(),
         new SwapCheck(),
         new NameResolutionCheck(),
+        new VirtualAddressCheck(),
         new EtcdDiskCheck(),
         new ExternalEtcdCheck(),
         new OpenKeysCheck(),

@@ -5,8 +5,8 @@ using Ballast.ComponentBase.Waiting;
 namespace Ballast.Admin.Phases;
 
 /// <summary>
-/// Waits until this host's API server answers <c>/readyz</c> and its load balancer runs. It does not wait for the endpoint: the balancer
-/// there may need credentials that exist only after <c>init</c>, and the later phases go through the host's own.
+/// Waits until this host's API server answers <c>/readyz</c> and its load balancer runs. It waits for the endpoint only if that is the
+/// virtual address: another balancer may need credentials that exist only after <c>init</c>, and the later phases go through the host's.
 /// </summary>
 public sealed class WaitControlPlanePhase : IPhase
 {
@@ -26,6 +26,11 @@ public sealed class WaitControlPlanePhase : IPhase
         var local = $"https://{new IPEndPoint(context.Host.Address, context.Cluster.ApiPort)}";
         await ReadyAsync(local, $"check its log below {context.Paths.Logs}/pods, and the kubelet's: {context.Paths.LogHint("kubelet")}");
         await context.BalancerAsync(cancel);
+        if (context.Cluster.VirtualAddress is { } vip)
+            await ReadyAsync(
+                $"https://{new IPEndPoint(vip, context.Cluster.ApiPort)}",
+                $"check the log of the load balancer, which holds the virtual address, below {context.Paths.Logs}/pods"
+            );
         // A caller that provisions all hosts waits for the endpoint once.
         if (context.Neighbours is null && await ProblemAsync(http, context.Cluster.Server, cancel) is { Length: > 0 } silence)
             context.Steps.Warn(

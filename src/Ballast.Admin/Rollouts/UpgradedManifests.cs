@@ -34,7 +34,10 @@ public sealed class UpgradedManifests(
             "etcd" => Etcd(old),
             BackupSettings.Component => WithProgram(Backups(old), old),
             HostBalancer.Component => WithProgram(
-                _files.LoadBalancerPod((ManifestDifference.FlagOf(old, "backends") ?? "").Split(',')),
+                _files.LoadBalancerPod(
+                    (ManifestDifference.FlagOf(old, "backends") ?? "").Split(','),
+                    HostIdentity.IsControlPlane(host.Paths)
+                ),
                 old
             ),
             HostProxy.Component => WithProgram(HostProxy.Pod(cluster, host), old),

@@ -2,6 +2,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Client;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
 using k8s.Models;
@@ -51,12 +52,18 @@ public static class ClusterObjects
             new V1ConfigMap
             {
                 Metadata = new() { Name = ConfigurationName, NamespaceProperty = "kube-system" },
-                Data = cluster.ProxyConfiguration is { } proxy
-                    ? new Dictionary<string, string> { [ConfigurationKey] = cluster.Render(), [ProxyKey] = proxy }
-                    : new() { [ConfigurationKey] = cluster.Render() },
+                Data = cluster.ProxyConfiguration is { } proxy ? new(Stored(cluster)) { [ProxyKey] = proxy } : Stored(cluster),
             },
             cancel
         );
+    }
+
+    private static Dictionary<string, string> Stored(ClusterConfiguration cluster)
+    {
+        var data = new Dictionary<string, string> { [ConfigurationKey] = (cluster with { LoadBalancerServices = null }).Render() };
+        if (cluster.LoadBalancerServices is { } services)
+            data[LoadBalancerServices.Key] = services.Render();
+        return data;
     }
 
     /// <summary>A load balancer watches the API server list. A per-host balancer uses its node's identity.</summary>
@@ -118,6 +125,9 @@ public static class ClusterObjects
             ? ClusterConfiguration.Parse(text, $"ConfigMap kube-system/{ConfigurationName}") with
             {
                 ProxyConfiguration = map.Data.TryGetValue(ProxyKey, out var proxy) ? proxy : null,
+                LoadBalancerServices = map.Data.TryGetValue(LoadBalancerServices.Key, out var services)
+                    ? LoadBalancerServices.Parse(services, problems => new ClusterException(problems))
+                    : null,
             }
             : throw new ClusterException($"the ConfigMap kube-system/{ConfigurationName} is missing, or has no {ConfigurationKey}")
             {
@@ -129,9 +139,10 @@ public static class ClusterObjects
     {
         var maps = client.Resources<V1ConfigMap>();
         var map = await maps.GetAsync("kube-system", ConfigurationName, cancel);
-        if (map.Data.TryGetValue(ConfigurationKey, out var text) && text == cluster.Render())
+        var changed = Stored(cluster).Except(map.Data).ToList();
+        if (changed.Count == 0)
             return;
-        map.Data[ConfigurationKey] = cluster.Render();
+        changed.ForEach(entry => map.Data[entry.Key] = entry.Value);
         await maps.UpdateAsync(map, cancel);
     }
 

@@ -120,15 +120,19 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     private HostBalancer Balancer => new(host);
 
     /// <param name="seeds">The initial backends: HOST:PORT of API servers or of a load balancer in front of them.</param>
-    public void LoadBalancer(IReadOnlyList<string> seeds)
+    public void LoadBalancer(IReadOnlyList<string> seeds, bool isControlPlane)
     {
         AtomicFile.Folder(Path.GetDirectoryName(_paths.LoadBalancerState)!);
         AtomicFile.Folder(_paths.KubeletCertificates);
-        Manifest(LoadBalancerPod(seeds));
+        Manifest(LoadBalancerPod(seeds, isControlPlane));
     }
 
     /// <summary>What <see cref="LoadBalancer"/> writes.</summary>
-    public StaticPod LoadBalancerPod(IReadOnlyList<string> seeds) => Balancer.Pod(seeds);
+    public StaticPod LoadBalancerPod(IReadOnlyList<string> seeds, bool isControlPlane) =>
+        new HostBalancer(host)
+        {
+            Front = isControlPlane && cluster.VirtualAddress is { } vip ? (vip, cluster.ControlPlaneEndpoint) : null,
+        }.Pod(seeds);
 
     public void KubeProxy() => Manifest(HostProxy.Pod(cluster, host));
 

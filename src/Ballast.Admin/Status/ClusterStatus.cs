@@ -12,6 +12,9 @@ public sealed record ClusterStatus(string Name, string Topology, string Endpoint
     /// <summary><c>builtin</c>, <c>haproxy</c> or <c>external</c>; empty if unknown.</summary>
     public string LoadBalancer { get; init; } = "";
 
+    /// <summary>Null if the endpoint has none.</summary>
+    public VirtualAddressStatus? VirtualAddress { get; init; }
+
     public IReadOnlyList<HostStatus> Hosts { get; init; } = [];
 
     public IReadOnlyList<LeaderStatus> Leaders { get; init; } = [];

@@ -74,6 +74,14 @@ public sealed class HostsOfApi : IStatusSource
         return new(cluster.ClusterName, isStacked ? "stacked" : "external", cluster.Server, Kubeconfig)
         {
             Hosts = [.. isStacked ? [] : etcd.Voters.Select(EtcdHost), .. hosts],
+            VirtualAddress = cluster.VirtualAddress is { } vip
+                ? await probes.RunAsync<VirtualAddressStatus?>(
+                    "this host's neighbour table",
+                    async token =>
+                        await VirtualAddressStatus.ReadAsync(new(vip, cluster.ApiPort), hosts.Where(h => h.Role == "control-plane"), token),
+                    null
+                )
+                : null,
             Etcd = etcd.Voters,
             // Until it has discovered the API servers, its only backend is the endpoint.
             Backends = [.. (await backends).Where(b => hosts.Exists(h => b.Address == h.Backend))],

@@ -23,8 +23,11 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
             {
                 Volumes = File.Volumes,
                 Variables = File.Variables,
+                LoadBalancerServices = File.LoadBalancerServices ?? current.LoadBalancerServices,
             };
         wanted = Arguments.Aggregate(wanted, With);
+        if (AddressChecks.ProblemOfVirtualAddress(wanted) is { } problem)
+            throw new ClusterException($"the virtual address would stop working: {problem}", 2);
         return wanted.ApiPort == current.ApiPort
             ? wanted
             : throw new ClusterException(
@@ -44,6 +47,7 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                 ("controlPlaneEndpoint", c =>
                     c.ControlPlaneEndpoint.Replace($":{ClusterConfiguration.DefaultPort}", $":{current.ApiPort}", StringComparison.Ordinal)
                 ),
+                ("virtualAddress", c => $"{c.VirtualAddress}"),
                 ("networking.dnsDomain", c => c.DnsDomain),
                 ("networking.serviceSubnet", c => c.ServiceSubnet),
                 ("networking.podSubnet", c => c.PodSubnet),

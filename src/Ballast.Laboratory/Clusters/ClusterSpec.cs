@@ -5,6 +5,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Laboratory.Network;
 
 namespace Ballast.Laboratory.Clusters;
@@ -196,6 +197,12 @@ public sealed record ClusterSpec
 
     private string FrontAddress => $"{Network}.{Subnet}.1";
 
+    /// <summary>For Services of type LoadBalancer. Routed zones share no link, so there they get the nodes' addresses.</summary>
+    private string[] Pool =>
+        !HasNetwork || HasRoutedZones
+            ? []
+            : InEachFamily($"{Network}.{Subnet}.210-{Network}.{Subnet}.249", $"{IPv6Prefix}::210-{IPv6Prefix}::237").Split(',');
+
     /// <summary>The endpoint, <c>HOST:PORT</c>.</summary>
     private string EndpointAddress => ControlPlaneEndpoint ?? $"{FrontAddress}:{ClusterConfiguration.DefaultPort}";
 
@@ -217,6 +224,7 @@ public sealed record ClusterSpec
                 ServiceSubnet = InEachFamily(ServiceSubnet ?? ClusterConfiguration.DefaultServiceSubnet, IPv6Services),
                 PodSubnet = InEachFamily(ClusterConfiguration.DefaultPodSubnet, $"{IPv6Prefix}:100::/56"),
                 ControlPlaneEndpoint = EndpointAddress,
+                LoadBalancerServices = new(Enabled: true, [.. Pool.Select(range => AddressRange.Parse(range)!)]),
                 CertSans = [.. Fronts.Select(f => f.Name)],
                 KeyAlgorithm = KeyAlgorithm,
             },

@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
@@ -44,6 +45,18 @@ public sealed class LabStatusSource(ClusterDirectory directory, TimeProvider tim
         return new(_spec.Name, _spec.Topology.ToString().ToLowerInvariant(), _spec.Endpoint, directory.AdminKubeconfig(_spec))
         {
             LoadBalancer = _spec.LoadBalancer.ToString().ToLowerInvariant(),
+            VirtualAddress = _spec.VirtualAddress is null
+                ? null
+                : await probes.RunAsync<VirtualAddressStatus?>(
+                    "this machine's neighbour table",
+                    async token =>
+                        await VirtualAddressStatus.ReadAsync(
+                            IPEndPoint.Parse(_spec.Configuration.ControlPlaneEndpoint),
+                            hosts.Where(h => h is { Role: "load-balancer", State: "running" }),
+                            token
+                        ),
+                    null
+                ),
             Hosts = hosts,
             Etcd = (await etcd).Voters,
             HostProblems =

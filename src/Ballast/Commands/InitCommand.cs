@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
@@ -18,6 +19,7 @@ internal static class InitCommand
     {
         var command = Define(new Command("init", "Make this machine the first control plane of a cluster."), phase: null)
             .WithExamples(
+                "ballast init --control-plane-vip 192.0.2.10 --upload-certs",
                 "ballast init --control-plane-endpoint api.example.com --upload-certs",
                 "ballast init --config kubeadm.yaml",
                 "ballast init --dry-run"
@@ -58,6 +60,11 @@ internal static class InitCommand
             Description = "The stable API endpoint, served by a load balancer: NAME or NAME:6443.",
             HelpName = "ENDPOINT",
         };
+        var vip = new Option<string?>("--control-plane-vip")
+        {
+            Description = "A free address of this subnet for the control planes to hold. It is the endpoint, unless that is a name for it.",
+            HelpName = "ADDRESS",
+        };
         var upload = new Option<bool>("--upload-certs")
         {
             Description = "Upload the shared certificates, encrypted, for control planes that join within two hours.",
@@ -79,7 +86,7 @@ internal static class InitCommand
         };
         var dryRun = DryRunOption();
         var wait = WaitOption();
-        foreach (var option in new Option[] { config, endpoint, upload, key, dryRun, wait })
+        foreach (var option in new Option[] { config, endpoint, vip, upload, key, dryRun, wait })
             command.Options.Add(option);
         if (phase is null)
         {
@@ -96,11 +103,17 @@ internal static class InitCommand
                 var self = host.Host(result, settings);
                 var cluster = file.Cluster with
                 {
-                    ControlPlaneEndpoint =
-                        result.GetValue(endpoint) is { } name ? ClusterConfiguration.WithPort(name, file.Cluster.ApiPort)
-                        : file.Cluster.ControlPlaneEndpoint.Length > 0 ? file.Cluster.ControlPlaneEndpoint
-                        : ClusterConfiguration.WithPort(self.Address.ToString(), file.Cluster.ApiPort),
+                    ControlPlaneEndpoint = result.GetValue(endpoint) is { } name
+                        ? ClusterConfiguration.WithPort(name, file.Cluster.ApiPort)
+                        : file.Cluster.ControlPlaneEndpoint,
                 };
+                if (result.GetValue(vip) is { } address)
+                    cluster = cluster.WithVirtualAddress(vip.Name, address);
+                if (cluster.ControlPlaneEndpoint.Length == 0)
+                    cluster = cluster with
+                    {
+                        ControlPlaneEndpoint = $"{new IPEndPoint(cluster.VirtualAddress ?? self.Address, cluster.ApiPort)}",
+                    };
                 var certificateKey =
                     !result.GetValue(upload) ? null
                     : (result.GetValue(key) ?? file.CertificateKey) is { Length: > 0 } text ? CertificateKey.Parse(text)

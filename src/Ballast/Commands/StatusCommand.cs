@@ -43,6 +43,8 @@ internal static class StatusCommand
     private static void Print(ClusterStatus status)
     {
         AnsiConsole.MarkupLineInterpolated($"[bold]{status.Name}[/] ({Kind(status)})  {status.Endpoint}");
+        if (status.VirtualAddress is { } vip)
+            Console.WriteLine($"The virtual address {vip.Address} is on {(vip.Holder.Length > 0 ? vip.Holder : "no known host")}.");
         Console.WriteLine();
         Table(
             ["HOST", "ROLE", "ADDRESS", "ZONE", "STATE", "NODE", "COMPONENTS"],

@@ -1,0 +1,75 @@
+using System.Net;
+using System.Net.Sockets;
+using Ballast.Admin.LoadBalancers;
+using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.VirtualAddresses;
+
+namespace Ballast.Admin.Phases.Preflight;
+
+/// <summary>Checks that this host can announce the virtual address and those of the pool, and would take them from nobody.</summary>
+internal sealed class VirtualAddressCheck : IPreflightCheck
+{
+    private const string Name = "VirtualAddress";
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(500);
+
+    public async Task<IReadOnlyList<PreflightFinding>> RunAsync(PhaseContext context, CancellationToken cancel)
+    {
+        List<PreflightFinding> findings = [];
+        if (
+            context is { IsControlPlane: true, Cluster.VirtualAddress: { } vip }
+            && await ObstacleAsync(context, vip, cancel) is { } obstacle
+        )
+            findings.Add(new(Name, IsError: true, obstacle));
+        // The hosts of "up" are checked from outside their network.
+        if (context is { Neighbours: null, Cluster.LoadBalancerServices: { Enabled: true } services })
+            findings.AddRange(
+                from range in services.Pool
+                where !range.Contains(context.Host.Address) && Problem(range.First) is not null
+                select new PreflightFinding(
+                    "LoadBalancerPool",
+                    IsError: false,
+                    $"this host will not announce {range}: {Problem(range.First)}"
+                )
+            );
+        return findings;
+    }
+
+    private static async Task<string?> ObstacleAsync(PhaseContext context, IPAddress vip, CancellationToken cancel)
+    {
+        if (!Environment.IsPrivilegedProcess)
+            return $"only root can hold the virtual address {vip}";
+        if (Problem(vip) is { } problem)
+            return $"{problem}: the virtual address must be a free one on a link that all control planes share";
+        var isNewCluster = context.Discovered is null && !File.Exists(context.Paths.Manifest(HostBalancer.Component));
+        return isNewCluster && await IsInUseAsync(new(vip, context.Cluster.ApiPort), context.Time, cancel)
+            ? $"another machine answers at {vip}: choose a free address, outside the range of DHCP"
+            : null;
+    }
+
+    private static string? Problem(IPAddress address)
+    {
+        try
+        {
+            return VirtualAddress.OnThisHost(address) is null ? $"no interface of this host is in the subnet of {address}" : null;
+        }
+        catch (UsageException own)
+        {
+            return own.Message;
+        }
+    }
+
+    /// <summary>A refusal is an answer too.</summary>
+    private static async Task<bool> IsInUseAsync(IPEndPoint endpoint, TimeProvider time, CancellationToken cancel)
+    {
+        using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await socket.ConnectAsync(endpoint, cancel).AsTask().WaitAsync(AnswerTimeout, time, cancel);
+            return true;
+        }
+        catch (Exception silent) when (silent is SocketException or TimeoutException)
+        {
+            return silent is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+        }
+    }
+}
