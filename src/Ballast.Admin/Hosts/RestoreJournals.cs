@@ -6,6 +6,9 @@ namespace Ballast.Admin.Hosts;
 /// <summary>The journals of a cluster on this machine, or of a machine: of the restore that is in progress, and of the last one.</summary>
 public sealed class RestoreJournals
 {
+    public const string UnfinishedName = "restore.json";
+    public const string LastName = "restored.json";
+
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     private readonly string _folder;
@@ -30,9 +33,9 @@ public sealed class RestoreJournals
 
     private string AnnouncedFile => Path.Combine(_folder, "restore-announced.json");
 
-    private string UnfinishedFile => Path.Combine(_folder, "restore.json");
+    private string UnfinishedFile => Path.Combine(_folder, UnfinishedName);
 
-    private string LastFile => Path.Combine(_folder, "restored.json");
+    private string LastFile => Path.Combine(_folder, LastName);
 
     /// <summary>The restore that a command has to continue with; null if it begins one.</summary>
     /// <exception cref="ClusterException">There is a restore that another command has to finish.</exception>

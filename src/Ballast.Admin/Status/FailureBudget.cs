@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.LoadBalancers;
 
@@ -37,12 +38,15 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     /// The budget as one number: how many control-plane or etcd hosts may fail now, whichever they are. At 0 the next failure can be an
     /// outage. At -1 the control plane is down, or not known to be up.
     /// </summary>
+    [JsonInclude]
     public int MayFail { get; private init; } = -1;
 
     /// <summary>The hosts whose loss alone would be an outage, load balancers included. Empty during an outage.</summary>
+    [JsonInclude]
     public IReadOnlyList<string> SinglePoints { get; private init; } = [];
 
     /// <summary>What the number means, in a sentence or two.</summary>
+    [JsonInclude]
     public string Summary { get; private init; } = "Nothing is known about the control plane.";
 
     public static FailureBudget Of(ClusterStatus status)

@@ -51,6 +51,22 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
         return status with { Budget = budget, Problems = problems is [] && budget.MayFail < 0 ? [budget.Summary] : problems };
     }
 
+    /// <summary>Only what one host's own files and daemons show. Any host can tell that, whatever its role.</summary>
+    public static async Task<ClusterStatus> ReadHostAsync(string name, HostPaths paths, TimeProvider time, CancellationToken cancel)
+    {
+        var status = new ClusterStatus(name, "", "", "")
+        {
+            Certificates = [.. CertificateStatus.Of(name, paths)],
+            HostProblems = [.. await LocalProblems.OfAsync([(name, paths)], time, cancel)],
+        };
+        return status with { Problems = [.. status.HostProblems.Select(p => p.ToString()), .. Expiring(status, time), .. OpenKeys.On(paths)] };
+    }
+
+    private static IEnumerable<string> Expiring(ClusterStatus status, TimeProvider time) =>
+        from certificate in status.Certificates
+        where certificate.NotAfter < time.GetUtcNow() + CertificateStatus.RenewWithin
+        select $"{certificate.Name} on {certificate.Host} expires on {certificate.NotAfter:u}";
+
     private IEnumerable<CertificateStatus> Certificates() =>
         from host in source.Files
         from certificate in CertificateStatus.Of(host.Name, host.Paths)
@@ -81,9 +97,7 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             yield return $"etcd refuses writes until its alarm is disarmed: {alarm}";
         foreach (var leader in status.Leaders.Where(l => l.Holder.Length == 0))
             yield return $"nobody holds the lease {leader.Lease}";
-        foreach (var certificate in status.Certificates.Where(c => c.NotAfter < time.GetUtcNow() + CertificateStatus.RenewWithin))
-            yield return $"{certificate.Name} on {certificate.Host} expires on {certificate.NotAfter:u}";
-        foreach (var sentence in source.Files.SelectMany(h => OpenKeys.On(h.Paths)))
+        foreach (var sentence in Expiring(status, time).Concat(source.Files.SelectMany(h => OpenKeys.On(h.Paths))))
             yield return sentence;
     }
 

@@ -40,7 +40,7 @@ public sealed class AdminKubeconfig : IAsyncDisposable
         );
 
     /// <exception cref="ClusterException">No control plane has one.</exception>
-    public static async Task<AdminKubeconfig> OpenAsync(ClusterMachines machines, TimeProvider time, CancellationToken cancel)
+    public static async Task<AdminKubeconfig> OpenAsync(ClusterMachines machines, TimeProvider time, CancellationToken cancel, bool alwaysTunnel = false)
     {
         var (host, content) = await machines.AdminConfAsync(cancel);
         var kubeconfig = new AdminKubeconfig { Original = System.Text.Encoding.UTF8.GetString(content) };
@@ -48,7 +48,7 @@ public sealed class AdminKubeconfig : IAsyncDisposable
         {
             AtomicFile.Write(kubeconfig.Path, kubeconfig.Original, AtomicFile.Secret);
             kubeconfig.Endpoint = ServerIn(kubeconfig.Original, $"admin.conf of {host.Name}");
-            if (!await kubeconfig.AnswersAsync(cancel))
+            if (alwaysTunnel || !await kubeconfig.AnswersAsync(cancel))
                 kubeconfig.LeadThrough(new([host, .. machines.Hosts.Except([host])], kubeconfig.Endpoint, time));
             return kubeconfig;
         }

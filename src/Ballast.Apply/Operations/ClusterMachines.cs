@@ -121,7 +121,7 @@ public sealed class ClusterMachines : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(Hosts.Select(host => host.DisposeAsync().AsTask()));
 
-    private static async Task<bool> ConnectedAsync(SshHost host, CancellationToken cancel)
+    internal static async Task<bool> ConnectedAsync(SshHost host, CancellationToken cancel)
     {
         await host.ConnectAsync(cancel);
         return true;

@@ -35,6 +35,9 @@ public sealed class ArchiveFile : IDisposable
         }
     }
 
+    /// <summary>The plain archive, to send to another machine.</summary>
+    public Stream OpenRead() => File.OpenRead(Location);
+
     public void Dispose() => _copies.ForEach(File.Delete);
 
     private async Task MakePlainAsync(CancellationToken cancel)

@@ -15,16 +15,7 @@ public sealed record NodeImages(IReadOnlyList<ImageOnNodes> Images, IReadOnlyLis
         Func<ContainerdImages, Task<IReadOnlyList<string>>> ask
     )
     {
-        var answers = await Task.WhenAll(nodes.Select(node => AnswerAsync(node.Name, new(node.Socket))));
-        return new(
-            [
-                .. answers
-                    .SelectMany(a => a.Images, (a, image) => (a.Node, Image: image))
-                    .GroupBy(a => a.Image, a => a.Node, (image, nodes) => new ImageOnNodes(image, [.. nodes]))
-                    .OrderBy(i => i.Image, StringComparer.Ordinal),
-            ],
-            [.. answers.Where(a => a.Failure is not null).Select(a => (a.Node, a.Failure!))]
-        );
+        return Of(await Task.WhenAll(nodes.Select(node => AnswerAsync(node.Name, new(node.Socket)))));
 
         async Task<(string Node, IReadOnlyList<string> Images, string? Failure)> AnswerAsync(string node, ContainerdImages images)
         {
@@ -38,4 +29,15 @@ public sealed record NodeImages(IReadOnlyList<ImageOnNodes> Images, IReadOnlyLis
             }
         }
     }
+
+    public static NodeImages Of(IReadOnlyList<(string Node, IReadOnlyList<string> Images, string? Failure)> answers) =>
+        new(
+            [
+                .. answers
+                    .SelectMany(a => a.Images, (a, image) => (a.Node, Image: image))
+                    .GroupBy(a => a.Image, a => a.Node, (image, nodes) => new ImageOnNodes(image, [.. nodes]))
+                    .OrderBy(i => i.Image, StringComparer.Ordinal),
+            ],
+            [.. answers.Where(a => a.Failure is not null).Select(a => (a.Node, a.Failure!))]
+        );
 }

@@ -123,15 +123,11 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
         var paths = directory.Paths(host);
         if (HostDaemons.NamesOn(host).Contains(component))
             return File.Exists(paths.DaemonLog(component)) ? paths.DaemonLog(component) : throw NoLog(target);
-        var pods = Path.Combine(paths.Logs, "pods");
-        return (Directory.Exists(pods) ? Directory.EnumerateDirectories(pods, $"kube-system_{component}-{host.Name}_*") : [])
-            .SelectMany(pod => Directory.EnumerateFiles(Path.Combine(pod, component), "*.log"))
-            .MaxBy(File.GetLastWriteTimeUtc)
-            ?? throw NoLog(target);
+        return ComponentLog.OfPod(paths, component, host.Name) ?? throw NoLog(target);
     }
 
     private ClusterException NoLog(string target) =>
-        new($"{target} has not logged anything yet") { Hint = $"see what is running: ballast status{directory.Flags}" };
+        new($"{target} {ComponentLog.Nothing}") { Hint = $"see what is running: ballast status{directory.Flags}" };
 
     private (string Component, ClusterHost Host) Split(string target)
     {

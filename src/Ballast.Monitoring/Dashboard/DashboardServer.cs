@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
@@ -11,28 +12,59 @@ using Ballast.Monitoring.Doctor;
 namespace Ballast.Monitoring.Dashboard;
 
 /// <summary><c>ballast dashboard</c>: one live, read-only page about a cluster.</summary>
-/// <param name="hostSet">Finds the cluster. It is called repeatedly, because hosts come and go.</param>
 /// <param name="serving">Where to listen, and with which certificate.</param>
 /// <param name="password">What people sign in with.</param>
-public sealed class DashboardServer(Func<IHostSet> hostSet, SecureServing serving, string password)
+/// <param name="listening">Called once the page can be opened.</param>
+public sealed class DashboardServer(SecureServing serving, string password, ComponentContext context, Action listening)
 {
-    /// <summary>Serves until cancelled.</summary>
-    /// <param name="context">The log and the clock.</param>
-    /// <param name="listening">Called once the page can be opened.</param>
-    /// <param name="cancel">Stops it.</param>
+    private static readonly TimeSpan PublishEvery = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Watches a cluster and serves its page, until cancelled.</summary>
+    /// <param name="hostSet">Finds the cluster. It is called repeatedly, because hosts come and go.</param>
     /// <exception cref="ClusterException">There is no such cluster, or the address cannot be used.</exception>
-    public async Task RunAsync(ComponentContext context, Action listening, CancellationToken cancel)
+    public async Task RunAsync(Func<IHostSet> hostSet, CancellationToken cancel)
+    {
+        var (monitor, page) = await WatchAsync(hostSet, context, cancel);
+        await ServeAsync(page, () => monitor.RunAsync(cancel), cancel);
+    }
+
+    /// <summary>Serves what <see cref="PublishAsync"/> writes on another machine, until cancelled.</summary>
+    /// <param name="newest">The last line that was not empty; null if that is out of date.</param>
+    public Task RelayAsync(Func<string?> newest, CancellationToken cancel) =>
+        ServeAsync(
+            () => newest() is { } line ? JsonSerializer.Deserialize<Page>(line) : null,
+            () => Task.Delay(Timeout.Infinite, cancel).ContinueWith(_ => { }, TaskScheduler.Default),
+            cancel
+        );
+
+    /// <summary>Watches a cluster and writes its page as lines: an empty one if nothing has changed, none while it is out of date.</summary>
+    public static async Task PublishAsync(Func<IHostSet> hostSet, ComponentContext context, TextWriter lines, CancellationToken cancel)
+    {
+        var (monitor, page) = await WatchAsync(hostSet, context, cancel);
+        var (monitoring, last) = (monitor.RunAsync(cancel), "");
+        for (; !monitoring.IsCompleted; await Task.Delay(PublishEvery, context.Time, cancel))
+        {
+            if (page() is not { } current)
+                continue;
+            var line = JsonSerializer.Serialize(current);
+            await lines.WriteLineAsync(line == last ? "" : line);
+            last = line;
+        }
+        await monitoring;
+    }
+
+    private static async Task<(ClusterMonitor, Func<Page?>)> WatchAsync(Func<IHostSet> hostSet, ComponentContext context, CancellationToken cancel)
     {
         var (time, found) = (context.Time, hostSet());
         var remedies = new Remedies(Distribution.Ballast, found.Flags, found.IsWhole);
         var first = await new StatusReader(found.StatusSource, time).ReadAsync(cancel);
         var monitor = new ClusterMonitor(hostSet, first, time, context.Logs.CreateLogger("Dashboard"));
-        using var handler = new DashboardHandler(
-            () => monitor.View() is { } view ? Page.Of(view, remedies, time.GetUtcNow()) : null,
-            new(password, time),
-            time,
-            cancel
-        );
+        return (monitor, () => monitor.View() is { } view ? Page.Of(view, remedies, time.GetUtcNow()) : null);
+    }
+
+    private async Task ServeAsync(Func<Page?> page, Func<Task> work, CancellationToken cancel)
+    {
+        using var handler = new DashboardHandler(page, new(password, context.Time), context.Time, cancel);
         await using var server = serving.Build(context.Logs, handler.HandleAsync);
         try
         {
@@ -45,8 +77,8 @@ public sealed class DashboardServer(Func<IHostSet> hostSet, SecureServing servin
                 Hint = "choose another with --bind-address or --secure-port",
             };
         }
-        var monitoring = monitor.RunAsync(cancel);
+        var working = work();
         listening();
-        await monitoring;
+        await working;
     }
 }

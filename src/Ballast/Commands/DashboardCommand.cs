@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using System.Security.Cryptography;
 using Ballast.Admin;
+using Ballast.Apply.Operations;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Logging;
 using Ballast.ComponentBase.Serving;
@@ -36,41 +37,58 @@ internal static class DashboardCommand
             key,
         }.WithExamples(
             "ballast dashboard",
+            "ballast dashboard -f cluster.yaml",
             "ballast dashboard --bind-address 0.0.0.0 --password-file password --tls-cert-file tls.crt --tls-private-key-file tls.key"
         );
         var scope = new HostSetSelection(command);
+        // What dashboard -f runs on each control plane.
+        var pages = new Option<bool>("--pages") { Hidden = true };
+        command.Options.Add(pages);
         command.OnRun(
             async (result, cancel) =>
             {
-                var listen = EndpointOf(result.GetValue(address), result.GetValue(port));
-                var file = result.GetValue(passwordFile);
-                var password = file is null ? RandomNumberGenerator.GetHexString(24, lowercase: true) : ReadPassword(file);
-                using var logs = KlogLoggerFactory.Create(2);
+                using var logs = KlogLoggerFactory.Create(result.GetValue(pages) ? 0 : 2);
                 var context = new ComponentContext(logs, TimeProvider.System);
-                var served = SecureServing.CertificateFrom(
-                    result.GetValue(certificate) ?? "",
-                    result.GetValue(key) ?? "",
-                    "ballast-dashboard",
-                    listen.Address,
-                    context
-                );
-                await new DashboardServer(() => scope.Of(result), new(listen.Address, listen.Port, served), password).RunAsync(
-                    context,
-                    Announce,
-                    cancel
+                await (
+                    result.GetValue(pages)
+                        ? DashboardServer.PublishAsync(() => scope.Of(result), context, Console.Out, cancel)
+                        : Server(result, context).RunAsync(() => scope.Of(result), cancel)
                 );
                 return 0;
-
-                void Announce() =>
-                    Output.WriteLines([
-                        $"Dashboard:    https://{listen}/",
-                        $"Password:     {(file is null ? password : $"in {file}")}",
-                        $"Certificate:  SHA-256 {served().GetCertHashString(HashAlgorithmName.SHA256).ToLowerInvariant()}",
-                        "Press Ctrl+C to stop.",
-                    ]);
             }
         );
-        return command;
+        return command.WithFile(
+            async (machines, result, cancel) =>
+            {
+                using var logs = KlogLoggerFactory.Create(2);
+                var (server, source) = (Server(result, new(logs, TimeProvider.System)), new MachineDashboard(machines, TimeProvider.System));
+                await source.RunAsync(() => server.RelayAsync(() => source.Page, cancel), cancel);
+                return 0;
+            }
+        );
+
+        DashboardServer Server(ParseResult result, ComponentContext context)
+        {
+            var listen = EndpointOf(result.GetValue(address), result.GetValue(port));
+            var file = result.GetValue(passwordFile);
+            var password = file is null ? RandomNumberGenerator.GetHexString(24, lowercase: true) : ReadPassword(file);
+            var served = SecureServing.CertificateFrom(
+                result.GetValue(certificate) ?? "",
+                result.GetValue(key) ?? "",
+                "ballast-dashboard",
+                listen.Address,
+                context
+            );
+            return new(new(listen.Address, listen.Port, served), password, context, Announce);
+
+            void Announce() =>
+                Output.WriteLines([
+                    $"Dashboard:    https://{listen}/",
+                    $"Password:     {(file is null ? password : $"in {file}")}",
+                    $"Certificate:  SHA-256 {served().GetCertHashString(HashAlgorithmName.SHA256).ToLowerInvariant()}",
+                    "Press Ctrl+C to stop.",
+                ]);
+        }
     }
 
     private static Option<string?> Text(string name, string value, string description) =>

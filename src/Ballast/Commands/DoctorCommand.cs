@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.HostSets;
+using Ballast.Apply.Operations;
 using Ballast.Monitoring.Doctor;
 using Spectre.Console;
 
@@ -16,6 +17,7 @@ internal static class DoctorCommand
             "Check any Kubernetes cluster for risks to its availability and its data. Exit code 3 for a warning or worse."
         ).WithExamples(
             "ballast doctor",
+            "ballast doctor -f cluster.yaml",
             "ballast doctor --kubeconfig /etc/rancher/k3s/k3s.yaml",
             "ballast doctor -o json | jq .budget.mayFail"
         );
@@ -37,14 +39,19 @@ internal static class DoctorCommand
                     file is null && HostSetOf(scope, result) is { } hostSet
                         ? await Diagnosis.OfAsync(hostSet, TimeProvider.System, cancel)
                         : await Diagnosis.OfAsync(file ?? DefaultKubeconfig(), TimeProvider.System, cancel);
-                if (output.IsJson(result))
-                    Output.WriteJson(diagnosis);
-                else
-                    Print(diagnosis);
-                return diagnosis.Findings.Any(f => f.Severity >= Severity.Warning) ? 3 : 0;
+                return Show(result, diagnosis);
             }
         );
-        return command;
+        return command.WithFile(async (machines, result, cancel) => Show(result, await new MachineStatus(machines).DiagnoseAsync(cancel)));
+
+        int Show(ParseResult result, Diagnosis diagnosis)
+        {
+            if (output.IsJson(result))
+                Output.WriteJson(diagnosis);
+            else
+                Print(diagnosis);
+            return diagnosis.Findings.Any(f => f.Severity >= Severity.Warning) ? 3 : 0;
+        }
     }
 
     private static IHostSet? HostSetOf(HostSetSelection scope, ParseResult result)

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
+using Ballast.Apply.Operations;
 using Ballast.Kubelet.Containerd;
 
 namespace Ballast.Commands;
@@ -20,38 +22,42 @@ internal static class ImageCommand
     {
         var file = new Argument<string>("FILE") { Description = "The archive, plain or compressed with gzip; - for standard input." };
         var command = new Command("load", "Load the images of an archive, as `docker save` writes it.") { file }.WithExamples(
-            "ballast image load app.tar"
+            "ballast image load app.tar",
+            "ballast image load app.tar -f cluster.yaml"
         );
-        var nodes = new Nodes(command);
-        command.OnRun(
-            async (result, cancel) =>
+        return OnNodes(
+            command,
+            async (nodes, result, cancel) =>
             {
                 using var archive = await ArchiveFile.OpenAsync(result.GetValue(file)!, cancel);
-                foreach (var (image, where) in await nodes.AskAsync(result, images => images.LoadAsync(archive, cancel)))
+                foreach (var (image, where) in await nodes.AskAsync(here => here.LoadAsync(archive, cancel), SendAsync))
                 {
                     Console.WriteLine($"{image} is loaded on {string.Join(", ", where)}.");
                     if (image.EndsWith(":latest", StringComparison.Ordinal))
                         Console.WriteLine("Pods pull the tag latest anyway, unless they say imagePullPolicy: IfNotPresent.");
                 }
-                return nodes.ExitCode;
+
+                async Task<IReadOnlyList<string>> SendAsync(MachineImages there)
+                {
+                    await using var content = archive.OpenRead();
+                    return await there.LoadAsync(content, cancel);
+                }
             }
         );
-        return command;
     }
 
     private static Command List()
     {
         var command = new Command("list", "List the images, and the nodes that have them.").WithExamples("ballast image list");
-        var (nodes, output) = (new Nodes(command), new Output(command));
-        command.OnRun(
-            async (result, cancel) =>
+        var output = new Output(command);
+        return OnNodes(
+            command,
+            async (nodes, result, cancel) =>
             {
-                var found = await nodes.AskAsync(result, images => images.ListAsync(cancel));
+                var found = await nodes.AskAsync(here => here.ListAsync(cancel), there => there.ListAsync(cancel));
                 output.Write(result, found, ("IMAGE", i => i.Image), ("NODES", i => string.Join(',', i.Nodes)));
-                return nodes.ExitCode;
             }
         );
-        return command;
     }
 
     private static Command Remove()
@@ -60,42 +66,68 @@ internal static class ImageCommand
         var command = new Command("remove", "Remove an image. Running containers are not affected.") { name }.WithExamples(
             "ballast image remove app:1"
         );
-        var nodes = new Nodes(command);
-        command.OnRun(
-            async (result, cancel) =>
+        return OnNodes(
+            command,
+            async (nodes, result, cancel) =>
             {
-                if (await nodes.AskAsync(result, images => images.RemoveAsync(result.GetValue(name)!, cancel)) is not [var (image, where)])
-                    throw new ClusterException($"there is no image {result.GetValue(name)}") { Hint = "ballast image list" };
+                var named = result.GetValue(name)!;
+                var removed = await nodes.AskAsync(here => here.RemoveAsync(named, cancel), there => there.RemoveAsync(named, cancel));
+                if (removed is not [var (image, where)])
+                    throw new ClusterException($"there is no image {named}") { Hint = "ballast image list" };
                 Console.WriteLine($"{image} is removed from {string.Join(", ", where)}.");
-                return nodes.ExitCode;
             }
         );
-        return command;
+    }
+
+    private static Command OnNodes(Command command, Func<Nodes, ParseResult, CancellationToken, Task> run)
+    {
+        var selection = new HostSetSelection(command);
+        command.OnRun((result, cancel) => RunAsync(null, result, cancel));
+        return command.WithFile(RunAsync);
+
+        async Task<int> RunAsync(ClusterMachines? machines, ParseResult result, CancellationToken cancel)
+        {
+            var nodes = new Nodes(() => selection.Of(result), machines, cancel);
+            await run(nodes, result, cancel);
+            return nodes.ExitCode;
+        }
     }
 
     /// <summary>The selected nodes that run containers.</summary>
-    private sealed class Nodes(Command command)
+    private sealed class Nodes(Func<IHostSet> hostSet, ClusterMachines? machines, CancellationToken cancel)
     {
-        private readonly HostSetSelection _selection = new(command);
-
         /// <summary>1 if a node was left out.</summary>
         public int ExitCode { get; private set; }
 
-        public async Task<IReadOnlyList<ImageOnNodes>> AskAsync(ParseResult result, Func<ContainerdImages, Task<IReadOnlyList<string>>> ask)
+        public async Task<IReadOnlyList<ImageOnNodes>> AskAsync(
+            Func<ContainerdImages, Task<IReadOnlyList<string>>> here,
+            Func<MachineImages, Task<IReadOnlyList<string>>> there
+        )
         {
-            var hosts = _selection.Of(result).Hosts.Select(h => h.Host).Where(h => KubeletDaemon.RunsContainers(h.Paths)).ToList();
-            if (hosts.Count == 0)
-                throw new ClusterException("pods are hollow here, and use no images")
-                {
-                    Hint = "create a cluster with --runtime containerd",
-                };
-            var (images, leftOut) = await NodeImages.AskAsync(hosts.Select(h => (h.Name, KubeletDaemon.CriSocket(h.Paths)!)), ask);
-            if (leftOut.Count == hosts.Count)
+            var (nodes, (images, leftOut)) = machines is null ? await HereAsync(here) : await ThereAsync(machines, there);
+            if (leftOut.Count == nodes)
                 throw new ClusterException(leftOut[0].Failure);
             foreach (var (node, failure) in leftOut)
                 await Console.Error.WriteLineAsync($"{node} was left out: {failure}");
             ExitCode = leftOut.Count > 0 ? 1 : 0;
             return images;
+        }
+
+        private async Task<(int, NodeImages)> HereAsync(Func<ContainerdImages, Task<IReadOnlyList<string>>> ask)
+        {
+            var hosts = hostSet().Hosts.Select(h => h.Host).Where(h => KubeletDaemon.RunsContainers(h.Paths)).ToList();
+            if (hosts.Count == 0)
+                throw new ClusterException("pods are hollow here, and use no images")
+                {
+                    Hint = "create a cluster with --runtime containerd",
+                };
+            return (hosts.Count, await NodeImages.AskAsync(hosts.Select(h => (h.Name, KubeletDaemon.CriSocket(h.Paths)!)), ask));
+        }
+
+        private async Task<(int, NodeImages)> ThereAsync(ClusterMachines all, Func<MachineImages, Task<IReadOnlyList<string>>> ask)
+        {
+            var answers = await ClusterMachines.OnEachAsync([.. all.Hosts.Where(h => h.Entry.IsNode)], (host, _) => ask(new(host)), cancel);
+            return (answers.Count, NodeImages.Of([.. answers.Select(answer => (answer.Host.Name, answer.Value ?? [], answer.Problem))]));
         }
     }
 }

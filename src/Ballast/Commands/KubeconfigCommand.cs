@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Ballast.Admin;
+using Ballast.Admin.Files;
+using Ballast.Apply.Operations;
 
 namespace Ballast.Commands;
 
@@ -9,12 +11,21 @@ internal static class KubeconfigCommand
     public static Command Create()
     {
         var command = new Command("kubeconfig", "Print the path of the admin kubeconfig.").WithExamples(
-            "export KUBECONFIG=$(ballast kubeconfig)"
+            "export KUBECONFIG=$(ballast kubeconfig)",
+            "export KUBECONFIG=$(ballast kubeconfig -f cluster.yaml)",
+            "ballast kubeconfig -f cluster.yaml --tunnel      # if only SSH reaches the machines"
         );
         var selection = new HostSetSelection(command);
+        var tunnel = new Option<bool>("--tunnel")
+        {
+            Description = "With -f: lead the kubeconfig through SSH, and keep running until Ctrl+C.",
+        };
+        command.Options.Add(tunnel);
         command.OnRun(
             (result, _) =>
             {
+                if (result.GetValue(tunnel))
+                    throw new ClusterException("--tunnel needs -f, which names the machines", 2);
                 var file = (selection.Machine(result) ?? selection.Of(result).First).Kubeconfig("admin.conf");
                 if (!File.Exists(file) && selection.Machine(result) is not null)
                     throw new ClusterException($"{file} does not exist: run the command on a control plane");
@@ -22,6 +33,26 @@ internal static class KubeconfigCommand
                 return Task.FromResult(0);
             }
         );
-        return command;
+        return command.WithFile((machines, result, cancel) => FetchAsync(machines, result.GetValue(tunnel), cancel));
+    }
+
+    private static async Task<int> FetchAsync(ClusterMachines machines, bool tunnel, CancellationToken cancel)
+    {
+        await using var kubeconfig = await AdminKubeconfig.OpenAsync(machines, TimeProvider.System, cancel, alwaysTunnel: tunnel);
+        if (tunnel)
+        {
+            Console.WriteLine(kubeconfig.Path);
+            await Console.Error.WriteLineAsync($"It leads to {kubeconfig.Endpoint.Authority} through SSH. Press Ctrl+C to stop.");
+            await Task.Delay(Timeout.Infinite, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return 0;
+        }
+        var path = AdminKubeconfig.UsualPath(machines);
+        AtomicFile.Write(path, kubeconfig.Original, AtomicFile.Secret);
+        Console.WriteLine(path);
+        if (kubeconfig.IsTunneled)
+            await Console.Error.WriteLineAsync(
+                $"! {kubeconfig.Endpoint.Authority} does not answer here. If only SSH gets there: ballast kubeconfig{machines.Flags} --tunnel"
+            );
+        return 0;
     }
 }

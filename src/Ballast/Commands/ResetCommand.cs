@@ -2,6 +2,7 @@ using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Phases;
+using Ballast.Apply.Operations;
 
 namespace Ballast.Commands;
 
@@ -12,7 +13,8 @@ internal static class ResetCommand
     {
         var command = new Command("reset", "Remove this machine from its cluster: its etcd member, node, processes and data.").WithExamples(
             "ballast reset --yes",
-            "ballast reset --yes --force      # the rest of the cluster is gone for good"
+            "ballast reset --yes --force      # the rest of the cluster is gone for good",
+            "ballast reset -f cluster.yaml      # the whole cluster, from all of its machines"
         );
         var root = HostSelection.RootOption();
         var yes = new Option<bool>("-y", "--yes") { Description = "Do not ask." };
@@ -23,6 +25,17 @@ internal static class ResetCommand
         command.Options.Add(root);
         command.Options.Add(yes);
         command.Options.Add(force);
+        var file = ClusterFileSelection.Option();
+        file.Description = "Remove the whole cluster of this file from its machines, over SSH. -f with a file's name means the same.";
+        command.Options.Add(file);
+        // -f is kubeadm's --force, which takes no value. So a word that follows it can only be a file.
+        var afterF = new Argument<string?>("FILE") { Arity = ArgumentArity.ZeroOrOne, Hidden = true };
+        afterF.Validators.Add(word =>
+        {
+            if (word.Tokens is [var given] && word.GetResult(force)?.IdentifierToken?.Value != "-f")
+                word.AddError($"unexpected argument \"{given.Value}\"");
+        });
+        command.Arguments.Add(afterF);
         command.OnRun(
             async (result, cancel) =>
             {
@@ -43,7 +56,31 @@ internal static class ResetCommand
                 return 0;
             }
         );
-        return command;
+        return command.WithFile(
+            result => result.GetValue(file) ?? result.GetValue(afterF),
+            (machines, result, cancel) => ResetAllAsync(machines, result.GetValue(yes), cancel)
+        );
+    }
+
+    private static async Task<int> ResetAllAsync(ClusterMachines machines, bool yes, CancellationToken cancel)
+    {
+        var reset = new MachineReset(machines, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
+        var left = await reset.RunAsync(hosts => yes || ConfirmAll(ClusterMachines.Names(hosts)), cancel);
+        Console.WriteLine(
+            left is null ? "Nothing was touched."
+            : left is [] ? "The cluster is gone from all of its machines."
+            : "Not every machine was reset. Run the same command again when the others can be reached."
+        );
+        return ClusterFileSelection.LeftOut(left ?? []);
+    }
+
+    private static bool ConfirmAll(string hosts)
+    {
+        Console.WriteLine($"This deletes the whole cluster, with its certificates and its etcd data, from {hosts}.");
+        if (Console.IsInputRedirected)
+            throw new ClusterException("this was not confirmed; nothing was touched", 2) { Hint = "run the same command with --yes" };
+        Console.Write("Delete it? [y/N] ");
+        return Console.ReadLine()?.Trim() is "y" or "Y" or "yes";
     }
 
     private static bool Confirm(HostPaths paths)

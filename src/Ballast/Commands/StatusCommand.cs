@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Ballast.Admin.Status;
+using Ballast.Apply.Operations;
 using Spectre.Console;
 
 namespace Ballast.Commands;
@@ -21,23 +22,33 @@ internal static class StatusCommand
         var command = new Command(
             "status",
             "Show hosts, components, leaders, etcd, load balancer and certificates. Exit code 3 if something is wrong or unknown."
-        ).WithExamples("ballast status", "ballast status -o json | jq .problems", "ballast status --root-dir /");
+        ).WithExamples("ballast status", "ballast status -o json | jq .problems", "ballast status -f cluster.yaml", "ballast status --root-dir /");
         var scope = new HostSetSelection(command);
         var output = new Option<string>("-o", "--output") { Description = "The output format.", DefaultValueFactory = _ => "table" };
         output.AcceptOnlyFromAmong("table", "json");
         command.Options.Add(output);
+        // What status -f asks of a host that is no control plane.
+        var thisHost = new Option<string?>("--this-host") { Hidden = true };
+        command.Options.Add(thisHost);
         command.OnRun(
             async (result, cancel) =>
-            {
-                var status = await new StatusReader(scope.Of(result).StatusSource, TimeProvider.System).ReadAsync(cancel);
-                if (result.GetValue(output) == "json")
-                    Console.WriteLine(JsonSerializer.Serialize(status, Json));
-                else
-                    Print(status);
-                return status.Problems.Count == 0 ? 0 : 3;
-            }
+                Show(
+                    result,
+                    result.GetValue(thisHost) is { } name && scope.Machine(result) is { } paths
+                        ? await StatusReader.ReadHostAsync(name, paths, TimeProvider.System, cancel)
+                        : await new StatusReader(scope.Of(result).StatusSource, TimeProvider.System).ReadAsync(cancel)
+                )
         );
-        return command;
+        return command.WithFile(async (machines, result, cancel) => Show(result, await new MachineStatus(machines).ReadAsync(cancel)));
+
+        int Show(ParseResult result, ClusterStatus status)
+        {
+            if (result.GetValue(output) == "json")
+                Console.WriteLine(JsonSerializer.Serialize(status, Json));
+            else
+                Print(status);
+            return status.Problems.Count == 0 ? 0 : 3;
+        }
     }
 
     private static void Print(ClusterStatus status)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Ballast.Admin.Certificates;
+using Ballast.Apply.Operations;
 
 namespace Ballast.Commands.Certs;
 
@@ -12,6 +13,7 @@ internal static class CheckExpirationCommand
         var command = new Command("check-expiration", "Show when each certificate and CA expires.").WithExamples(
             "ballast certs check-expiration",
             "ballast certs check-expiration --host control-plane-1 -o json",
+            "ballast certs check-expiration -f cluster.yaml",
             "ballast certs check-expiration --root-dir /"
         );
         var hosts = new CertificateHosts(command);
@@ -23,6 +25,20 @@ internal static class CheckExpirationCommand
                     .Of(result)
                     .SelectMany(h => CertificateExpiration.Of(h.Name, h.Paths, h.Authorities, TimeProvider.System))
                     .ToList();
+                Write(result, found);
+                return Task.FromResult(0);
+            }
+        );
+        return command.WithFile(
+            async (machines, result, cancel) =>
+            {
+                var answers = await MachineCertificates.ListAsync(await hosts.OfAsync(machines, result, cancel), TimeProvider.System, cancel);
+                Write(result, [.. answers.SelectMany(answer => answer.Value ?? [])]);
+                return ClusterFileSelection.LeftOut(answers.Select(answer => answer.Problem));
+            }
+        );
+
+        void Write(ParseResult result, IReadOnlyList<CertificateExpiration> found) =>
                 output.Write(
                     result,
                     found,
@@ -33,10 +49,6 @@ internal static class CheckExpirationCommand
                     ("CERTIFICATE AUTHORITY", c => c.CaName),
                     ("EXTERNALLY MANAGED", c => c.ExternallyManaged ? "yes" : "no")
                 );
-                return Task.FromResult(0);
-            }
-        );
-        return command;
     }
 
     /// <summary>As kubectl formats ages: <c>364d</c>, <c>9y</c>.</summary>

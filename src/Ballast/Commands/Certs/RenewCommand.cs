@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Certificates;
+using Ballast.Apply.Operations;
 
 namespace Ballast.Commands.Certs;
 
@@ -16,6 +17,7 @@ internal static class RenewCommand
             "Renew certificates with the cluster's CAs. Components pick them up without a restart."
         ).WithExamples(
             "ballast certs renew all",
+            "ballast certs renew all -f cluster.yaml",
             "ballast certs renew apiserver --host control-plane-1",
             "ballast certs renew all --due --root-dir /"
         );
@@ -48,7 +50,21 @@ internal static class RenewCommand
                 return Task.FromResult(0);
             }
         );
-        return command;
+        return command.WithFile(
+            async (machines, result, cancel) =>
+            {
+                var (name, isDue) = (result.GetValue(which)!, result.GetValue(due));
+                var wanted = Named(name);
+                var chosen = await hosts.OfAsync(machines, result, cancel);
+                var answers = await MachineCertificates.RenewAsync(chosen, name, isDue, TimeProvider.System, cancel);
+                var lines = answers.SelectMany(a => a.Value ?? [], (a, renewed) => $"{a.Host.Name}: {renewed} renewed").ToList();
+                Output.WriteLines(lines);
+                var code = ClusterFileSelection.LeftOut(answers.Select(answer => answer.Problem));
+                if (code == 0 && !isDue)
+                    TellWhatIsLeft(wanted, lines.Count, []);
+                return code;
+            }
+        );
     }
 
     private static void TellWhatIsLeft(IReadOnlyList<HostCertificate> wanted, int renewed, IReadOnlyList<string> external)

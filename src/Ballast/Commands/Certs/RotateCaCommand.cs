@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Ballast.Admin;
+using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Rotations;
 using Ballast.Admin.Tokens;
+using Ballast.Apply.Operations;
 
 namespace Ballast.Commands.Certs;
 
@@ -12,10 +14,11 @@ internal static class RotateCaCommand
     {
         var command = new Command(
             "rotate-ca",
-            "Replace the CAs and the service-account key of a running cluster. If interrupted, run it again. On real machines, run it "
-                + "three times on each; every run says where to run it next."
+            "Replace the CAs and the service-account key of a running cluster. If interrupted, run it again. On real machines, use -f; "
+                + "or run it three times on each, and every run says where to run it next."
         ).WithExamples(
             "ballast certs rotate-ca",
+            "ballast certs rotate-ca -f cluster.yaml",
             "ballast certs rotate-ca --until restart-accepting",
             "ballast certs rotate-ca --certificate-key …      # on further control planes, on real machines"
         );
@@ -24,7 +27,7 @@ internal static class RotateCaCommand
         {
             Description =
                 $"Stop after this step: {string.Join(", ", CaRotation.StepNames)}. After restart-accepting, kubeconfigs hold both CAs: "
-                + "the time to copy them elsewhere. Not for real machines, where every run does one stage.",
+                + "the time to copy them elsewhere. With -f, only the restart steps; not on a single machine.",
             HelpName = "STEP",
         };
         until.AcceptOnlyFromAmong([.. CaRotation.StepNames]);
@@ -38,33 +41,74 @@ internal static class RotateCaCommand
             Description = "On real machines: upload the new CAs' keys again, encrypted with a new certificate key.",
         };
         var yes = new Option<bool>("-y", "--yes") { Description = "On real machines: do not ask before a rotation begins." };
-        foreach (var option in new Option[] { until, key, upload, yes })
+        // What rotate-ca -f asks of a control plane.
+        var progress = new Option<bool>("--progress") { Hidden = true };
+        foreach (var option in new Option[] { until, key, upload, yes, progress })
             command.Options.Add(option);
         command.OnRun(
             async (result, cancel) =>
             {
                 var hostSet = scope.Of(result);
+                if (result.GetValue(progress))
+                {
+                    Output.WriteJson(await RotationState.ReadAsync(hostSet, cancel));
+                    return 0;
+                }
                 var outcome = await new CaRotation(hostSet, new ConsoleSteps(TimeProvider.System), TimeProvider.System)
                 {
                     Until = result.GetValue(until),
                     CertificateKey = result.GetValue(key) is { } text ? CertificateKey.Parse(text) : null,
                     Upload = result.GetValue(upload),
-                    IsWanted = hosts => result.GetValue(yes) || Confirmed(hosts),
+                    IsWanted = hosts => result.GetValue(yes) || Confirmed($"It takes three runs of this command on each host, and has to be finished: {string.Join(", ", hosts)}."),
                 }.RunAsync(cancel);
                 Console.WriteLine(outcome is null ? "Nothing was touched." : new RotationReport(outcome, hostSet.Flags).Text);
                 return 0;
             }
         );
-        return command;
+        return command.WithFile(
+            (machines, result, cancel) =>
+                result.GetValue(key) is null && !result.GetValue(upload)
+                    ? RotateAllAsync(machines, StageEndedBy(result.GetValue(until)), result.GetValue(yes), cancel)
+                    : throw new ClusterException("with -f the keys go from host to host by SSH: leave out --certificate-key and --upload-certs", 2)
+        );
+    }
+
+    private static async Task<int> RotateAllAsync(ClusterMachines machines, RotationStage last, bool yes, CancellationToken cancel)
+    {
+        var rotation = new MachineRotation(machines, new ConsoleSteps(TimeProvider.System), TimeProvider.System)
+        {
+            Until = last,
+            IsWanted = hosts =>
+                yes
+                || Confirmed(
+                    $"It goes three times over {string.Join(", ", hosts)}, and has to be finished. Copies of admin.conf and the tokens "
+                        + "that pods hold stop working; with --until you can replace them on the way."
+                ),
+        };
+        Console.WriteLine(
+            !await rotation.RunAsync(cancel) ? "Nothing was touched."
+            : last != RotationStage.DropOld
+                ? $"Stopped after {last.RestartName}. For a current kubeconfig: ballast kubeconfig{machines.Flags}\n"
+                    + $"To continue: ballast certs rotate-ca{machines.Flags}"
+            : "The CAs are replaced, and the old ones are no longer accepted. Restart the pods that use the API, and take a new backup.\n"
+                + $"For a new kubeconfig: ballast kubeconfig{machines.Flags}"
+        );
+        return 0;
+    }
+
+    /// <summary>A machine does a stage and its restarts in one run.</summary>
+    private static RotationStage StageEndedBy(string? step)
+    {
+        var stages = Enum.GetValues<RotationStage>();
+        return step is null ? stages[^1]
+            : Array.FindIndex(stages, stage => stage.RestartName == step) is >= 0 and var at ? stages[at]
+            : throw new ClusterException($"with -f, --until is one of {string.Join(", ", stages.Select(stage => stage.RestartName))}", 2);
     }
 
     /// <summary>An extra run after the last one would start a new rotation.</summary>
-    private static bool Confirmed(IReadOnlyList<string> hosts)
+    private static bool Confirmed(string how)
     {
-        Console.WriteLine(
-            "This starts to replace the CAs and the service-account key of the cluster. It takes three runs of this command on each "
-                + $"host, and has to be finished: {string.Join(", ", hosts)}."
-        );
+        Console.WriteLine($"This starts to replace the CAs and the service-account key of the cluster. {how}");
         if (Console.IsInputRedirected)
             throw new ClusterException("no rotation of the CAs is in progress, and starting one was not confirmed; nothing was touched", 2)
             {

@@ -35,7 +35,7 @@ internal static class AlarmCommand
                     cancel
                 )
         );
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 
     private static Command Disarm()
@@ -55,6 +55,6 @@ internal static class AlarmCommand
                     cancel
                 )
         );
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 }

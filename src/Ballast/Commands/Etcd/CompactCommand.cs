@@ -33,6 +33,6 @@ internal static class CompactCommand
                     cancel
                 )
         );
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 }

@@ -21,6 +21,6 @@ internal static class DefragCommand
                     cancel
                 )
         );
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 }

@@ -11,7 +11,7 @@ internal static class HealthCommand
         var command = new Command(
             "health",
             "Show whether each member is healthy, and how many more may fail. Exit code 3 if one is not."
-        ).WithExamples("ballast etcd health");
+        ).WithExamples("ballast etcd health", "ballast etcd health -f cluster.yaml");
         var cluster = new HostSetSelection(command);
         var output = new Output(command);
         command.OnRun(
@@ -41,6 +41,6 @@ internal static class HealthCommand
                 return members.All(m => m.Healthy) ? 0 : 3;
             }
         );
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 }

@@ -43,7 +43,7 @@ internal static class MemberCommand
                     cancel
                 )
         );
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 
     private static Command Add()
@@ -81,7 +81,7 @@ internal static class MemberCommand
                     cancel
                 )
         );
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 
     private static Command Remove()
@@ -107,7 +107,7 @@ internal static class MemberCommand
                     cancel
                 )
         );
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 
     private static Command Promote()
@@ -131,7 +131,7 @@ internal static class MemberCommand
                     cancel
                 )
         );
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 
     private static (HostSetSelection, Argument<string>) Selection(Command command)

@@ -14,6 +14,7 @@ internal static class RecoverCommand
         ).WithExamples(
             "ballast etcd recover --from control-plane-1",
             "ballast etcd recover --from backup.db --yes",
+            "ballast etcd recover --from cp1 -f cluster.yaml",
             "ballast etcd recover --from cp1      # on the machine cp1 itself"
         );
         var scope = new HostSetSelection(command);
@@ -44,6 +45,16 @@ internal static class RecoverCommand
                     scope.Flags(result)
                 )
         );
-        return command;
+        return command.WithFile(
+            async (machines, result, cancel) =>
+            {
+                Console.WriteLine(
+                    await confirmation.For(machines, result).RecoverAsync(result.GetValue(from)!, cancel)
+                        ? $"etcd has its quorum again. Check with: ballast etcd member list{machines.Flags}"
+                        : $"Nothing was touched. See which members etcd has: ballast etcd health{machines.Flags}"
+                );
+                return 0;
+            }
+        );
     }
 }

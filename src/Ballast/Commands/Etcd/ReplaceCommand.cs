@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Ballast.Admin;
+using Ballast.Apply.Operations;
 
 namespace Ballast.Commands.Etcd;
 
@@ -9,12 +11,13 @@ internal static class ReplaceCommand
     {
         var command = new Command("replace", "Replace a host's dead member with a new one. The old data is kept aside.").WithExamples(
             "ballast etcd replace control-plane-3",
+            "ballast etcd replace cp3 -f cluster.yaml",
             "ballast etcd replace      # on the machine itself"
         );
         var scope = new HostSetSelection(command);
         var host = new Argument<string?>("HOST")
         {
-            Description = "The host whose member is dead. On a real machine, leave it out.",
+            Description = "The host whose member is dead. On the machine itself, leave it out.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         command.Arguments.Add(host);
@@ -34,6 +37,15 @@ internal static class ReplaceCommand
                     scope.Flags(result)
                 )
         );
-        return command;
+        return command.WithFile(
+            async (machines, result, cancel) =>
+            {
+                var name = result.GetValue(host) ?? throw new ClusterException("HOST is missing: name the host whose member is dead", 2);
+                var restore = new MachineRestore(machines, new ConsoleSteps(TimeProvider.System), TimeProvider.System) { Confirm = null };
+                await restore.ReplaceAsync(await machines.NamedAsync(name, cancel), cancel);
+                Console.WriteLine($"{name} has a new etcd member. Check with: ballast etcd member list{machines.Flags}");
+                return 0;
+            }
+        );
     }
 }

@@ -19,10 +19,11 @@ internal static class RestoreCommand
         ).WithExamples(
             "ballast etcd snapshot restore backup.db",
             "ballast etcd snapshot restore backup.db --yes",
+            "ballast etcd snapshot restore backup.db -f cluster.yaml",
             "ballast etcd snapshot restore backup.db --root-dir /      # on a real machine"
         );
         var scope = new HostSetSelection(command);
-        var file = new Argument<string>("FILE") { Description = "The snapshot." };
+        var file = new Argument<string>("FILE") { Description = "The snapshot. With -f, also the name of a backup in a folder of the control planes." };
         var confirmation = new RestoreConfirmation(command);
         command.Arguments.Add(file);
         command.OnRun(
@@ -55,6 +56,17 @@ internal static class RestoreCommand
                     scope.Flags(result)
                 )
         );
-        return command;
+        return command.WithFile(
+            async (machines, result, cancel) =>
+            {
+                Console.WriteLine(
+                    await confirmation.For(machines, result).RestoreAsync(result.GetValue(file)!, cancel)
+                        ? $"The cluster is back at {result.GetValue(file)}. Each host keeps its old data beside etcd's folder; delete it "
+                            + $"when you no longer need it.\nCheck with: ballast etcd health{machines.Flags}"
+                        : "Nothing was touched."
+                );
+                return 0;
+            }
+        );
     }
 }

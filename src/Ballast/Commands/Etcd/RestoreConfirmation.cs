@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin;
+using Ballast.Apply.Operations;
 using Ballast.Backups.Restore;
 
 namespace Ballast.Commands.Etcd;
@@ -12,9 +13,18 @@ internal sealed class RestoreConfirmation
     public RestoreConfirmation(Command command) => command.Options.Add(_yes);
 
     /// <exception cref="ClusterException">There is no terminal to prompt on.</exception>
-    public bool Given(ParseResult result, RestorePlan plan)
+    public bool Given(ParseResult result, RestorePlan plan) => Given(result, Lines(plan));
+
+    /// <summary>A restore of machines that asks in the same way.</summary>
+    public MachineRestore For(ClusterMachines machines, ParseResult result) =>
+        new(machines, new ConsoleSteps(TimeProvider.System), TimeProvider.System)
+        {
+            Confirm = result.GetValue(_yes) ? null : plan => Given(result, plan),
+        };
+
+    private bool Given(ParseResult result, IEnumerable<string> plan)
     {
-        foreach (var line in Lines(plan))
+        foreach (var line in plan)
             Console.WriteLine(line);
         if (result.GetValue(_yes))
             return true;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Ballast.Apply.Operations;
 using Ballast.Backups;
 
 namespace Ballast.Commands.Etcd;
@@ -23,7 +24,7 @@ internal static class SnapshotCommand
 
     private static Command Save()
     {
-        var command = new Command("save", "Write a snapshot of one member to a file.").WithExamples("ballast etcd snapshot save backup.db");
+        var command = new Command("save", "Write a snapshot of one member to a file.").WithExamples("ballast etcd snapshot save backup.db", "ballast etcd snapshot save backup.db -f cluster.yaml");
         var cluster = new HostSetSelection(command);
         var file = FileArgument(command);
         command.OnRun(
@@ -41,7 +42,14 @@ internal static class SnapshotCommand
                     cancel
                 )
         );
-        return command;
+        return command.WithFile(
+            async (machines, result, cancel) =>
+            {
+                var (saved, from) = await new MachineSnapshots(machines).SaveAsync(result.GetValue(file)!, cancel);
+                Console.WriteLine($"{saved.Path}: {saved.Bytes >> 10}Ki, taken by {from}.");
+                return 0;
+            }
+        );
     }
 
     private static Command Status()

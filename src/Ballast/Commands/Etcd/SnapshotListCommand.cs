@@ -30,7 +30,7 @@ internal static class SnapshotListCommand
                     );
                     return 0;
                 }));
-        return command;
+        return command.WithFileOnAnyControlPlane();
     }
 
     /// <summary>The machine-readable form.</summary>

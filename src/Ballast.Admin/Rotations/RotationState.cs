@@ -1,0 +1,27 @@
+using Ballast.Admin.Certificates.Rotation;
+using Ballast.Admin.HostSets;
+using Ballast.Client;
+
+namespace Ballast.Admin.Rotations;
+
+/// <summary>How far a rotation of the CAs is, as one control plane sees it.</summary>
+/// <param name="Hosts">All that take part, or would.</param>
+/// <param name="KeyFiles">The new keys and certificates below this host's <c>pki/ca-rotation</c>; none unless it has all.</param>
+public sealed record RotationState(bool HasBegun, IReadOnlyList<RotationHost> Hosts, IReadOnlyList<string> KeyFiles)
+{
+    public bool HasKeys => KeyFiles.Count > 0;
+
+    public static Task<RotationState> ReadAsync(IHostSet hostSet, CancellationToken cancel) =>
+        ApiFailures.TranslateAsync(async () =>
+        {
+            using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
+            var (record, folder) = (new RotationRecord(api), hostSet.First.CaRotation);
+            var next = await record.FindAsync(cancel);
+            var files = next is not null && new CaRotationKeys(folder).Has(next) ? Directory.GetFiles(folder, "*", SearchOption.AllDirectories) : [];
+            return new RotationState(
+                next is not null,
+                (await record.ProgressAsync(next?.Id ?? "", cancel)).Hosts,
+                [.. files.Select(file => Path.GetRelativePath(folder, file))]
+            );
+        });
+}

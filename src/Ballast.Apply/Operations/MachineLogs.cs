@@ -1,0 +1,36 @@
+using Ballast.Admin;
+using Ballast.Admin.Hosts;
+using Ballast.Apply.Ssh;
+
+namespace Ballast.Apply.Operations;
+
+public static class MachineLogs
+{
+    /// <summary>Prints one host's log after the other, each line after the host's name.</summary>
+    /// <returns>Whether each has such a log.</returns>
+    public static async Task<IReadOnlyList<HostAnswer<bool>>> PrintAsync(
+        IReadOnlyList<SshHost> hosts,
+        string[] arguments,
+        Action<string> print,
+        CancellationToken cancel
+    )
+    {
+        List<HostAnswer<bool>> answers = [];
+        foreach (var connected in await ClusterMachines.OnEachAsync(hosts, ClusterMachines.ConnectedAsync, cancel))
+            answers.Add(connected.Failure is null ? await HostAnswer.OfAsync(connected.Host, PrintAsync, cancel) : connected);
+        return answers;
+
+        async Task<bool> PrintAsync(SshHost host, CancellationToken token)
+        {
+            try
+            {
+                await new HostBallast(host).StreamAsync(arguments, Stream.Null, line => print($"[{host.Name}] {line}"), token);
+                return true;
+            }
+            catch (ClusterException none) when (none.Message.EndsWith(ComponentLog.Nothing, StringComparison.Ordinal))
+            {
+                return false;
+            }
+        }
+    }
+}

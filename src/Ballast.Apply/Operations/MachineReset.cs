@@ -1,0 +1,68 @@
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Apply.Ssh;
+
+namespace Ballast.Apply.Operations;
+
+/// <summary>Takes the whole cluster off its machines. A host that is dead or fails does not keep the others from it.</summary>
+public sealed class MachineReset(ClusterMachines machines, ISteps steps, TimeProvider time)
+{
+    /// <summary>Each goes before what it needs in order to leave.</summary>
+    private static readonly ClusterFileRole[] Order = [ClusterFileRole.Witness, ClusterFileRole.ControlPlane, ClusterFileRole.Etcd];
+
+    /// <param name="confirm">Receives the hosts that can be reached; returning false aborts.</param>
+    /// <returns>Why each host that was left out was; null if nothing was touched.</returns>
+    public async Task<IReadOnlyList<string>?> RunAsync(Func<IReadOnlyList<SshHost>, bool> confirm, CancellationToken cancel)
+    {
+        var dead = await ClusterMachines.ConnectAsync(machines.Hosts, cancel);
+        var alive = machines.Hosts.Except(dead.Keys).ToLookup(host => host.Entry.Role);
+        if (alive.Count > 0 && !confirm([.. machines.Hosts.Except(dead.Keys)]))
+            return null;
+        List<string> left = [.. dead.Values];
+        await ResetAsync([.. alive[ClusterFileRole.Worker]], left, cancel);
+        foreach (var host in Order.SelectMany(role => alive[role].Reverse()))
+            await ResetAsync([host], left, cancel);
+        return left;
+    }
+
+    private async Task ResetAsync(IReadOnlyList<SshHost> hosts, List<string> left, CancellationToken cancel)
+    {
+        if (hosts.Count == 0)
+            return;
+        await steps.RunAsync(
+            $"Reset {(hosts is [var only] ? only.Name : $"{hosts.Count} workers")}",
+            async token =>
+            {
+                var answers = await ClusterMachines.OnEachAsync(hosts, ResetAsync, token);
+                var failed = answers.Where(answer => answer.Failure is not null).ToList();
+                left.AddRange(failed.Select(answer => answer.Problem!));
+                return failed.Count > 0 ? $"not {ClusterMachines.Names(failed.Select(answer => answer.Host))}"
+                    : answers.Any(answer => answer.Value) ? ""
+                    : "there was nothing";
+            },
+            cancel
+        );
+    }
+
+    /// <summary>With force, and without the warnings about members and nodes that stay behind: no quorum is to survive.</summary>
+    private async Task<bool> ResetAsync(SshHost host, CancellationToken cancel)
+    {
+        if ((await host.RunAsync(new("test", "-d", host.Paths.Kubernetes), cancel)).ExitCode != 0)
+            return false;
+        var output = await new HostBallast(host).ChangeAsync(["reset", "--yes", "--force"], new OwnWarnings(steps), time, cancel);
+        return !output.Contains("nothing to do", StringComparison.Ordinal);
+    }
+
+    private sealed class OwnWarnings(ISteps steps) : ISteps
+    {
+        public Task RunAsync(string title, Func<CancellationToken, Task<string>> work, CancellationToken cancel) => work(cancel);
+
+        public void Tell(string line) { }
+
+        public void Warn(string sentence)
+        {
+            if (!sentence.Contains(" node", StringComparison.Ordinal) && !sentence.Contains("this member", StringComparison.Ordinal))
+                steps.Warn(sentence);
+        }
+    }
+}

@@ -1,0 +1,121 @@
+using Ballast.Admin;
+using Ballast.Admin.Certificates.Rotation;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Files;
+using Ballast.Admin.Rotations;
+using Ballast.Apply.Ssh;
+
+namespace Ballast.Apply.Operations;
+
+/// <summary>
+/// A whole rotation of the CAs: <c>certs rotate-ca</c> on every host, in three passes. The cluster records how far each host is, so a later
+/// run continues.
+/// </summary>
+public sealed class MachineRotation(ClusterMachines machines, ISteps steps, TimeProvider time)
+{
+    private static readonly string[] Command = ["certs", "rotate-ca"];
+
+    /// <summary>The last stage to do.</summary>
+    public RotationStage Until { get; init; } = RotationStage.DropOld;
+
+    /// <summary>Asks before a rotation begins. Receives the names of all hosts that take part.</summary>
+    public required Func<IReadOnlyList<string>, bool> IsWanted { get; init; }
+
+    /// <returns>False if none was in progress, and none was wanted.</returns>
+    /// <exception cref="ClusterException">A host that takes part cannot be reached, or its run has failed.</exception>
+    public async Task<bool> RunAsync(CancellationToken cancel)
+    {
+        var dead = await ClusterMachines.ConnectAsync(machines.Hosts, cancel);
+        var lead = await machines.AnyControlPlaneAsync(cancel);
+        var state = await StateAsync(lead, cancel);
+        RefuseMissing(state, dead);
+        if (!state.HasBegun)
+        {
+            if (!IsWanted([.. state.Hosts.Select(host => host.Name)]))
+                return false;
+            await RunOnAsync([lead], RotationStage.AcceptBoth.Title, [.. Command, "--yes"], cancel);
+            state = await StateAsync(lead, cancel);
+        }
+        while (state.HasBegun && new RotationProgress(state.Hosts) is var progress && !(progress.Current > Until))
+        {
+            RefuseMissing(state, dead);
+            await (progress.Current is { } stage ? PassAsync(stage, progress.Left, cancel) : RunOnAsync([lead], "Clean up", Command, cancel));
+            var before = state;
+            state = await StateAsync(lead, cancel);
+            if (state.HasBegun && state.Hosts.SequenceEqual(before.Hosts))
+                throw new ClusterException("a whole pass has brought no host further") { Hint = $"ballast status{machines.Flags}" };
+        }
+        return true;
+    }
+
+    /// <summary>Workers go together; a host with a part of the control plane goes alone.</summary>
+    private async Task PassAsync(RotationStage stage, IReadOnlyList<RotationHost> left, CancellationToken cancel)
+    {
+        var hosts = left.Select(host => Find(host)!).ToList();
+        var workers = hosts.FindAll(host => host.Entry.Role == ClusterFileRole.Worker);
+        foreach (var host in hosts.Except(workers.Skip(1)))
+        {
+            if (stage == RotationStage.AcceptBoth && !workers.Contains(host))
+                await BringKeysAsync(host, cancel);
+            await RunOnAsync(workers.Contains(host) ? workers : [host], stage.Title, Command, cancel);
+        }
+    }
+
+    private Task RunOnAsync(List<SshHost> hosts, string title, string[] arguments, CancellationToken cancel) =>
+        steps.RunAsync(
+            $"{title}: {(hosts is [var only] ? only.Name : $"{hosts.Count} workers")}",
+            async token =>
+            {
+                var answers = await ClusterMachines.OnEachAsync(
+                    hosts,
+                    (host, inner) => new HostBallast(host).ChangeAsync(arguments, steps, time, inner),
+                    token
+                );
+                return answers.All(answer => answer.Failure is null)
+                    ? ""
+                    : throw HostAnswer.Failure("the rotation has stopped; when this is mended, the same command continues it", answers);
+            },
+            cancel
+        );
+
+    /// <summary>From host to host through this process's memory, so no certificate key is in a command line.</summary>
+    private async Task BringKeysAsync(SshHost to, CancellationToken cancel)
+    {
+        if (to.Entry.Role != ClusterFileRole.ControlPlane || (await StateAsync(to, cancel)).HasKeys)
+            return;
+        var (from, files) = await machines.AskAnyControlPlaneAsync(
+            async (host, token) =>
+                host != to && await StateAsync(host, token) is { HasKeys: true } state
+                    ? state.KeyFiles
+                    : throw new ClusterException($"{host.Name} does not have the keys of the new CAs"),
+            cancel
+        );
+        if ((await to.RunAsync(new("install", "-d", "-m", "700", to.Paths.CaRotation), cancel)).Failure is { } failure)
+            throw new ClusterException($"{to.Name}: {failure}");
+        foreach (var file in files)
+        {
+            var content = await from.ReadFileAsync(Path.Combine(from.Paths.CaRotation, file), cancel);
+            await to.WriteFileAsync(Path.Combine(to.Paths.CaRotation, file), new MemoryStream(content ?? []), AtomicFile.Secret, cancel);
+        }
+    }
+
+    /// <summary>No host begins a pass before all have ended the last, so it is better not to begin.</summary>
+    private void RefuseMissing(RotationState state, IReadOnlyDictionary<SshHost, string> dead)
+    {
+        var missing = state
+            .Hosts.Where(host => host.Next is not null)
+            .Select(host => Find(host) is { } known ? dead.GetValueOrDefault(known) : $"{host.Name} is not in the file, or does not answer")
+            .OfType<string>()
+            .ToList();
+        if (missing.Count > 0)
+            throw new ClusterException($"a rotation of the CAs needs every host of the cluster: {string.Join("; ", missing)}")
+            {
+                Hint = $"bring it back; if it is gone for good, take it out of the file, and: ballast apply{machines.Flags} --prune",
+            };
+    }
+
+    private SshHost? Find(RotationHost node) => machines.Hosts.FirstOrDefault(host => host.Name == node.Name);
+
+    private static Task<RotationState> StateAsync(SshHost controlPlane, CancellationToken cancel) =>
+        new HostBallast(controlPlane).ReadAsync<RotationState>([.. Command, "--progress"], cancel);
+}

@@ -1,0 +1,81 @@
+using System.Text;
+using Ballast.Admin;
+using Ballast.Admin.Manifests;
+using Ballast.Apply.Ssh;
+using Ballast.Backups;
+
+namespace Ballast.Apply.Operations;
+
+/// <summary>Brings snapshots from the control planes to this machine.</summary>
+public sealed class MachineSnapshots(ClusterMachines machines)
+{
+    public static bool IsName(string text) => Backup.NameOf(Backup.ManifestOf(text)) == text;
+
+    /// <summary>Takes a new snapshot. The file is either complete and verified, or absent.</summary>
+    /// <returns>The file, and the control plane that took it.</returns>
+    public async Task<(SnapshotFile File, string From)> SaveAsync(string path, CancellationToken cancel)
+    {
+        // The folder goes however the command ends.
+        const string Save = """
+            folder=$(mktemp -d /var/tmp/ballast-snapshot.XXXXXXXX)
+            trap 'rm -rf "$folder"' EXIT
+            trap 'exit 143' TERM
+            ballast etcd snapshot save --root-dir / "$folder/snapshot.db" >/dev/null
+            cat "$folder/snapshot.db"
+            """;
+        path = Path.GetFullPath(path);
+        if (File.Exists(path))
+            throw new ClusterException($"{path} already exists: backups are never overwritten") { Hint = "choose another name" };
+        var host = await machines.AnyControlPlaneAsync(cancel);
+        return (await SnapshotFile.CreateAsync(path, WriteAsync, before: null, cancel), host.Name);
+
+        async Task WriteAsync(Stream file, CancellationToken token)
+        {
+            using var error = new MemoryStream();
+            var code = await host.RunAsync(new("sh", "-ec", Save) { Timeout = TimeSpan.FromHours(6) }, Stream.Null, file, error, token);
+            if (code != 0)
+                throw new HostBallast(host).Failure(new(code, "", Encoding.UTF8.GetString(error.ToArray())));
+        }
+    }
+
+    /// <param name="snapshot">A file on this machine, or the name of a backup in a folder of the control planes.</param>
+    /// <exception cref="ClusterException">No control plane has such a backup.</exception>
+    internal async Task<LocalSnapshot> FetchAsync(string snapshot, CancellationToken cancel)
+    {
+        if (File.Exists(snapshot) || !IsName(snapshot))
+            return new(snapshot, null);
+        var (host, path) = await machines.AskAnyControlPlaneAsync((host, token) => PathOnAsync(host, snapshot, token), cancel);
+        var folder = Directory.CreateTempSubdirectory("ballast-snapshot-");
+        var local = new LocalSnapshot(Path.Combine(folder.FullName, Path.GetFileName(path)), folder);
+        try
+        {
+            await using var file = File.Create(local.Path);
+            return await host.DownloadAsync(path, file, cancel) ? local : throw new ClusterException($"{host.Name} has no {path}");
+        }
+        catch
+        {
+            local.Dispose();
+            throw;
+        }
+    }
+
+    private async Task<string> PathOnAsync(SshHost host, string name, CancellationToken cancel)
+    {
+        var manifest = await host.ReadFileAsync(host.Paths.Manifest(BackupSettings.Component), cancel);
+        var settings = manifest is null ? null : BackupSettings.Of(ManifestDifference.Parse(Encoding.UTF8.GetString(manifest)));
+        if (settings is { IsFolder: false })
+            throw new ClusterException($"{host.Name} keeps its backups in {settings.Target}: download {name}'s .db file, and name that", 2);
+        var backups = settings is null ? [] : await new HostBallast(host).AskAsync<Listed[]>(["etcd", "snapshot", "list"], cancel);
+        return Array.Find(backups, backup => backup.Name == name) is { } found
+            ? Path.Combine(settings!.Target, found.File)
+            : throw new ClusterException($"{host.Name} has no backup {name}") { Hint = $"ballast etcd snapshot list{machines.Flags}" };
+    }
+
+    private sealed record Listed(string Name, string File);
+}
+
+/// <param name="Copy">The folder to delete afterwards; null for the user's own file.</param>
+internal sealed record LocalSnapshot(string Path, DirectoryInfo? Copy) : IDisposable
+{
+    public void Dispose() => Copy?.Delete(recursive: true);
+}

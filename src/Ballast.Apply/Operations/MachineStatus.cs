@@ -1,0 +1,101 @@
+using System.Net;
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Status;
+using Ballast.Apply.Ssh;
+using Ballast.Monitoring.Doctor;
+
+namespace Ballast.Apply.Operations;
+
+/// <summary>
+/// <c>status</c> and <c>doctor</c> of all machines: each control plane says what it sees of the cluster, and every other host what its own
+/// files and daemons show. A host that cannot be asked is one more problem.
+/// </summary>
+public sealed class MachineStatus(ClusterMachines machines)
+{
+    private const string Check = "ssh";
+
+    /// <exception cref="ClusterException">No control plane can tell.</exception>
+    public async Task<ClusterStatus> ReadAsync(CancellationToken cancel)
+    {
+        var answers = await ClusterMachines.OnEachAsync(
+            machines.Hosts,
+            (host, token) => IsControlPlane(host) ? new HostBallast(host).AskAsync<ClusterStatus>(["status"], token) : OwnAsync(host, token),
+            cancel
+        );
+        return Merge(answers, machines.Flags);
+    }
+
+    /// <exception cref="ClusterException">No control plane can tell.</exception>
+    public async Task<Diagnosis> DiagnoseAsync(CancellationToken cancel)
+    {
+        var own = ClusterMachines.OnEachAsync([.. machines.Hosts.Except(machines.ControlPlanes)], OwnAsync, cancel);
+        var views = await ClusterMachines.OnEachAsync(
+            machines.ControlPlanes,
+            (host, token) => new HostBallast(host).AskAsync<Diagnosis>(["doctor"], token),
+            cancel
+        );
+        return Merge(views, await own);
+    }
+
+    /// <summary>A control plane that is cut off sees an outage, so the picture is that of the one that sees most.</summary>
+    internal static ClusterStatus Merge(IReadOnlyList<HostAnswer<ClusterStatus>> answers, string flags)
+    {
+        var given = answers.Where(answer => answer.Failure is null).ToList();
+        var views = given.Where(answer => IsControlPlane(answer.Host)).ToList();
+        var best =
+            views.Select(view => view.Value!).MaxBy(status => (status.Budget.MayFail, -status.Problems.Count))
+            ?? throw HostAnswer.Failure("no control plane can tell", answers.Where(answer => IsControlPlane(answer.Host)));
+        var seen = given
+            .SelectMany(answer => answer.Value!.Problems, (answer, problem) => (answer.Host, Problem: problem))
+            .GroupBy(said => said.Problem, said => said.Host)
+            .Select(by => views.TrueForAll(view => by.Contains(view.Host)) ? by.Key : $"seen on {ClusterMachines.Names(by)}: {by.Key}");
+        var missing = answers
+            .Select(answer => answer.Host)
+            .Where(host => !best.Hosts.Any(known => IPAddress.TryParse(known.Address, out var at) && at.Equals(host.Entry.Address)))
+            .Select(host => $"{host.Name} is in the file, but not in the cluster; try: ballast apply{flags}");
+        return best with
+        {
+            Certificates = [.. given.SelectMany(answer => answer.Value!.Certificates).OrderBy(certificate => certificate.NotAfter)],
+            HostProblems = [.. given.SelectMany(answer => answer.Value!.HostProblems).DistinctBy(problem => problem.Summary)],
+            Problems = [.. answers.Select(answer => answer.Problem).OfType<string>(), .. missing, .. seen],
+        };
+    }
+
+    internal static Diagnosis Merge(IReadOnlyList<HostAnswer<Diagnosis>> views, IReadOnlyList<HostAnswer<ClusterStatus>> others)
+    {
+        var given = views.Select(view => view.Value).OfType<Diagnosis>().OrderByDescending(view => view.Budget?.MayFail ?? -2).ToList();
+        if (given.Count == 0)
+            throw HostAnswer.Failure("no control plane can tell", views);
+        var hosts = views
+            .Select(view => view.Problem)
+            .Concat(others.Select(other => other.Problem))
+            .OfType<string>()
+            .Concat(others.SelectMany(other => other.Value?.Problems ?? [], (other, problem) => $"seen on {other.Host.Name}: {problem}"))
+            .Select(problem => new Finding(Severity.Warning, problem))
+            .DefaultIfEmpty(new(Severity.Ok, "every host of the file answers"))
+            .Select(finding => finding with { Check = Check });
+        var checks = given.SelectMany(view => view.Findings).Select(finding => finding.Check).Distinct();
+        return given[0] with
+        {
+            Findings = [.. checks.SelectMany(check => FindingsOf(check, given)).Concat(hosts).OrderByDescending(f => f.Severity)],
+        };
+    }
+
+    /// <summary>All that is wrong, whoever has seen it. If nothing is, the words of the first that could look.</summary>
+    private static IEnumerable<Finding> FindingsOf(string check, List<Diagnosis> views)
+    {
+        var each = views.ConvertAll(view => view.Findings.Where(finding => finding.Check == check).ToList());
+        var first = each.Find(findings => findings.Count > 0 && findings.TrueForAll(f => f.Severity != Severity.Unknown)) ?? each[0];
+        var all = first.Concat(each.SelectMany(findings => findings).Where(f => f.Severity >= Severity.Warning)).ToList();
+        return all.Where(f => f.Severity != Severity.Ok || all.TrueForAll(other => other.Severity < Severity.Warning)).DistinctBy(f => f.Summary);
+    }
+
+    private static async Task<ClusterStatus> OwnAsync(SshHost host, CancellationToken cancel)
+    {
+        await host.ConnectAsync(cancel);
+        return await new HostBallast(host).AskAsync<ClusterStatus>(["status", "--this-host", host.Name], cancel);
+    }
+
+    private static bool IsControlPlane(SshHost host) => host.Entry.Role == ClusterFileRole.ControlPlane;
+}

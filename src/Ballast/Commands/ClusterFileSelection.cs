@@ -1,0 +1,89 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Apply.Operations;
+using Ballast.Apply.Ssh;
+
+namespace Ballast.Commands;
+
+/// <summary><c>-f cluster.yaml</c>: selects the machines of a cluster's file, in place of what a <see cref="HostSetSelection"/> finds here.</summary>
+internal static class ClusterFileSelection
+{
+    private const string Name = "--file";
+
+    private static readonly string[] Local = ["--name", "--data-dir", "--root-dir", "--kubeconfig"];
+
+    public delegate Task<int> OnMachines(ClusterMachines machines, ParseResult result, CancellationToken cancel);
+
+    public static Option<string?> Option(params string[] aliases) =>
+        new(Name, aliases) { Description = "Work on the machines of this cluster file, over SSH.", HelpName = "FILE" };
+
+    extension(Command command)
+    {
+        /// <summary>Adds <c>-f</c> to a command that has its action. With it, <paramref name="run"/> is the action instead.</summary>
+        public Command WithFile(OnMachines run)
+        {
+            var file = Option("-f");
+            command.Options.Add(file);
+            return command.WithFile(result => result.GetValue(file), run);
+        }
+
+        /// <summary>As above, for a command that finds the file's name in another way.</summary>
+        public Command WithFile(Func<ParseResult, string?> path, OnMachines run)
+        {
+            var local = (AsynchronousCommandLineAction)command.Action!;
+            command.OnRun(
+                async (result, cancel) =>
+                {
+                    await using var machines = await OpenAsync(result, path(result)!, cancel);
+                    return await run(machines, result, cancel);
+                }
+            );
+            var remote = (AsynchronousCommandLineAction)command.Action!;
+            command.SetAction((result, cancel) => (path(result) is null ? local : remote).InvokeAsync(result, cancel));
+            return command;
+        }
+
+        /// <summary>Adds <c>-f</c> to a command that any one control plane can do for the whole cluster.</summary>
+        public Command WithFileOnAnyControlPlane() =>
+            command.WithFile(
+                async (machines, result, cancel) =>
+                {
+                    var host = await machines.AnyControlPlaneAsync(cancel);
+                    await Console.Error.WriteLineAsync($"On {host.Name}:");
+                    return await new HostBallast(host).ShowAsync(Typed(result), cancel);
+                }
+            );
+    }
+
+    /// <summary>Says why each host was left out.</summary>
+    /// <returns>The exit code.</returns>
+    public static int LeftOut(IEnumerable<string?> reasons)
+    {
+        var given = reasons.OfType<string>().ToList();
+        foreach (var reason in given)
+            Console.Error.WriteLine($"! left out: {reason}");
+        return given.Count == 0 ? 0 : 1;
+    }
+
+    private static Task<ClusterMachines> OpenAsync(ParseResult result, string path, CancellationToken cancel)
+    {
+        if (Array.Find(Local, option => result.GetResult(option) is OptionResult { Implicit: false }) is { } other)
+            throw new ClusterException($"{Name} cannot be combined with {other}", 2);
+        return ClusterMachines.OpenAsync(ClusterFile.Read(path), path, new SshOptions(), cancel);
+    }
+
+    /// <summary>The command line without the file.</summary>
+    private static string[] Typed(ParseResult result)
+    {
+        var file = (OptionResult)result.GetResult(Name)!;
+        return
+        [
+            .. result
+                .Tokens.Where(token => !file.Tokens.Append(file.IdentifierToken).Any(own => ReferenceEquals(own, token)))
+                .Select(token => token.Value),
+        ];
+    }
+}

@@ -1,0 +1,134 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Hosts.Platforms;
+
+namespace Ballast.Integration.Tests.Hosts.Remote;
+
+/// <summary>
+/// Three control planes behind HAProxy and a worker, and their <c>cluster.yaml</c> on the laptop. They are set up with
+/// <c>init</c> and <c>join</c>, as clusters from before <c>apply</c> are. The file names only cp1; the others go by their host names.
+/// </summary>
+internal sealed class FileCluster(SshDatacenter laptop, DebianMachine[] machines) : IAsyncDisposable
+{
+    private const string Endpoint = $"{RoutedNetwork.Router}:6443";
+
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
+
+    public SshDatacenter Laptop => laptop;
+
+    public DebianMachine[] Planes => machines[..3];
+
+    public DebianMachine Worker => machines[3];
+
+    public static async Task<FileCluster> CreateAsync()
+    {
+        var laptop = await SshDatacenter.CreateAsync(hasBallast: true);
+        try
+        {
+            var cluster = new FileCluster(laptop, await laptop.AddAsync(("cp1", 1), ("cp2", 1), ("cp3", 1), ("w1", 1)));
+            cluster.Tell("the machines are up");
+            await cluster.FormAsync();
+            return cluster;
+        }
+        catch
+        {
+            await laptop.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Runs <c>ballast ARGUMENTS -f cluster.yaml</c>, which must end with that code.</summary>
+    /// <returns>Its output, and then its errors.</returns>
+    public async Task<string> BallastAsync(string arguments, int code = 0)
+    {
+        var result = await laptop.RunAsync($"ballast {arguments} -f cluster.yaml");
+        Tell($"ballast {arguments}\n{result.Error}{(result.Output.Length > 2500 ? result.Output[^2500..] : result.Output)}");
+        Assert.True(result.Code == code, $"ballast {arguments} ended with {result.Code}:\n{result.Error}{result.Output}");
+        return result.Output + result.Error;
+    }
+
+    public async Task<JsonNode> JsonAsync(string arguments) =>
+        await laptop.RunAsync($"ballast {arguments} -f cluster.yaml -o json") is var result && result.Output.Length > 0
+            ? JsonNode.Parse(result.Output)!
+            : throw new InvalidOperationException(result.Error);
+
+    /// <summary>Runs a command until it prints something, lets it go on for a moment, and kills it as a lost laptop would end it.</summary>
+    public async Task KillAfterAsync(string arguments, string text)
+    {
+        using var command = laptop.Start($"{arguments} -f cluster.yaml");
+        await ReadUntilAsync(command, text);
+        await Task.Delay(TimeSpan.FromSeconds(4), TestContext.Current.CancellationToken);
+        command.Kill();
+        Tell($"ballast {arguments} is killed");
+    }
+
+    /// <returns>The first line with that text.</returns>
+    public async Task<string> ReadUntilAsync(Process command, string text)
+    {
+        while (await command.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken) is { } line)
+        {
+            Tell(line);
+            if (line.Contains(text, StringComparison.Ordinal))
+                return line;
+        }
+        throw new InvalidOperationException($"the command has ended without \"{text}\"");
+    }
+
+    /// <summary>With a kubeconfig that is fetched anew, as soon as the API answers.</summary>
+    public Task<string> KubectlAsync(string arguments) =>
+        TestCluster.EventuallyAsync(
+            () => laptop.MustAsync($"kubectl --kubeconfig \"$(ballast kubeconfig -f cluster.yaml)\" --request-timeout 20s {arguments}")!,
+            Timeout,
+            $"kubectl {arguments}"
+        );
+
+    public async Task NothingIsWrongAsync()
+    {
+        await TestCluster.EventuallyAsync(() => laptop.MustAsync("ballast status -f cluster.yaml")!, Timeout, "nothing is wrong");
+        Tell("nothing is wrong");
+    }
+
+    public void Tell(string what) => laptop.Site.Tell(what);
+
+    public void Pass() => laptop.Site.HasPassed = true;
+
+    public ValueTask DisposeAsync() => laptop.DisposeAsync();
+
+    private async Task FormAsync()
+    {
+        await laptop.WriteClusterFileAsync(
+            $$"""
+            name: prod
+            controlPlaneEndpoint: {{Endpoint}}
+            hosts:
+            - {address: {{Planes[0].Address}}, role: control-plane, name: cp1}
+            - {address: {{Planes[1].Address}}, role: control-plane}
+            - {address: {{Planes[2].Address}}, role: control-plane}
+            - {address: {{Worker.Address}}}
+            """
+        );
+        await File.WriteAllTextAsync(
+            Path.Combine(laptop.Folder, "haproxy.cfg"),
+            $"""
+            listen api
+              bind {Endpoint}
+              maxconn 500
+              timeout connect 2s
+              timeout client 1h
+              timeout server 1h
+              option redispatch 1
+              option httpchk GET /readyz
+              default-server check check-ssl verify none inter 2s fall 2 rise 1
+              {string.Join("\n  ", Planes.Select(plane => $"server {plane.Name} {plane.Address}:6443"))}
+
+            """
+        );
+        laptop.Site.Network.Start("haproxy", "-n", "500", "-f", Path.Combine(laptop.Folder, "haproxy.cfg"));
+        var init = await Planes[0].MustAsync($"ballast init --control-plane-endpoint {Endpoint} --upload-certs");
+        string[] joins = [.. init.Split('\n').Select(line => line.Trim()).Where(line => line.StartsWith("ballast join", StringComparison.Ordinal))];
+        await Task.WhenAll(Worker.MustAsync(joins[0]), Planes[1].MustAsync(joins[1]));
+        await Planes[2].MustAsync(joins[1]);
+        Tell("all have joined");
+    }
+}
