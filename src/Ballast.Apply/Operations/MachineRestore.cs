@@ -196,12 +196,26 @@ public sealed class MachineRestore(ClusterMachines machines, ISteps steps, TimeP
                 steps.Warn($"{host.Name} is empty. To join it again: ballast apply{machines.Flags}");
             else
             {
-                await ReplaceAsync(host, cancel);
+                await JoinAsync(host, first, cancel);
                 any = true;
             }
         }
         await ForgetUploadsAsync(cancel);
         return any;
+    }
+
+    private async Task JoinAsync(SshHost host, SshHost first, CancellationToken cancel)
+    {
+        try
+        {
+            await ReplaceAsync(host, cancel);
+        }
+        catch (ClusterException refusal) when (refusal.Message.Contains("nothing to replace", StringComparison.Ordinal))
+        {
+            // The command of an interrupted run may have finished meanwhile. Or the host is healthy in another quorum.
+            if (!(await MembersAsync(first, cancel)).Any(member => IsVoter(member, host)))
+                throw;
+        }
     }
 
     /// <summary>After this, no earlier restore passes for one that is to be continued.</summary>

@@ -81,7 +81,7 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
     /// <summary>From host to host through this process's memory, so no certificate key is in a command line.</summary>
     private async Task BringKeysAsync(SshHost to, CancellationToken cancel)
     {
-        if (to.Entry.Role != ClusterFileRole.ControlPlane || (await StateAsync(to, cancel)).HasKeys)
+        if ((await StateAsync(to, cancel)).HasKeys)
             return;
         var (from, files) = await machines.AskAnyControlPlaneAsync(
             async (host, token) =>
@@ -116,6 +116,6 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
 
     private SshHost? Find(RotationHost node) => machines.Hosts.FirstOrDefault(host => host.Name == node.Name);
 
-    private static Task<RotationState> StateAsync(SshHost controlPlane, CancellationToken cancel) =>
-        new HostBallast(controlPlane).ReadAsync<RotationState>([.. Command, "--progress"], cancel);
+    private static Task<RotationState> StateAsync(SshHost host, CancellationToken cancel) =>
+        new HostBallast(host).ReadAsync<RotationState>([.. Command, "--progress"], cancel);
 }

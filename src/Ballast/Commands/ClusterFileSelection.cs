@@ -70,7 +70,8 @@ internal static class ClusterFileSelection
 
     private static Task<ClusterMachines> OpenAsync(ParseResult result, string path, CancellationToken cancel)
     {
-        if (Array.Find(Local, option => result.GetResult(option) is OptionResult { Implicit: false }) is { } other)
+        var given = result.CommandResult.Children.OfType<OptionResult>().Where(option => !option.Implicit);
+        if (given.Select(option => option.Option.Name).FirstOrDefault(Local.Contains) is { } other)
             throw new ClusterException($"{Name} cannot be combined with {other}", 2);
         return ClusterMachines.OpenAsync(ClusterFile.Read(path), path, new SshOptions(), cancel);
     }
