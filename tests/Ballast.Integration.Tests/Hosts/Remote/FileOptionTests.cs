@@ -14,7 +14,7 @@ public sealed class FileOptionTests : IDisposable
     [InlineData("reset --force cluster.yaml --root-dir host", 2, "unexpected argument \"cluster.yaml\"")]
     [InlineData("reset -f cluster.yaml --root-dir host", 2, "--file cannot be combined with --root-dir")]
     [InlineData("status -f cluster.yaml", 1, "no control plane can tell:\n  cp1 does not answer over SSH")]
-    [InlineData("status -f missing.yaml", 2, "missing.yaml")]
+    [InlineData("status -f missing.yaml", 1, "missing.yaml")]
     [InlineData("logs -f cluster.yaml etcd@cp9", 2, "the file has no host \"cp9\": it has cp1")]
     [InlineData("certs rotate-ca -f cluster.yaml --until reissue", 2, "--until is one of restart-accepting")]
     [InlineData("etcd replace -f cluster.yaml", 2, "HOST is missing")]
