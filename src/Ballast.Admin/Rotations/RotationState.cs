@@ -17,7 +17,10 @@ public sealed record RotationState(bool HasBegun, IReadOnlyList<RotationHost> Ho
             using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
             var (record, folder) = (new RotationRecord(api), hostSet.First.CaRotation);
             var next = await record.FindAsync(cancel);
-            var files = next is not null && new CaRotationKeys(folder).Has(next) ? Directory.GetFiles(folder, "*", SearchOption.AllDirectories) : [];
+            var files =
+                next is not null && new CaRotationKeys(folder).Has(next)
+                    ? Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
+                    : [];
             return new RotationState(
                 next is not null,
                 (await record.ProgressAsync(next?.Id ?? "", cancel)).Hosts,

@@ -59,7 +59,10 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             Certificates = [.. CertificateStatus.Of(name, paths)],
             HostProblems = [.. await LocalProblems.OfAsync([(name, paths)], time, cancel)],
         };
-        return status with { Problems = [.. status.HostProblems.Select(p => p.ToString()), .. Expiring(status, time), .. OpenKeys.On(paths)] };
+        return status with
+        {
+            Problems = [.. status.HostProblems.Select(p => p.ToString()), .. Expiring(status, time), .. OpenKeys.On(paths)],
+        };
     }
 
     private static IEnumerable<string> Expiring(ClusterStatus status, TimeProvider time) =>

@@ -40,7 +40,12 @@ public sealed class AdminKubeconfig : IAsyncDisposable
         );
 
     /// <exception cref="ClusterException">No control plane has one.</exception>
-    public static async Task<AdminKubeconfig> OpenAsync(ClusterMachines machines, TimeProvider time, CancellationToken cancel, bool alwaysTunnel = false)
+    public static async Task<AdminKubeconfig> OpenAsync(
+        ClusterMachines machines,
+        TimeProvider time,
+        CancellationToken cancel,
+        bool alwaysTunnel = false
+    )
     {
         var (host, content) = await machines.AdminConfAsync(cancel);
         var kubeconfig = new AdminKubeconfig { Original = System.Text.Encoding.UTF8.GetString(content) };

@@ -43,7 +43,11 @@ public static class MachineCertificates
             hosts,
             async (host, token) =>
             {
-                if (!(await OfAsync(host, time, token)).Any(c => c is { ExternallyManaged: false, CaName: not "" } && (name == "all" || c.Name == name)))
+                if (
+                    !(await OfAsync(host, time, token)).Any(c =>
+                        c is { ExternallyManaged: false, CaName: not "" } && (name == "all" || c.Name == name)
+                    )
+                )
                     return [];
                 var ballast = new HostBallast(host);
                 var result = await ballast.RunAsync(["certs", "renew", name, .. onlyDue ? ["--due"] : Array.Empty<string>()], token);
@@ -58,7 +62,17 @@ public static class MachineCertificates
     {
         var rows = await new HostBallast(host).AskAsync<Row[]>(["certs", "check-expiration"], cancel);
         var now = time.GetUtcNow();
-        return [.. rows.Select(r => new CertificateExpiration(host.Name, r.Name, r.ExpirationDate, r.ExpirationDate - now, r.CaName, r.ExternallyManaged))];
+        return
+        [
+            .. rows.Select(r => new CertificateExpiration(
+                host.Name,
+                r.Name,
+                r.ExpirationDate,
+                r.ExpirationDate - now,
+                r.CaName,
+                r.ExternallyManaged
+            )),
+        ];
     }
 
     private sealed record Row(string Name, DateTimeOffset ExpirationDate, string CaName, bool ExternallyManaged);

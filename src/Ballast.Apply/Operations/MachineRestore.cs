@@ -29,7 +29,10 @@ public sealed class MachineRestore(ClusterMachines machines, ISteps steps, TimeP
     public required Func<IReadOnlyList<string>, bool>? Confirm { get; init; }
 
     private IReadOnlyList<SshHost> Members =>
-        [.. machines.ControlPlanes, .. machines.Hosts.Except(machines.ControlPlanes).Where(h => machines.File.EtcdMembers.Contains(h.Entry))];
+        [
+            .. machines.ControlPlanes,
+            .. machines.Hosts.Except(machines.ControlPlanes).Where(h => machines.File.EtcdMembers.Contains(h.Entry)),
+        ];
 
     /// <param name="snapshot">A file on this machine, or the name of a backup on the control planes.</param>
     /// <returns>False if nothing was touched.</returns>

@@ -39,7 +39,9 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
         while (state.HasBegun && new RotationProgress(state.Hosts) is var progress && !(progress.Current > Until))
         {
             RefuseMissing(state, dead);
-            await (progress.Current is { } stage ? PassAsync(stage, progress.Left, cancel) : RunOnAsync([lead], "Clean up", Command, cancel));
+            await (
+                progress.Current is { } stage ? PassAsync(stage, progress.Left, cancel) : RunOnAsync([lead], "Clean up", Command, cancel)
+            );
             var before = state;
             state = await StateAsync(lead, cancel);
             if (state.HasBegun && state.Hosts.SequenceEqual(before.Hosts))

@@ -20,7 +20,8 @@ public sealed class MachineStatus(ClusterMachines machines)
     {
         var answers = await ClusterMachines.OnEachAsync(
             machines.Hosts,
-            (host, token) => IsControlPlane(host) ? new HostBallast(host).AskAsync<ClusterStatus>(["status"], token) : OwnAsync(host, token),
+            (host, token) =>
+                IsControlPlane(host) ? new HostBallast(host).AskAsync<ClusterStatus>(["status"], token) : OwnAsync(host, token),
             cancel
         );
         return Merge(answers, machines.Flags);
@@ -43,8 +44,7 @@ public sealed class MachineStatus(ClusterMachines machines)
     {
         var given = answers.Where(answer => answer.Failure is null).ToList();
         var views = given.Where(answer => IsControlPlane(answer.Host)).ToList();
-        var best =
-            views.Select(view => view.Value!).MaxBy(status => (status.Budget.MayFail, -status.Problems.Count))
+        var best = views.Select(view => view.Value!).MaxBy(status => (status.Budget.MayFail, -status.Problems.Count))
             ?? throw HostAnswer.Failure("no control plane can tell", answers.Where(answer => IsControlPlane(answer.Host)));
         var seen = given
             .SelectMany(answer => answer.Value!.Problems, (answer, problem) => (answer.Host, Problem: problem))
@@ -88,7 +88,8 @@ public sealed class MachineStatus(ClusterMachines machines)
         var each = views.ConvertAll(view => view.Findings.Where(finding => finding.Check == check).ToList());
         var first = each.Find(findings => findings.Count > 0 && findings.TrueForAll(f => f.Severity != Severity.Unknown)) ?? each[0];
         var all = first.Concat(each.SelectMany(findings => findings).Where(f => f.Severity >= Severity.Warning)).ToList();
-        return all.Where(f => f.Severity != Severity.Ok || all.TrueForAll(other => other.Severity < Severity.Warning)).DistinctBy(f => f.Summary);
+        return all.Where(f => f.Severity != Severity.Ok || all.TrueForAll(other => other.Severity < Severity.Warning))
+            .DistinctBy(f => f.Summary);
     }
 
     private static async Task<ClusterStatus> OwnAsync(SshHost host, CancellationToken cancel)

@@ -53,7 +53,11 @@ public sealed class DashboardServer(SecureServing serving, string password, Comp
         await monitoring;
     }
 
-    private static async Task<(ClusterMonitor, Func<Page?>)> WatchAsync(Func<IHostSet> hostSet, ComponentContext context, CancellationToken cancel)
+    private static async Task<(ClusterMonitor, Func<Page?>)> WatchAsync(
+        Func<IHostSet> hostSet,
+        ComponentContext context,
+        CancellationToken cancel
+    )
     {
         var (time, found) = (context.Time, hostSet());
         var remedies = new Remedies(Distribution.Ballast, found.Flags, found.IsWhole);

@@ -25,39 +25,33 @@ internal static class ImageCommand
             "ballast image load app.tar",
             "ballast image load app.tar -f cluster.yaml"
         );
-        return OnNodes(
-            command,
-            async (nodes, result, cancel) =>
+        return OnNodes(command, async (nodes, result, cancel) =>
+        {
+            using var archive = await ArchiveFile.OpenAsync(result.GetValue(file)!, cancel);
+            foreach (var (image, where) in await nodes.AskAsync(here => here.LoadAsync(archive, cancel), SendAsync))
             {
-                using var archive = await ArchiveFile.OpenAsync(result.GetValue(file)!, cancel);
-                foreach (var (image, where) in await nodes.AskAsync(here => here.LoadAsync(archive, cancel), SendAsync))
-                {
-                    Console.WriteLine($"{image} is loaded on {string.Join(", ", where)}.");
-                    if (image.EndsWith(":latest", StringComparison.Ordinal))
-                        Console.WriteLine("Pods pull the tag latest anyway, unless they say imagePullPolicy: IfNotPresent.");
-                }
-
-                async Task<IReadOnlyList<string>> SendAsync(MachineImages there)
-                {
-                    await using var content = archive.OpenRead();
-                    return await there.LoadAsync(content, cancel);
-                }
+                Console.WriteLine($"{image} is loaded on {string.Join(", ", where)}.");
+                if (image.EndsWith(":latest", StringComparison.Ordinal))
+                    Console.WriteLine("Pods pull the tag latest anyway, unless they say imagePullPolicy: IfNotPresent.");
             }
-        );
+
+            async Task<IReadOnlyList<string>> SendAsync(MachineImages there)
+            {
+                await using var content = archive.OpenRead();
+                return await there.LoadAsync(content, cancel);
+            }
+        });
     }
 
     private static Command List()
     {
         var command = new Command("list", "List the images, and the nodes that have them.").WithExamples("ballast image list");
         var output = new Output(command);
-        return OnNodes(
-            command,
-            async (nodes, result, cancel) =>
-            {
-                var found = await nodes.AskAsync(here => here.ListAsync(cancel), there => there.ListAsync(cancel));
-                output.Write(result, found, ("IMAGE", i => i.Image), ("NODES", i => string.Join(',', i.Nodes)));
-            }
-        );
+        return OnNodes(command, async (nodes, result, cancel) =>
+        {
+            var found = await nodes.AskAsync(here => here.ListAsync(cancel), there => there.ListAsync(cancel));
+            output.Write(result, found, ("IMAGE", i => i.Image), ("NODES", i => string.Join(',', i.Nodes)));
+        });
     }
 
     private static Command Remove()
@@ -66,17 +60,14 @@ internal static class ImageCommand
         var command = new Command("remove", "Remove an image. Running containers are not affected.") { name }.WithExamples(
             "ballast image remove app:1"
         );
-        return OnNodes(
-            command,
-            async (nodes, result, cancel) =>
-            {
-                var named = result.GetValue(name)!;
-                var removed = await nodes.AskAsync(here => here.RemoveAsync(named, cancel), there => there.RemoveAsync(named, cancel));
-                if (removed is not [var (image, where)])
-                    throw new ClusterException($"there is no image {named}") { Hint = "ballast image list" };
-                Console.WriteLine($"{image} is removed from {string.Join(", ", where)}.");
-            }
-        );
+        return OnNodes(command, async (nodes, result, cancel) =>
+        {
+            var named = result.GetValue(name)!;
+            var removed = await nodes.AskAsync(here => here.RemoveAsync(named, cancel), there => there.RemoveAsync(named, cancel));
+            if (removed is not [var (image, where)])
+                throw new ClusterException($"there is no image {named}") { Hint = "ballast image list" };
+            Console.WriteLine($"{image} is removed from {string.Join(", ", where)}.");
+        });
     }
 
     private static Command OnNodes(Command command, Func<Nodes, ParseResult, CancellationToken, Task> run)

@@ -36,12 +36,16 @@ internal static class LogsCommand
                 scope.Machine(result) is { } machine
                     ? OfMachineAsync(machine, result.GetValue(target)!, result.GetValue(tail), cancel)
                     : PrintAsync(
-                        new ClusterHosts(scope.Cluster(result), Environment.ProcessPath!, TimeProvider.System).LogFile(result.GetValue(target)!),
+                        new ClusterHosts(scope.Cluster(result), Environment.ProcessPath!, TimeProvider.System).LogFile(
+                            result.GetValue(target)!
+                        ),
                         result.GetValue(tail),
                         cancel
                     )
         );
-        return command.WithFile((machines, result, cancel) => OfMachinesAsync(machines, result.GetValue(target)!, result.GetValue(tail), cancel));
+        return command.WithFile(
+            (machines, result, cancel) => OfMachinesAsync(machines, result.GetValue(target)!, result.GetValue(tail), cancel)
+        );
     }
 
     private static async Task<int> OfMachinesAsync(ClusterMachines machines, string target, int tail, CancellationToken cancel)
@@ -78,7 +82,10 @@ internal static class LogsCommand
         var parts = target.Split('@', 2);
         return ClusterHosts.Components.Contains(parts[0])
             ? (parts[0], parts.ElementAtOrDefault(1))
-            : throw new ClusterException($"there is no component \"{parts[0]}\": choose one of {string.Join(", ", ClusterHosts.Components)}", 2);
+            : throw new ClusterException(
+                $"there is no component \"{parts[0]}\": choose one of {string.Join(", ", ClusterHosts.Components)}",
+                2
+            );
     }
 
     private static async Task<int> PrintAsync(string file, int tail, CancellationToken cancel)

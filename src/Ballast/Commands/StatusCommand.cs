@@ -22,7 +22,12 @@ internal static class StatusCommand
         var command = new Command(
             "status",
             "Show hosts, components, leaders, etcd, load balancer and certificates. Exit code 3 if something is wrong or unknown."
-        ).WithExamples("ballast status", "ballast status -o json | jq .problems", "ballast status -f cluster.yaml", "ballast status --root-dir /");
+        ).WithExamples(
+            "ballast status",
+            "ballast status -o json | jq .problems",
+            "ballast status -f cluster.yaml",
+            "ballast status --root-dir /"
+        );
         var scope = new HostSetSelection(command);
         var output = new Option<string>("-o", "--output") { Description = "The output format.", DefaultValueFactory = _ => "table" };
         output.AcceptOnlyFromAmong("table", "json");

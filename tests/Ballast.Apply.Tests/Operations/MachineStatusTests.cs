@@ -62,18 +62,40 @@ public sealed class MachineStatusTests : IAsyncLifetime
     {
         var merged = MachineStatus.Merge(
             [
-                Answer(0, Diagnosis(("certificates", Severity.Ok, "valid"), ("backups", Severity.Unknown, "unseen"), ("etcd", Severity.Ok, "3 ms"))),
-                Answer(1, Diagnosis(("certificates", Severity.Warning, "expired"), ("backups", Severity.Ok, "fresh"), ("etcd", Severity.Ok, "4 ms"))),
+                Answer(
+                    0,
+                    Diagnosis(
+                        ("certificates", Severity.Ok, "valid"),
+                        ("backups", Severity.Unknown, "unseen"),
+                        ("etcd", Severity.Ok, "3 ms")
+                    )
+                ),
+                Answer(
+                    1,
+                    Diagnosis(
+                        ("certificates", Severity.Warning, "expired"),
+                        ("backups", Severity.Ok, "fresh"),
+                        ("etcd", Severity.Ok, "4 ms")
+                    )
+                ),
             ],
             [new(_hosts[3], null, new IOException("w1 is off"))]
         );
 
-        Assert.Equal(["certificates: expired", "ssh: w1 is off", "backups: fresh", "etcd: 3 ms"], merged.Findings.Select(f => $"{f.Check}: {f.Summary}"));
+        Assert.Equal(
+            ["certificates: expired", "ssh: w1 is off", "backups: fresh", "etcd: 3 ms"],
+            merged.Findings.Select(f => $"{f.Check}: {f.Summary}")
+        );
     }
 
     [Theory]
     [InlineData("✓ Step\nballast etcd replace: it is healthy\n  try: ballast status\n", 2, "cp1: it is healthy", "on cp1: ballast status")]
-    [InlineData("ballast status: unknown flag \"--this-host\"\nSee 'ballast status --help'.\n", 1, "cp1 has a build of Ballast that is too old for this", "upgrade it with ballast apply")]
+    [InlineData(
+        "ballast status: unknown flag \"--this-host\"\nSee 'ballast status --help'.\n",
+        1,
+        "cp1 has a build of Ballast that is too old for this",
+        "upgrade it with ballast apply"
+    )]
     [InlineData("Unhandled exception. Boom\n   at Main\n", 1, "cp1: ballast has ended with exit code 2: Unhandled exception. Boom", null)]
     public void A_hosts_failure_keeps_its_sentence_hint_and_exit_code(string error, int code, string message, string? hint)
     {
@@ -111,7 +133,10 @@ public sealed class MachineStatusTests : IAsyncLifetime
         new("prod", "stacked", "", "")
         {
             Hosts = [.. _hosts[..3].Select(host => new HostStatus(host.Name, "control-plane", $"{host.Entry.Address}", "", "running", ""))],
-            Budget = JsonSerializer.Deserialize<FailureBudget>($$"""{"parts": [], "losses": [], "mayFail": {{mayFail}}}""", JsonSerializerOptions.Web)!,
+            Budget = JsonSerializer.Deserialize<FailureBudget>(
+                $$"""{"parts": [], "losses": [], "mayFail": {{mayFail}}}""",
+                JsonSerializerOptions.Web
+            )!,
             Problems = problems,
         };
 

@@ -32,23 +32,27 @@ internal static class CheckExpirationCommand
         return command.WithFile(
             async (machines, result, cancel) =>
             {
-                var answers = await MachineCertificates.ListAsync(await hosts.OfAsync(machines, result, cancel), TimeProvider.System, cancel);
+                var answers = await MachineCertificates.ListAsync(
+                    await hosts.OfAsync(machines, result, cancel),
+                    TimeProvider.System,
+                    cancel
+                );
                 Write(result, [.. answers.SelectMany(answer => answer.Value ?? [])]);
                 return ClusterFileSelection.LeftOut(answers.Select(answer => answer.Problem));
             }
         );
 
         void Write(ParseResult result, IReadOnlyList<CertificateExpiration> found) =>
-                output.Write(
-                    result,
-                    found,
-                    ("HOST", c => c.Host),
-                    ("CERTIFICATE", c => c.Name),
-                    ("EXPIRES", c => c.ExpirationDate.ToString("MMM dd, yyyy HH:mm 'UTC'", CultureInfo.InvariantCulture)),
-                    ("RESIDUAL TIME", c => Residual(c.ResidualTime)),
-                    ("CERTIFICATE AUTHORITY", c => c.CaName),
-                    ("EXTERNALLY MANAGED", c => c.ExternallyManaged ? "yes" : "no")
-                );
+            output.Write(
+                result,
+                found,
+                ("HOST", c => c.Host),
+                ("CERTIFICATE", c => c.Name),
+                ("EXPIRES", c => c.ExpirationDate.ToString("MMM dd, yyyy HH:mm 'UTC'", CultureInfo.InvariantCulture)),
+                ("RESIDUAL TIME", c => Residual(c.ResidualTime)),
+                ("CERTIFICATE AUTHORITY", c => c.CaName),
+                ("EXTERNALLY MANAGED", c => c.ExternallyManaged ? "yes" : "no")
+            );
     }
 
     /// <summary>As kubectl formats ages: <c>364d</c>, <c>9y</c>.</summary>

@@ -59,7 +59,11 @@ internal static class RotateCaCommand
                     Until = result.GetValue(until),
                     CertificateKey = result.GetValue(key) is { } text ? CertificateKey.Parse(text) : null,
                     Upload = result.GetValue(upload),
-                    IsWanted = hosts => result.GetValue(yes) || Confirmed($"It takes three runs of this command on each host, and has to be finished: {string.Join(", ", hosts)}."),
+                    IsWanted = hosts =>
+                        result.GetValue(yes)
+                        || Confirmed(
+                            $"It takes three runs of this command on each host, and has to be finished: {string.Join(", ", hosts)}."
+                        ),
                 }.RunAsync(cancel);
                 Console.WriteLine(outcome is null ? "Nothing was touched." : new RotationReport(outcome, hostSet.Flags).Text);
                 return 0;
@@ -69,7 +73,10 @@ internal static class RotateCaCommand
             (machines, result, cancel) =>
                 result.GetValue(key) is null && !result.GetValue(upload)
                     ? RotateAllAsync(machines, StageEndedBy(result.GetValue(until)), result.GetValue(yes), cancel)
-                    : throw new ClusterException("with -f the keys go from host to host by SSH: leave out --certificate-key and --upload-certs", 2)
+                    : throw new ClusterException(
+                        "with -f the keys go from host to host by SSH: leave out --certificate-key and --upload-certs",
+                        2
+                    )
         );
     }
 

@@ -23,7 +23,10 @@ internal static class RestoreCommand
             "ballast etcd snapshot restore backup.db --root-dir /      # on a real machine"
         );
         var scope = new HostSetSelection(command);
-        var file = new Argument<string>("FILE") { Description = "The snapshot. With -f, also the name of a backup in a folder of the control planes." };
+        var file = new Argument<string>("FILE")
+        {
+            Description = "The snapshot. With -f, also the name of a backup in a folder of the control planes.",
+        };
         var confirmation = new RestoreConfirmation(command);
         command.Arguments.Add(file);
         command.OnRun(

@@ -24,7 +24,10 @@ internal static class SnapshotCommand
 
     private static Command Save()
     {
-        var command = new Command("save", "Write a snapshot of one member to a file.").WithExamples("ballast etcd snapshot save backup.db", "ballast etcd snapshot save backup.db -f cluster.yaml");
+        var command = new Command("save", "Write a snapshot of one member to a file.").WithExamples(
+            "ballast etcd snapshot save backup.db",
+            "ballast etcd snapshot save backup.db -f cluster.yaml"
+        );
         var cluster = new HostSetSelection(command);
         var file = FileArgument(command);
         command.OnRun(

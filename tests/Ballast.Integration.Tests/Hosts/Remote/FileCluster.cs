@@ -126,7 +126,10 @@ internal sealed class FileCluster(SshDatacenter laptop, DebianMachine[] machines
         );
         laptop.Site.Network.Start("haproxy", "-n", "500", "-f", Path.Combine(laptop.Folder, "haproxy.cfg"));
         var init = await Planes[0].MustAsync($"ballast init --control-plane-endpoint {Endpoint} --upload-certs");
-        string[] joins = [.. init.Split('\n').Select(line => line.Trim()).Where(line => line.StartsWith("ballast join", StringComparison.Ordinal))];
+        string[] joins =
+        [
+            .. init.Split('\n').Select(line => line.Trim()).Where(line => line.StartsWith("ballast join", StringComparison.Ordinal)),
+        ];
         await Task.WhenAll(Worker.MustAsync(joins[0]), Planes[1].MustAsync(joins[1]));
         await Planes[2].MustAsync(joins[1]);
         Tell("all have joined");

@@ -91,7 +91,11 @@ public sealed class FileCommandTests
 
         await cluster.Planes[0].SwitchOffAsync();
 
-        await TestCluster.EventuallyAsync(() => cluster.Laptop.MustAsync($"{kubectl} get configmap before")!, FileCluster.Timeout, "the tunnel works");
+        await TestCluster.EventuallyAsync(
+            () => cluster.Laptop.MustAsync($"{kubectl} get configmap before")!,
+            FileCluster.Timeout,
+            "the tunnel works"
+        );
         await ShowsAsync(cluster, sections => Values(sections["problems"]!, "label").Contains("cp1"));
         Assert.Matches("cp1 does not answer over SSH(.|\n)*etcd@cp1", await cluster.BallastAsync("status", code: 3));
         Assert.Contains("2 of 3 voting members are healthy", await cluster.BallastAsync("etcd health", code: 3), StringComparison.Ordinal);

@@ -26,7 +26,10 @@ public sealed class FileOptionTests : IDisposable
             TestContext.Current.CancellationToken
         );
 
-        var result = await Shell.RunAsync("env", ["-C", _folder, "BALLAST_SSH_CONFIG=/dev/null", TestCluster.Program, .. arguments.Split(' ')]);
+        var result = await Shell.RunAsync(
+            "env",
+            ["-C", _folder, "BALLAST_SSH_CONFIG=/dev/null", TestCluster.Program, .. arguments.Split(' ')]
+        );
 
         Assert.Contains(words, result.Output + result.Error, StringComparison.Ordinal);
         Assert.Equal(code, result.Code);

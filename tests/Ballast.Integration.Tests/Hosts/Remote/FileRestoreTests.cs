@@ -23,7 +23,11 @@ public sealed class FileRestoreTests
         Assert.Contains("continuing", await cluster.BallastAsync("etcd snapshot restore backup.db"), StringComparison.Ordinal);
         Assert.Equal("kept since", await cluster.KubectlAsync(Maps));
         Assert.Contains("3 of 3 voting members", await cluster.BallastAsync("etcd health"), StringComparison.Ordinal);
-        Assert.Contains("cp3: the etcd member of cp3 is healthy", await cluster.BallastAsync("etcd replace cp3", code: 1), StringComparison.Ordinal);
+        Assert.Contains(
+            "cp3: the etcd member of cp3 is healthy",
+            await cluster.BallastAsync("etcd replace cp3", code: 1),
+            StringComparison.Ordinal
+        );
 
         await cluster.Planes[0].SwitchOffAsync();
         await cluster.Planes[2].MustAsync("systemctl stop kubelet; ballast stop-host; rm -r /var/lib/etcd/member");
