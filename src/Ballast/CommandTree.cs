@@ -58,6 +58,7 @@ internal static class CommandTree
         ["load-balancer"] = () => LoadBalancerCommand.Create(),
         ["kube-apiserver"] = () => KubeApiServerCommand.Create(),
         ["backup-controller"] = () => BackupControllerCommand.Create(),
+        ["etcd-witness"] = () => Admin.EtcdQuorum.WitnessCommand.Create(),
         ["completion"] = () => CompletionCommand.Create(),
         ["install-packages"] = () => InstallPackagesCommand.Create(),
         ["stop-host"] = () => StopHostCommand.Create(),

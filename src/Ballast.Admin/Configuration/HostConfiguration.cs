@@ -44,6 +44,13 @@ public sealed record HostConfiguration
     /// <summary>As kubeadm and the kubelet take it: a machine's name may have capitals, and a Node's may not.</summary>
     public static string NodeName(string given) => given.Trim().ToLowerInvariant();
 
+    /// <summary>For a host that runs only etcd.</summary>
+    /// <exception cref="ClusterException">Containers were asked for.</exception>
+    internal HostConfiguration WithoutPods() =>
+        RunsContainers
+            ? throw new ClusterException("this host is to run only etcd, and no pods: leave out --runtime", 2)
+            : this with { Runtime = PodRuntime.Hollow };
+
     /// <param name="document">An InitConfiguration or a JoinConfiguration.</param>
     /// <param name="endpoint">Its <c>localAPIEndpoint</c>.</param>
     /// <param name="folder">What the path of the patches is relative to; null for the working directory.</param>

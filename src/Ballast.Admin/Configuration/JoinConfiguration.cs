@@ -28,6 +28,9 @@ public sealed record JoinConfiguration
 
     public bool ControlPlane { get; init; }
 
+    /// <summary>Joins with an etcd member only, whatever <see cref="ControlPlane"/> says.</summary>
+    public bool Witness { get; init; }
+
     /// <summary>Decrypts what <c>upload-certs</c> left; hexadecimal.</summary>
     public string CertificateKey { get; init; } = "";
 

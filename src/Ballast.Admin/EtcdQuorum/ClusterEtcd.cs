@@ -20,7 +20,7 @@ public static class ClusterEtcd
     public static EtcdClient Connect(IReadOnlyList<Uri> endpoints, HostPaths paths, TimeProvider time, TimeSpan? timeout = null) =>
         Connect(
             endpoints,
-            new EtcdTls(paths.Pki("etcd/ca.crt"), paths.Pki("etcd/healthcheck-client.crt"), paths.Pki("etcd/healthcheck-client.key")),
+            TlsOf(paths),
             time,
             timeout
         );
@@ -38,6 +38,9 @@ public static class ClusterEtcd
         var others = (await etcd.Members.ListAsync(cancel)).Where(m => !m.PeerUrls.Contains(PeerUrlOf(host)));
         return etcd.For(others.SelectMany(m => m.ClientUrls).Select(url => new Uri(url)).DefaultIfEmpty(ClientUrlOf(host)));
     }
+
+    internal static EtcdTls TlsOf(HostPaths paths) =>
+        new(paths.Pki("etcd/ca.crt"), paths.Pki("etcd/healthcheck-client.crt"), paths.Pki("etcd/healthcheck-client.key"));
 
     internal static Uri ClientUrlOf(Host host) => new($"https://{host.Address.WithPort(2379)}");
 

@@ -12,7 +12,9 @@ namespace Ballast.Admin.EtcdQuorum;
 public sealed class MachineEtcd
 {
     private readonly Host _host;
-    private readonly V1Pod _apiServer;
+    
+    /// <summary>Null on a host that runs only etcd.</summary>
+    private readonly V1Pod? _apiServer;
     private readonly TimeProvider _time;
 
     /// <exception cref="ClusterException">The host is not a control plane.</exception>
@@ -21,6 +23,7 @@ public sealed class MachineEtcd
         (_host, _time) = (host, time);
         _apiServer = HostIdentity.IsControlPlane(host.Paths)
             ? ManifestDifference.Read(host.Paths.Manifest("kube-apiserver"))
+            : host.Paths.RunsOnlyEtcd ? null
             : throw new ClusterException($"{host.Name} is not a control plane: only control planes reach etcd", 2);
     }
 
@@ -30,8 +33,8 @@ public sealed class MachineEtcd
     /// <summary>Whether etcd is on hosts of its own.</summary>
     public bool IsExternal => !Servers.Contains(Own);
 
-    /// <summary>The API server's client credentials for etcd.</summary>
-    public EtcdTls Tls => new(Flag("etcd-cafile"), Flag("etcd-certfile"), Flag("etcd-keyfile"));
+    /// <summary>The API server's client credentials for etcd or, without one, those of the health check.</summary>
+    public EtcdTls Tls => _apiServer is null ? ClusterEtcd.TlsOf(_host.Paths) : new(Flag("etcd-cafile"), Flag("etcd-certfile"), Flag("etcd-keyfile"));
 
     /// <summary>The members named in this host's manifest, as of when it joined.</summary>
     public IReadOnlyList<Uri> Named
@@ -68,7 +71,7 @@ public sealed class MachineEtcd
             };
     }
 
-    private IEnumerable<Uri> Servers => Flag("etcd-servers").Split(',').Select(u => new Uri(u));
+    private IEnumerable<Uri> Servers => _apiServer is null ? [Own] : Flag("etcd-servers").Split(',').Select(u => new Uri(u));
 
     /// <summary>A client for all known members; the caller disposes of it.</summary>
     public async Task<EtcdClient> ConnectAsync(CancellationToken cancel)
@@ -106,7 +109,7 @@ public sealed class MachineEtcd
     }
 
     private string Flag(string name) =>
-        ManifestDifference.FlagOf(_apiServer, name)
+        ManifestDifference.FlagOf(_apiServer!, name)
         ?? throw new ClusterException($"the manifest of the API server, {_host.Paths.Manifest("kube-apiserver")}, has no --{name}")
         {
             Hint = "if there is no manifest, create it with: ballast init phase control-plane",

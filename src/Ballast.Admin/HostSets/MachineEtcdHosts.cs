@@ -27,6 +27,11 @@ internal sealed class MachineEtcdHosts : EtcdHosts
         : base(hostSet, time)
     {
         (_local, _host, _time) = (local, local.Host, time);
+        if (Paths.IsExternalEtcd)
+            throw new ClusterException($"{_host.Name} is a host of an external etcd, whose members this command does not change", 2)
+            {
+                Hint = $"to give it a new member: ballast reset --force{Paths.Flags}, then ballast etcd init --join URL",
+            };
         new MachineEtcd(_host, time).RefuseExternal(
             "its members run on their own hosts",
             "to go back to a snapshot: ballast etcd snapshot raise, then etcdutl snapshot restore on each of those; to replace a "
@@ -48,9 +53,27 @@ internal sealed class MachineEtcdHosts : EtcdHosts
 
     private HostPaths Paths => _host.Paths;
 
-    public override IDisposable LockWhileRestoring() => HostLock.TakeWhileRestoring(Paths);
+    public override IDisposable LockWhileRestoring() =>
+        Paths.IsWitness
+            ? throw new ClusterException($"{_host.Name} is a witness: a quorum is made anew on a control plane", 2)
+            {
+                Hint = $"run the command there; then, here: ballast etcd replace{Flags}",
+            }
+            : HostLock.TakeWhileRestoring(Paths);
 
-    public override async Task ReadyAsync(ISteps steps, CancellationToken cancel)
+    public override Task ReadyAsync(ISteps steps, CancellationToken cancel) =>
+        Paths.IsWitness ? RecordWitnessAsync(cancel) : ControlPlaneReadyAsync(steps, cancel);
+
+    /// <summary>A restored state may be older than the witness.</summary>
+    private Task<bool> RecordWitnessAsync(CancellationToken cancel) =>
+        ApiFailures.TranslateAsync(async () =>
+        {
+            using var api = ClientFactory.Create(Kubeconfig, "ballast");
+            await Witnesses.RecordAsync(api, _host, cancel);
+            return true;
+        });
+
+    private async Task ControlPlaneReadyAsync(ISteps steps, CancellationToken cancel)
     {
         await steps.RunAsync(
             "Wait for the API server",

@@ -20,11 +20,14 @@ public sealed class MachineHostSet(HostPaths paths, string program, TimeProvider
     public string Flags => paths.Flags;
 
     /// <summary>A control plane acts as an administrator; a worker has its kubelet's rights, which suffice for its own node.</summary>
-    public string Kubeconfig => paths.Kubeconfig(HostIdentity.IsControlPlane(paths) ? "admin.conf" : "kubelet.conf");
+    public string Kubeconfig =>
+        paths.IsExternalEtcd
+            ? throw new ClusterException($"{_host.Name} is a host of an external etcd, and knows no API: run this on a control plane", 2)
+            : paths.Kubeconfig(HostIdentity.IsAdministrator(paths) ? "admin.conf" : "kubelet.conf");
 
     public HostPaths First => paths;
 
-    public IReadOnlyList<ManagedHost> Hosts => [new(_host, KubeletDaemon.Kept(paths, program), IsNode: true, EtcdUrls: null)];
+    public IReadOnlyList<ManagedHost> Hosts => [new(_host, KubeletDaemon.Kept(paths, program), IsNode: !paths.RunsOnlyEtcd, EtcdUrls: null)];
 
     public IReadOnlyList<CertificateHost> CertificateHosts => [new(_host.Name, paths, paths)];
 
@@ -41,7 +44,7 @@ public sealed class MachineHostSet(HostPaths paths, string program, TimeProvider
     public IDisposable Lock() => HostLock.Take(paths);
 
     public Task<RolloutScope> RolloutAsync(ApiClient api, ClusterConfiguration cluster, CancellationToken cancel) =>
-        HostIdentity.IsControlPlane(paths)
+        HostIdentity.IsAdministrator(paths)
             ? RolloutScope.OfAsync(_host, cluster, api, time, cancel)
             : Task.FromResult(RolloutScope.OfWorker(_host));
 

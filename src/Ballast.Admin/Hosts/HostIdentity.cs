@@ -9,12 +9,24 @@ public static class HostIdentity
     /// <summary>A control plane has an API server.</summary>
     public static bool IsControlPlane(HostPaths paths) => File.Exists(paths.Manifest("kube-apiserver"));
 
+    /// <summary>Whether the host has <c>admin.conf</c>, takes the change lock, and holds CAs' keys.</summary>
+    public static bool IsAdministrator(HostPaths paths) => IsControlPlane(paths) || paths.IsWitness;
+
     /// <summary>The node name, from the user in the kubelet's kubeconfig; null if there is none.</summary>
     public static string? NodeName(HostPaths paths)
     {
         const string Prefix = "system:node:";
         var user = new KubeconfigDocument(ConfigurationFile.Read(paths.Kubeconfig("kubelet.conf"))).CurrentContext["user"].Text();
         return user?.StartsWith(Prefix, StringComparison.Ordinal) == true ? user[Prefix.Length..] : null;
+    }
+
+    /// <summary>That of its Node or, where only etcd runs, of its member; null if the host has not come that far.</summary>
+    public static string? Name(HostPaths paths)
+    {
+        const string Flag = "--hostname-override=";
+        return paths.RunsOnlyEtcd && File.Exists(paths.KubeletFlags)
+            ? KubeletDaemon.Kept(paths, "ballast").Command.LastOrDefault(f => f.StartsWith(Flag, StringComparison.Ordinal))?[Flag.Length..]
+            : NodeName(paths);
     }
 
     /// <summary>The address that its kubelet was told to listen on; null if there is none.</summary>
@@ -33,7 +45,7 @@ public static class HostIdentity
             if (ConfigurationFile.Read(path) is { IsReadable: true, Documents: [] } file)
                 file.Check(problems => new ClusterException(problems));
         }
-        return NodeName(paths) is { } name && Address(paths) is { } found
+        return Name(paths) is { } name && Address(paths) is { } found
             ? new(name, found, paths)
             : throw new ClusterException(
                 $"{paths.Root} does not hold a host's files: {paths.Kubeconfig("kubelet.conf")} or {paths.KubeletConfig} is missing"

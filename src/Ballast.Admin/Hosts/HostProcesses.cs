@@ -29,7 +29,7 @@ public sealed class HostProcesses(HostPaths paths)
         ["supervisor"],
         ["kubelet", HostContainerd.Component],
         [Container],
-        ["backup-controller", "kube-scheduler", "kube-controller-manager"],
+        [EtcdHostRole.WitnessComponent, "backup-controller", "kube-scheduler", "kube-controller-manager"],
         ["virtual-address", "kube-proxy"],
         ["load-balancer"],
         ["kube-apiserver"],

@@ -24,7 +24,7 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
     public long? TerminationGracePeriodSeconds { get; init; }
 
     /// <summary>The liveness probe. A failure restarts the container.</summary>
-    public required V1Probe Liveness { get; init; }
+    public required V1Probe? Liveness { get; init; }
 
     /// <summary>The readiness probe. A failure affects only the pod's Ready condition.</summary>
     public V1Probe? Readiness { get; init; }
@@ -69,7 +69,7 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
                     .. Command.Where(c => !arguments.Any(a => Replaces(a.Key, c))),
                     .. arguments.Select(a => $"--{a.Key}={ExtraVolume.OnHost(a.Value, Volumes)}"),
                 ],
-                Liveness = Liveness.Following(arguments)!,
+                Liveness = Liveness.Following(arguments),
                 Readiness = Readiness.Following(arguments),
                 Startup = Startup.Following(arguments),
             };

@@ -90,8 +90,9 @@ public sealed class CertsPhase : IPhase
         : file.StartsWith("etcd/", StringComparison.Ordinal) ? context.HasEtcd
         : context.IsControlPlane;
 
-    /// <summary>Whether the host connects to etcd with a certificate that we issue. False for external etcd.</summary>
-    private static bool AsksEtcd(PhaseContext context) => context.IsControlPlane && context.Cluster.ExternalEtcd is null;
+    /// <summary>The API servers' certificate for etcd is made where the key of etcd's CA is at home.</summary>
+    private static bool AsksEtcd(PhaseContext context) =>
+        (context.IsControlPlane && context.Cluster.ExternalEtcd is null) || context.ExternalMembers is not null;
 
     private static IEnumerable<string> Pair(PhaseContext context, string file) =>
         [context.Paths.Pki(file + ".crt"), context.Paths.Pki(file + ".key")];

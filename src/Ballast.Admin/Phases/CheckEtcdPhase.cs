@@ -21,7 +21,7 @@ public sealed class CheckEtcdPhase : IPhase
         if (context.Neighbours?.EtcdHosts.Contains(context.Host) == true)
             return "";
         // Through the endpoint: the host's own load balancer does not run yet.
-        using var api = ClientFactory.Create(context.Paths.Kubeconfig("admin.conf"), "ballast");
+        using var api = context.ExternalMembers is not null ? null : ClientFactory.Create(context.Paths.Kubeconfig("admin.conf"), "ballast");
         using var etcd = await EtcdJoinPhase.ConnectAsync(context, api, cancel);
         try
         {
@@ -32,7 +32,7 @@ public sealed class CheckEtcdPhase : IPhase
         {
             throw new ClusterException($"no etcd member answers this host: {silent.Message}")
             {
-                Hint = "control planes must reach each other's ports 2379 and 2380",
+                Hint = "hosts with etcd must reach each other's ports 2379 and 2380",
             };
         }
     }

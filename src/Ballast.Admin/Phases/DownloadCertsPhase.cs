@@ -13,7 +13,7 @@ public sealed class DownloadCertsPhase : IPhase
 
     public string Title => "Get the shared certificates";
 
-    public IEnumerable<string> Writes(PhaseContext context) => context.Files.Shared.Select(f => f.Path);
+    public IEnumerable<string> Writes(PhaseContext context) => SharedOf(context).Select(f => f.Path);
 
     public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
@@ -24,9 +24,9 @@ public sealed class DownloadCertsPhase : IPhase
             );
             return "";
         }
-        var missing = context.Files.Shared.Where(f => !File.Exists(f.Path)).Select(f => f.Path).ToList();
+        var missing = SharedOf(context).Where(f => !File.Exists(f.Path)).Select(f => f.Path).ToList();
         // With an external CA there is no key to get, and the host has been given its own certificates.
-        if (File.Exists(context.Paths.Pki("apiserver.crt")))
+        if (File.Exists(context.IsControlPlane ? context.Paths.Pki("apiserver.crt") : context.Paths.Kubeconfig("admin.conf")))
             missing.RemoveAll(ControlPlanePki.IsAuthorityKey);
         if (missing.Count == 0)
             return "they are already here";
@@ -43,11 +43,15 @@ public sealed class DownloadCertsPhase : IPhase
         }
         using var api = TokenClient.Create(context.Discovered!, context.JoinToken!);
         await new UploadedCertificates(UploadedCertificates.Certificates, api, context.Time).DownloadAsync(
-            [.. context.Files.Shared.Where(f => !ControlPlanePki.IsAuthorityKey(f.Path))],
-            [.. context.Files.Shared.Where(f => ControlPlanePki.IsAuthorityKey(f.Path)), .. context.Files.SharedWhereThere],
+            [.. SharedOf(context).Where(f => !ControlPlanePki.IsAuthorityKey(f.Path))],
+            [.. SharedOf(context).Where(f => ControlPlanePki.IsAuthorityKey(f.Path)), .. context.IsControlPlane ? context.Files.SharedWhereThere : []],
             key,
             cancel
         );
         return "";
     }
+
+    /// <summary>A witness gets no key that would decrypt its data or sign tokens.</summary>
+    private static IEnumerable<(string Key, string Path)> SharedOf(PhaseContext context) =>
+        context.Files.Shared.Where(file => context.IsControlPlane || Path.GetFileName(file.Path) is "ca.crt" or "ca.key");
 }

@@ -24,7 +24,8 @@ public sealed class EtcdJoinPhase : IPhase
         // If the members bootstrap together there is no quorum to join.
         if (context.Neighbours?.EtcdHosts.Contains(context.Host) == true)
             return await new EtcdPhase().RunAsync(context, cancel);
-        if (context.Fence is not null)
+        // Without an API there is no lock, but etcd admits one learner at a time.
+        if (context.Fence is not null || context.ExternalMembers is not null)
             return await JoinAsync(context, cancel);
         await context.BalancerAsync(cancel);
         return await ChangeLock.HoldAsync(
@@ -40,16 +41,16 @@ public sealed class EtcdJoinPhase : IPhase
 
     private static async Task<string> JoinAsync(PhaseContext context, CancellationToken cancel)
     {
-        using var etcd = await ConnectAsync(context, context.Admin, cancel);
+        using var etcd = await ConnectAsync(context, context.ExternalMembers is null ? context.Admin : null, cancel);
         var join = new MemberJoin(etcd, context.Host, context.Files, context.Steps, context.Time);
         return $"{await join.RunAsync(context.Timeout, cancel)} voting members";
     }
 
     /// <summary>A client of the members that are there; the caller disposes of it.</summary>
-    internal static async Task<EtcdClient> ConnectAsync(PhaseContext context, ApiClient api, CancellationToken cancel) =>
+    internal static async Task<EtcdClient> ConnectAsync(PhaseContext context, ApiClient? api, CancellationToken cancel) =>
         context.Neighbours is { } neighbours
             ? ClusterEtcd.Connect(neighbours.EtcdHosts, context.Time)
-            : ClusterEtcd.Connect(await MembersAsync(api, context.Host.Name, cancel), context.Paths, context.Time);
+            : ClusterEtcd.Connect(context.ExternalMembers ?? await MembersAsync(api!, context.Host.Name, cancel), context.Paths, context.Time);
 
     private static async Task<IReadOnlyList<Uri>> MembersAsync(ApiClient api, string except, CancellationToken cancel) =>
         await ClusterEtcd.MembersOfAsync(api, except, cancel) is { Count: > 0 } members

@@ -38,6 +38,7 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
                     + "--discovery-token-unsafe-skip-ca-verification",
             };
         }
+        RefuseOtherRole(join);
         var earlier = JoiningIdentity.EarlierOn(host.Paths);
         // Unless it is told to, a host that has joined leaves its address only if the machine has lost that.
         var stays = earlier is not null && join.Host.AdvertiseAddress is null && AddressChange.IsOfThisMachine(earlier.Address);
@@ -59,6 +60,11 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
                 using var api = TokenClient.Create(info, token);
                 cluster = await ConfigurationAsync(api, cancelled);
                 join.CheckPort(cluster, steps);
+                if (join.Witness && cluster.ExternalEtcd is not null)
+                    throw new ClusterException("this cluster's etcd is external, and a witness joins the members on control planes", 2)
+                    {
+                        Hint = "add a member to that etcd instead: ballast etcd init --join URL",
+                    };
                 await RefuseRotationAsync(api, cancelled);
                 await new JoiningIdentity(self, join.Host, steps).CheckAsync(api, info, cancelled);
                 return info.Server;
@@ -67,21 +73,36 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
         );
         if (!dryRun && earlier is not null && !earlier.Address.Equals(self.Address))
             await new AddressChange(earlier, steps, time).RunAsync(self.Address, cancel);
-        var settings = await new MachineRuntime(host.Paths, steps).DecideAsync(join.Host, startsKubelet: !dryRun, cancel);
+        var settings = join.Witness ? join.Host.WithoutPods() : await new MachineRuntime(host.Paths, steps).DecideAsync(join.Host, startsKubelet: !dryRun, cancel);
         using var context = new PhaseContext(cluster, self, settings, program, steps, time)
         {
-            IsControlPlane = join.ControlPlane,
-            HasEtcd = join.ControlPlane && cluster.ExternalEtcd is null,
+            IsControlPlane = join.ControlPlane && !join.Witness,
+            IsNode = !join.Witness,
+            HasEtcd = (join.ControlPlane || join.Witness) && cluster.ExternalEtcd is null,
             Timeout = timeout,
             CertificateKey = join.CertificateKey.Length == 0 ? null : CertificateKey.Parse(join.CertificateKey),
             JoinToken = token,
             Discovered = info,
         };
-        var phases = join.ControlPlane ? HostPhases.JoinControlPlane : HostPhases.JoinWorker;
+        var phases = join.Witness ? HostPhases.JoinWitness : join.ControlPlane ? HostPhases.JoinControlPlane : HostPhases.JoinWorker;
         if (dryRun)
             HostPhases.List(phases, context);
         else
             await HostPhases.RunAsync(phases, context, cancel);
+    }
+
+    private void RefuseOtherRole(JoinConfiguration join)
+    {
+        var role =
+            host.Paths.IsExternalEtcd ? "a member of an external etcd"
+            : host.Paths.IsWitness && !join.Witness ? "a witness"
+            : join.Witness && HostIdentity.NodeName(host.Paths) is not null ? "a node"
+            : null;
+        if (role is not null)
+            throw new ClusterException($"this host is {role}, and cannot join in another role", 2)
+            {
+                Hint = $"take it out first: ballast reset{host.Paths.Flags}",
+            };
     }
 
     private void RefuseWrongClock(TimeSpan ahead, HostConfiguration settings)

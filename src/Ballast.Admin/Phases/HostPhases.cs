@@ -56,6 +56,20 @@ public static class HostPhases
     public static IReadOnlyList<IPhase> JoinWorker { get; } =
     [new PreflightPhase(), new LoadBalancerPhase(), new KubeletStartPhase(), new KubeProxyPhase(), new WaitNodePhase()];
 
+    /// <summary>A host that adds only its vote to the control planes' etcd.</summary>
+    public static IReadOnlyList<IPhase> JoinWitness { get; } =
+    [
+        new PreflightPhase(),
+        new DownloadCertsPhase(),
+        new CertsPhase(),
+        new WitnessPhase(),
+        new CheckEtcdPhase(),
+        new KubeletStartPhase(),
+        new EtcdJoinPhase(),
+        new WaitEtcdPhase(),
+        new MarkWitnessPhase(),
+    ];
+
     /// <summary>A host with an etcd member and nothing else.</summary>
     public static IReadOnlyList<IPhase> Etcd { get; } =
     [new PreflightPhase(), new DownloadCertsPhase(), new CertsPhase(), new EtcdPhase(), new KubeletStartPhase()];

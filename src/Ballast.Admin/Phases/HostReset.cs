@@ -62,7 +62,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
             Kubeconfig is not null || File.Exists(paths.Kubeconfig("admin.conf"))
                 ? ClientFactory.Create(Kubeconfig ?? paths.Kubeconfig("admin.conf"), "ballast", Fence)
                 : null;
-        if (api is not null && EtcdFlag("--name") is { } member)
+        if ((api is not null || paths.RunsOnlyEtcd) && EtcdFlag("--name") is { } member)
             await steps.RunAsync("Leave the etcd quorum", token => LeaveQuorumAsync(api, member, force, token), cancel);
         await steps.RunAsync(
             "Stop the kubelet and everything it runs",
@@ -94,7 +94,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
     private IEnumerable<FileSystemInfo> Deletable(string folder) =>
         new DirectoryInfo(folder).EnumerateFileSystemInfos().Where(e => e.FullName != Path.GetFullPath(LocalVolumes));
 
-    private async Task<string> LeaveQuorumAsync(ApiClient api, string member, bool force, CancellationToken cancel)
+    private async Task<string> LeaveQuorumAsync(ApiClient? api, string member, bool force, CancellationToken cancel)
     {
         try
         {
@@ -138,9 +138,10 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
     }
 
     /// <summary>The other members: those of the control planes, and any more that etcd itself lists.</summary>
-    private async Task<IReadOnlyList<Uri>> OthersAsync(ApiClient api, string member, Uri own, CancellationToken cancel)
+    private async Task<IReadOnlyList<Uri>> OthersAsync(ApiClient? api, string member, Uri own, CancellationToken cancel)
     {
-        var known = await ClusterEtcd.MembersOfAsync(api, member, cancel);
+        // A witness may be the last host, with no API left to ask.
+        var known = api is null || paths.RunsOnlyEtcd ? new MachineEtcd(HostIdentity.Read(paths), time).Named : await ClusterEtcd.MembersOfAsync(api, member, cancel);
         using var etcd = ClusterEtcd.Connect([.. known, own], paths, time);
         var listed = (await etcd.Members.ListAsync(cancel)).SelectMany(m => m.ClientUrls).Select(u => new Uri(u));
         return [.. known.Union(listed).Where(u => u != own)];
@@ -158,7 +159,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
 
     private async Task<string> RemoveNodeAsync(ApiClient? api, CancellationToken cancel)
     {
-        if (HostIdentity.NodeName(paths) is not { } node)
+        if (paths.IsExternalEtcd || HostIdentity.Name(paths) is not { } node)
             return "it had none";
         if (api is null)
         {
@@ -167,7 +168,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         }
         try
         {
-            await api.Resources<V1Node>().DeleteAsync(null, node, null, cancel);
+            await (paths.IsWitness ? Witnesses.ForgetAsync(api, node, cancel) : api.Resources<V1Node>().DeleteAsync(null, node, null, cancel));
             return node;
         }
         catch (HttpOperationException gone) when (gone.IsNotFound)

@@ -17,11 +17,11 @@ internal sealed class JoiningIdentity(Host host, HostConfiguration settings, ISt
     private const string Check = "NodeName";
     private const int KubeletPort = 10250;
 
-    private string Credentials => host.Paths.Kubeconfig("kubelet.conf");
+    private string Credentials => host.Paths.Kubeconfig(host.Paths.IsWitness ? "admin.conf" : "kubelet.conf");
 
     /// <summary>A host as an earlier run has left it; null if there was none, or it has not come as far as the kubelet.</summary>
     public static Host? EarlierOn(HostPaths paths) =>
-        File.Exists(paths.KubeletFlags) && File.Exists(paths.KubeletConfig) && HostIdentity.NodeName(paths) is not null
+        File.Exists(paths.KubeletFlags) && File.Exists(paths.KubeletConfig) && HostIdentity.Name(paths) is not null
             ? HostIdentity.Read(paths)
             : null;
 
@@ -66,7 +66,7 @@ internal sealed class JoiningIdentity(Host host, HostConfiguration settings, ISt
             {
                 Hint = $"take this host out of that one first: ballast reset{host.Paths.Flags}",
             };
-        if (HostIdentity.NodeName(host.Paths) is { } name && name != host.Name)
+        if (HostIdentity.Name(host.Paths) is { } name && name != host.Name)
             throw new ClusterException($"this host has joined as {name}, so it cannot join as {host.Name}", 2)
             {
                 Hint = $"add --node-name {name}; or take it out first: ballast reset{host.Paths.Flags}",

@@ -41,6 +41,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
     public static IReadOnlyList<string> Components { get; } =
     [
         "etcd",
+        EtcdHostRole.WitnessComponent,
         "kube-apiserver",
         "kube-controller-manager",
         "kube-scheduler",
@@ -195,6 +196,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
         component switch
         {
             "etcd" => await EtcdProblemAsync(_ => true, cancel),
+            EtcdHostRole.WitnessComponent => null,
             "kube-apiserver" => await ReadyzProblemAsync(host.Address, cancel),
             HostBalancer.Component or HostProxy.Component => await PodProblemAsync(component, cancel),
             _ => await PodProblemAsync(component, cancel) ?? await LeaseProblemAsync(component, cancel),

@@ -32,6 +32,7 @@ public sealed class UpgradedManifests(
         var pod = component switch
         {
             "etcd" => Etcd(old),
+            EtcdHostRole.WitnessComponent => WithProgram(WitnessManifest.Of(host), old),
             BackupSettings.Component => WithProgram(Backups(old), old),
             HostBalancer.Component => WithProgram(
                 _files.LoadBalancerPod(
@@ -50,11 +51,11 @@ public sealed class UpgradedManifests(
     }
 
     /// <summary>Creates what the new manifests reference and a host from an older build lacks.</summary>
-    /// <param name="api">An admin client.</param>
-    public async Task EnsureNamedAsync(ApiClient api, CancellationToken cancel)
+    /// <param name="api">An admin client; null on a host of an external etcd.</param>
+    public async Task EnsureNamedAsync(ApiClient? api, CancellationToken cancel)
     {
         _files.PrepareForManifests();
-        if (!File.Exists(host.Paths.Manifest(BackupSettings.Component)))
+        if (api is null || !File.Exists(host.Paths.Manifest(BackupSettings.Component)))
             return;
         await ClusterObjects.EnsureBackupControllerRoleAsync(api, cancel);
         _files.BackupControllerKubeconfig();

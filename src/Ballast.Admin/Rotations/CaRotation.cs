@@ -25,7 +25,7 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
 
     private static readonly TimeSpan SigningTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly bool _isControlPlane = HostIdentity.IsControlPlane(hostSet.First);
+    private readonly bool _holdsKeys = HostIdentity.IsAdministrator(hostSet.First);
     private readonly CaRotationKeys _keys = new(hostSet.First.CaRotation);
 
     /// <summary>The steps that can be stopped after, in their order.</summary>
@@ -55,7 +55,7 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
     {
         RefuseForeignOptions();
         using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
-        return await ApiFailures.TranslateAsync(() => _isControlPlane ? ControlPlaneAsync(api, cancel) : WorkerAsync(api, cancel));
+        return await ApiFailures.TranslateAsync(() => _holdsKeys ? ControlPlaneAsync(api, cancel) : WorkerAsync(api, cancel));
     }
 
     private void RefuseForeignOptions()
@@ -69,7 +69,7 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
                 "--certificate-key and --upload-certs are for real machines: here one run reaches all hosts, so no key has to be carried",
                 2
             );
-        if (!_isControlPlane)
+        if (!_holdsKeys)
             throw new ClusterException(
                 $"{hostSet.Hosts[0].Host.Name} is a worker: only control planes hold the new CAs' keys, so it needs no --certificate-key and "
                     + "no --upload-certs",
@@ -82,6 +82,8 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
     {
         var record = new RotationRecord(api);
         var begins = await record.FindAsync(cancel) is null;
+        if (begins && hostSet.First.IsWitness)
+            throw new ClusterException("no rotation of the CAs is in progress, and this host is a witness: start on a control plane");
         if (begins && !hostSet.IsWhole && !IsWanted([.. (await record.ProgressAsync("", cancel)).Hosts.Select(h => h.Name)]))
             return null;
         return await ChangeLock.HoldAsync(

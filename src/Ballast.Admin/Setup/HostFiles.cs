@@ -146,6 +146,13 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
         Manifest(EtcdPod(members, state));
     }
 
+    /// <param name="ca">Where the CA's key is.</param>
+    public void Witness(HostPaths ca)
+    {
+        Kubeconfig(Portable, ControlPlaneUsers.Single(user => user.File == Portable).User, ca);
+        Manifest(WitnessManifest.Of(host));
+    }
+
     /// <param name="etcdUrls">The API server's etcd endpoints.</param>
     /// <param name="only">The only component to write; null for all.</param>
     public void ControlPlane(IReadOnlyList<string> etcdUrls, string? only = null)
@@ -204,7 +211,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
                 address: {host.Address}
                 authentication:
                   x509:
-                    clientCAFile: {_paths.Pki("ca.crt")}
+                    clientCAFile: {_paths.Pki(_paths.IsExternalEtcd ? "etcd/ca.crt" : "ca.crt")}
                 port: 10250
                 staticPodPath: {_paths.Manifests}
 

@@ -44,7 +44,7 @@ public sealed record ClusterStatus(string Name, string Topology, string Endpoint
 /// <param name="Command">What to type.</param>
 public sealed record Damage(string Summary, string Evidence, string Command);
 
-/// <param name="Role"><c>control-plane</c>, <c>etcd</c>, <c>worker</c>, <c>load-balancer</c>.</param>
+/// <param name="Role"><c>control-plane</c>, <c>etcd</c>, <c>witness</c>, <c>worker</c>, <c>load-balancer</c>.</param>
 /// <param name="Address">Its address.</param>
 /// <param name="Zone">Its zone; empty for the load balancer.</param>
 /// <param name="State">

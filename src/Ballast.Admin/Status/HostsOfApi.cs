@@ -69,11 +69,13 @@ public sealed class HostsOfApi : IStatusSource
         var claimed = await AskAsync(token => api.Resources<V1Pod>().ListCachedAsync(MirrorPods.Scope, token));
         var etcd = await EtcdAsync(cluster, MirrorPods.Credible(claimed, nodes), cancel);
         var isStacked = cluster.ExternalEtcd is null;
-        var hosts = HostsOf(_host, nodes, claimed, isStacked ? etcd.Voters : []).ConvertAll(h => h with { ApiPort = cluster.ApiPort });
+        var witnesses = await AskAsync(token => Witnesses.ListCachedAsync(api, token));
+        var stacked = etcd.Voters.Where(m => isStacked && witnesses.All(w => w.Name != m.Name));
+        var hosts = HostsOf(_host, nodes, claimed, stacked).ConvertAll(h => h with { ApiPort = cluster.ApiPort });
         var controlPlanes = hosts.Where(h => h.Role == "control-plane").Select(h => h.Name).ToList();
         return new(cluster.ClusterName, isStacked ? "stacked" : "external", cluster.Server, Kubeconfig)
         {
-            Hosts = [.. isStacked ? [] : etcd.Voters.Select(EtcdHost), .. hosts],
+            Hosts = [.. isStacked ? [] : etcd.Voters.Select(EtcdHost), .. hosts, .. witnesses.SelectMany(w => WitnessHost(w, etcd))],
             VirtualAddress = cluster.VirtualAddress is { } vip
                 ? await probes.RunAsync<VirtualAddressStatus?>(
                     "this host's neighbour table",
@@ -91,6 +93,7 @@ public sealed class HostsOfApi : IStatusSource
                 .. (await kubelets)?.Against(nodes) ?? [],
                 .. nodes.Where(n => !n.IsControlPlane && controlPlanes.Contains(n.Name())).Select(WithoutRole),
                 .. etcd.Problems(isStacked ? controlPlanes : [], _host.Paths.Flags),
+                .. witnesses.Where(w => etcd.IsConfirmed && !etcd.Learners.Contains(w.Name) && !WitnessHost(w, etcd).Any()).Select(WithoutMember),
             ],
             Problems = [.. hosts.SelectMany(ProblemsOf), .. PodNetwork.Problems(nodes)],
         };
@@ -136,6 +139,17 @@ public sealed class HostsOfApi : IStatusSource
             "its node has lost the label of its role",
             $"kubectl label node {node.Name()} {NodeRoles.ControlPlaneLabel}="
         );
+
+    private static HostProblem WithoutMember(Witness witness) =>
+        new(
+            witness.Name,
+            $"the witness {witness.Name} has no etcd member",
+            "it was removed, or the quorum was made anew",
+            $"ballast etcd replace on {witness.Name} or, if it is gone for good, {Witnesses.ForgetCommand(witness.Name)}"
+        );
+
+    private static IEnumerable<HostStatus> WitnessHost(Witness witness, EtcdSurvey etcd) =>
+        etcd.Voters.Where(m => m.Name == witness.Name).Select(m => EtcdHost(m) with { Role = "witness", Zone = witness.Zone });
 
     private static HostStatus HostOf(V1Node node, bool isControlPlane, IEnumerable<V1Pod> pods)
     {

@@ -1,6 +1,7 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.HostSets;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
@@ -84,7 +85,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         {
             using var held = hostSet.Lock();
             // A worker runs no control-plane components, and its kubelet may not hold the lock.
-            return HasControlPlane
+            return hostSet.Hosts.Any(h => HostIdentity.IsAdministrator(h.Host.Paths))
                 ? await ChangeLock.HoldAsync(hostSet.Kubeconfig, "ballast upgrade node", steps, time, WithConfigurationAsync, cancel)
                 : await WithConfigurationAsync(null, cancel);
 

@@ -8,7 +8,7 @@ using Ballast.ComponentBase.Waiting;
 namespace Ballast.Admin.Upgrades;
 
 /// <summary>Whether what starts everything on a host works: its kubelet, or the load balancer in front.</summary>
-internal sealed class DaemonHealth(HostTarget target, RolloutScope scope, ApiClient api, TimeProvider time)
+internal sealed class DaemonHealth(HostTarget target, RolloutScope scope, ApiClient? api, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
@@ -19,7 +19,7 @@ internal sealed class DaemonHealth(HostTarget target, RolloutScope scope, ApiCli
     /// <exception cref="ClusterException">It does not stay up, or is not healthy in time.</exception>
     public Task WaitAsync(CancellationToken cancel) =>
         target.IsNode
-            ? new KubeletHealth(target.Host, api, time).WaitAsync(Timeout, NeedsPodNetwork ? TimeSpan.MaxValue : TimeSpan.Zero, cancel)
+            ? new KubeletHealth(target.Host, api!, time).WaitAsync(Timeout, NeedsPodNetwork ? TimeSpan.MaxValue : TimeSpan.Zero, cancel)
             : Watch().GuardAsync(WithoutNodeAsync, cancel);
 
     private DaemonWatch Watch() => new(target.Host.Paths, target.Daemon.Name, time);

@@ -10,11 +10,12 @@ namespace Ballast.Admin.Upgrades;
 /// Upgrades one host: drains its node, replaces its static pods one at a time, restarts its kubelet, and uncordons it. If anything does not
 /// become healthy, all of it is undone, also what an interrupted run has changed. A rerun resumes, and skips a host that is done.
 /// </summary>
-internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClient api, ISteps steps, TimeProvider time)
+/// <remarks>Only a host without a Node may come without an API.</remarks>
+internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClient? api, ISteps steps, TimeProvider time)
 {
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(5);
 
-    private readonly NodeDrain? _drain = target.IsNode ? new(api, target.Host.Name, time) : null;
+    private readonly NodeDrain? _drain = target.IsNode ? new(api!, target.Host.Name, time) : null;
     private readonly DaemonBackup _backup = new(target.Host.Paths, target.Daemon);
     private readonly HostRollout _rollout = new(target.Host, scope, time);
 
@@ -28,7 +29,7 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         var isUnderWay = _backup.Exists || (_drain is not null && await _drain.IsUnderWayAsync(cancel));
         if (changes.Count == 0 && !isUnderWay)
             return false;
-        var node = target.IsNode ? await api.Resources<V1Node>().FindAsync(null, Name, cancel) : null;
+        var node = target.IsNode ? await api!.Resources<V1Node>().FindAsync(null, Name, cancel) : null;
         var health = new DaemonHealth(target, scope, api, time) { NeedsPodNetwork = node?.LacksPodNetwork != true };
         Begin(isUnderWay);
         try

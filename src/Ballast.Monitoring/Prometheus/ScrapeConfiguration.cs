@@ -52,7 +52,7 @@ public sealed record ScrapeConfiguration(string Cluster, IReadOnlyList<ScrapedHo
         var status = await new StatusReader(hostSet.StatusSource, time).ReadAsync(cancel);
         return new(status.Name, [.. hostSet.IsWhole ? hostSet.Hosts.Select(FromFiles) : status.Hosts.Where(IsNode).Select(FromPods)]);
 
-        static bool IsNode(HostStatus host) => host.Role != "etcd" && IPAddress.IsValid(host.Address);
+        static bool IsNode(HostStatus host) => host.Role is not ("etcd" or "witness") && IPAddress.IsValid(host.Address);
 
         static ScrapedHost FromPods(HostStatus host) =>
             new(host.Name, IPAddress.Parse(host.Address), [Kubelet, .. host.Components.Select(c => c.Name)]) { ApiPort = host.ApiPort };

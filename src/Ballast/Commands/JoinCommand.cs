@@ -10,9 +10,10 @@ internal static class JoinCommand
 {
     public static Command Create()
     {
-        var command = new Command("join", "Join this machine to a cluster, as a worker or as a further control plane.").WithExamples(
+        var command = new Command("join", "Join this machine to a cluster, as a worker, a further control plane or a witness.").WithExamples(
             "ballast join api.example.com:6443 --token abcdef.0123456789abcdef --discovery-token-ca-cert-hash sha256:…",
             "ballast join api.example.com:6443 --token … --discovery-token-ca-cert-hash sha256:… --control-plane --certificate-key …",
+            "ballast join api.example.com:6443 --token … --discovery-token-ca-cert-hash sha256:… --witness --certificate-key …",
             "ballast join --config join.yaml"
         );
         var host = new HostSelection(command);
@@ -35,6 +36,7 @@ internal static class JoinCommand
             Description = "Trust any CA that is signed with the token, without checking its hash.",
         };
         var controlPlane = new Option<bool>("--control-plane") { Description = "Become a control plane, with an etcd member." };
+        var witness = new Option<bool>("--witness") { Description = "Run only an etcd member, as the third vote beside two control planes." };
         var key = new Option<string?>("--certificate-key")
         {
             Description = "The key to decrypt the shared certificates with, as a control plane printed it.",
@@ -42,7 +44,7 @@ internal static class JoinCommand
         };
         var dryRun = InitCommand.DryRunOption();
         var wait = InitCommand.WaitOption();
-        foreach (var option in new Option[] { config, token, pins, unsafely, controlPlane, key, dryRun, wait })
+        foreach (var option in new Option[] { config, token, pins, unsafely, controlPlane, witness, key, dryRun, wait })
             command.Options.Add(option);
         command.OnRun(
             async (result, cancel) =>
@@ -58,8 +60,11 @@ internal static class JoinCommand
                     CaCertHashes = [.. file.CaCertHashes, .. result.GetValue(pins)!],
                     UnsafeSkipCAVerification = file.UnsafeSkipCAVerification || result.GetValue(unsafely),
                     ControlPlane = file.ControlPlane || result.GetValue(controlPlane),
+                    Witness = result.GetValue(witness),
                     CertificateKey = result.GetValue(key) ?? file.CertificateKey,
                 };
+                if (join.Witness && result.GetValue(controlPlane))
+                    throw new ClusterException("a host is either a --control-plane or a --witness: leave out one of the two", 2);
                 if (join.Endpoint.Length == 0 || join.Token.Length == 0)
                 {
                     throw new ClusterException($"{(join.Endpoint.Length == 0 ? "ENDPOINT" : "--token")} is missing", 2)
@@ -77,7 +82,7 @@ internal static class JoinCommand
                 if (!rehearsal)
                 {
                     Console.WriteLine(
-                        join.ControlPlane
+                        join.Witness ? $"{self.Name} is now a witness. See it on a control plane: ballast status" : join.ControlPlane
                             ? $"{self.Name} is now a control plane of the cluster.\n\nTry next:\n  "
                                 + string.Join("\n  ", InitCommand.NextCommands(self))
                             : $"{self.Name} has joined. See it on a control plane: ballast status"

@@ -3,7 +3,7 @@ using k8s.Models;
 namespace Ballast.Admin.Certificates.Rotation;
 
 /// <summary>A host of a cluster in a rotation.</summary>
-/// <param name="IsControlPlane">Whether it has the CAs' keys.</param>
+/// <param name="IsControlPlane">Whether it has the CAs' keys, as a witness does too.</param>
 /// <param name="Done">The last stage that it has done; null for none.</param>
 public sealed record RotationHost(string Name, bool IsControlPlane, RotationStage? Done)
 {
@@ -18,12 +18,14 @@ public sealed record RotationHost(string Name, bool IsControlPlane, RotationStag
 
     /// <summary>Reads the progress that a node reports.</summary>
     /// <param name="id">The rotation ID. Progress from other rotations is ignored.</param>
-    public static RotationHost Of(V1Node node, string id)
+    public static RotationHost Of(V1Node node, string id) => Of(node.Name(), node.IsControlPlane, node.Metadata.Annotations, id);
+
+    internal static RotationHost Of(string name, bool hasKeys, IDictionary<string, string>? annotations, string id)
     {
-        var said = node.Metadata.Annotations?.TryGetValue(RotationRecord.DoneAnnotation, out var done) == true ? done.Split('.') : [];
+        var said = annotations?.TryGetValue(RotationRecord.DoneAnnotation, out var done) == true ? done.Split('.') : [];
         return new(
-            node.Metadata.Name,
-            node.Metadata.Labels?.ContainsKey(NodeRoles.ControlPlaneLabel) == true,
+            name,
+            hasKeys,
             said is [var rotation, var stage] && rotation == id ? RotationStages.Find(stage) : null
         );
     }

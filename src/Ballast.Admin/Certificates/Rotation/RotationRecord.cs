@@ -65,9 +65,12 @@ internal sealed class RotationRecord(ApiClient api)
     }
 
     public async Task<RotationProgress> ProgressAsync(string id, CancellationToken cancel) =>
-        new([.. (await _nodes.ListAsync(ListScope.All, cancel)).Items.Select(n => RotationHost.Of(n, id))]);
+        new([
+            .. (await _nodes.ListAsync(ListScope.All, cancel)).Items.Select(n => RotationHost.Of(n, id)),
+            .. (await WitnessesAsync(cancel)).Select(w => RotationHost.Of(w.Name, hasKeys: true, w.Annotations, id)),
+        ]);
 
-    /// <summary>Records a host's progress on its node.</summary>
+    /// <summary>Records a host's progress on its node, or on the ConfigMap of a witness.</summary>
     public Task RecordAsync(string id, string node, RotationStage done, CancellationToken cancel) =>
         AnnotateAsync(node, $"\"{RotationHost.Said(id, done)}\"", cancel);
 
@@ -91,8 +94,24 @@ internal sealed class RotationRecord(ApiClient api)
             await AnnotateAsync(node.Metadata.Name, "null", cancel);
     }
 
-    private Task AnnotateAsync(string node, string json, CancellationToken cancel) =>
-        _nodes.MergePatchAsync(null, node, $$$"""{"metadata":{"annotations":{"{{{DoneAnnotation}}}":{{{json}}} } } }""", cancel);
+    private async Task AnnotateAsync(string host, string json, CancellationToken cancel)
+    {
+        var patch = $$$"""{"metadata":{"annotations":{"{{{DoneAnnotation}}}":{{{json}}} } } }""";
+        var isWitness = (await WitnessesAsync(cancel)).Any(witness => witness.Name == host);
+        await (isWitness ? Witnesses.PatchAsync(api, host, patch, cancel) : _nodes.MergePatchAsync(null, host, patch, cancel));
+    }
+
+    private async Task<IReadOnlyList<Witness>> WitnessesAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return await Witnesses.ListAsync(api, cancel);
+        }
+        catch (HttpOperationException forbidden) when (forbidden.IsForbidden)
+        {
+            return []; // A worker may not see them. It never talks to one, so it need not wait for one.
+        }
+    }
 
     private async Task DeleteAsync<T>(string? ns, string name, CancellationToken cancel)
         where T : class, k8s.IKubernetesObject<V1ObjectMeta>

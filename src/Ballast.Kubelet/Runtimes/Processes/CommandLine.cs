@@ -12,6 +12,7 @@ internal static class CommandLine
         "kube-controller-manager",
         "kube-scheduler",
         "backup-controller",
+        "etcd-witness",
         "kube-proxy",
         "load-balancer",
     ];

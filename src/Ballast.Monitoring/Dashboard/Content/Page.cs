@@ -70,7 +70,7 @@ internal sealed record Page(string Cluster, IReadOnlyDictionary<string, Item[]> 
             ["endpoint"] = [hosts.Endpoint()],
             ["fronts"] = [.. hosts.Of("load-balancer")],
             ["planes"] = [.. hosts.Of("control-plane")],
-            ["stores"] = [.. hosts.Of("etcd")],
+            ["stores"] = [.. hosts.Of("etcd"), .. hosts.Of("witness")],
             ["workers"] = [.. hosts.Of("worker")],
             ["servers"] = [.. panels.ApiServers()],
             ["etcd"] = [.. panels.Etcd()],

@@ -44,7 +44,7 @@ internal sealed class CertificateHosts
     {
         if (!Directory.Exists(paths.Kubernetes))
             throw new ClusterException($"{paths.Kubernetes} does not exist: {paths.Root} does not hold a host's files");
-        if (asked is not null && asked != HostIdentity.NodeName(paths))
+        if (asked is not null && asked != HostIdentity.Name(paths))
             throw new ClusterException($"{asked} cannot be reached from here: run the command on that host, without --host", 2);
         return new(paths.Root == "/" ? Environment.MachineName : paths.Root, paths, paths);
     }

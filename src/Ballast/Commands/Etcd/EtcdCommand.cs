@@ -15,6 +15,7 @@ internal static class EtcdCommand
         {
             MemberCommand.Create(),
             HealthCommand.Create(),
+            EtcdInitCommand.Create(),
             ReplaceCommand.Create(),
             RecoverCommand.Create(),
             DefragCommand.Create(),

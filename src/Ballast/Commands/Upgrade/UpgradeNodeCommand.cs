@@ -26,9 +26,11 @@ internal static class UpgradeNodeCommand
                     new ConsoleSteps(TimeProvider.System),
                     TimeProvider.System
                 );
-                var changed = await upgrade.FollowAsync(cancel);
+                var changed = machine.IsExternalEtcd
+                    ? await new EtcdHostUpgrade(machine, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(cancel)
+                    : (await upgrade.FollowAsync(cancel)).Count > 0;
                 Console.WriteLine(
-                    changed.Count > 0 ? "This host is upgraded and healthy." : "This host is up to date: nothing was changed."
+                    changed ? "This host is upgraded and healthy." : "This host is up to date: nothing was changed."
                 );
                 return 0;
             }
