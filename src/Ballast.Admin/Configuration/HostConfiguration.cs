@@ -49,7 +49,10 @@ public sealed record HostConfiguration
     internal HostConfiguration WithoutPods() =>
         RunsContainers
             ? throw new ClusterException("this host is to run only etcd, and no pods: leave out --runtime", 2)
-            : this with { Runtime = PodRuntime.Hollow };
+            : this with
+            {
+                Runtime = PodRuntime.Hollow,
+            };
 
     /// <param name="document">An InitConfiguration or a JoinConfiguration.</param>
     /// <param name="endpoint">Its <c>localAPIEndpoint</c>.</param>

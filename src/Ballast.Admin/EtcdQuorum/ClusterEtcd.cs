@@ -18,12 +18,7 @@ public static class ClusterEtcd
     /// <param name="paths">A host with a member, which has that certificate.</param>
     /// <param name="timeout">The connect and read timeout; null for 3 s each.</param>
     public static EtcdClient Connect(IReadOnlyList<Uri> endpoints, HostPaths paths, TimeProvider time, TimeSpan? timeout = null) =>
-        Connect(
-            endpoints,
-            TlsOf(paths),
-            time,
-            timeout
-        );
+        Connect(endpoints, TlsOf(paths), time, timeout);
 
     /// <summary>A client of the members of these hosts.</summary>
     public static EtcdClient Connect(IReadOnlyList<Host> hosts, TimeProvider time) =>

@@ -40,11 +40,15 @@ internal sealed class LeadershipHandover(EtcdClient etcd, Random random, TimePro
             return null;
         try
         {
-            var others = (await etcd.Members.ListAsync(cancel)).Where(m => m.Id != own.MemberId && m is { IsLearner: false, ClientUrls: [_, ..] });
+            var others = (await etcd.Members.ListAsync(cancel)).Where(m =>
+                m.Id != own.MemberId && m is { IsLearner: false, ClientUrls: [_, ..] }
+            );
             var asked = await Task.WhenAll(
                 others.Select(async m => (m.Name, Status: await EtcdMembership.AskAsync(etcd, new(m.ClientUrls[0]), cancel)))
             );
-            var fit = Array.FindAll(asked, m => m.Status?.Leader == own.MemberId && m.Status.RaftIndex + MostEntriesBehind >= own.RaftIndex);
+            var fit = Array.FindAll(asked, m =>
+                m.Status?.Leader == own.MemberId && m.Status.RaftIndex + MostEntriesBehind >= own.RaftIndex
+            );
             if (fit.Length == 0)
                 return "no other member answers and is up to date";
             var successor = fit[random.Next(fit.Length)];

@@ -12,7 +12,7 @@ namespace Ballast.Admin.EtcdQuorum;
 public sealed class MachineEtcd
 {
     private readonly Host _host;
-    
+
     /// <summary>Null on a host that runs only etcd.</summary>
     private readonly V1Pod? _apiServer;
     private readonly TimeProvider _time;
@@ -21,8 +21,8 @@ public sealed class MachineEtcd
     public MachineEtcd(Host host, TimeProvider time)
     {
         (_host, _time) = (host, time);
-        _apiServer = HostIdentity.IsControlPlane(host.Paths)
-            ? ManifestDifference.Read(host.Paths.Manifest("kube-apiserver"))
+        _apiServer =
+            HostIdentity.IsControlPlane(host.Paths) ? ManifestDifference.Read(host.Paths.Manifest("kube-apiserver"))
             : host.Paths.RunsOnlyEtcd ? null
             : throw new ClusterException($"{host.Name} is not a control plane: only control planes reach etcd", 2);
     }
@@ -34,7 +34,8 @@ public sealed class MachineEtcd
     public bool IsExternal => !Servers.Contains(Own);
 
     /// <summary>The API server's client credentials for etcd or, without one, those of the health check.</summary>
-    public EtcdTls Tls => _apiServer is null ? ClusterEtcd.TlsOf(_host.Paths) : new(Flag("etcd-cafile"), Flag("etcd-certfile"), Flag("etcd-keyfile"));
+    public EtcdTls Tls =>
+        _apiServer is null ? ClusterEtcd.TlsOf(_host.Paths) : new(Flag("etcd-cafile"), Flag("etcd-certfile"), Flag("etcd-keyfile"));
 
     /// <summary>The members named in this host's manifest, as of when it joined.</summary>
     public IReadOnlyList<Uri> Named

@@ -27,8 +27,18 @@ public static class WitnessCommand
                         throw new UsageException("--etcd-server must be a URL like https://10.0.0.13:2379", 2);
                     if (Array.Find([authority, certificate, key], file => !File.Exists(file.Value)) is { } missing)
                         throw new UsageException($"--{missing.Name}: there is no file \"{missing.Value}\"", 2);
-                    using var etcd = ClusterEtcd.Connect([url], new Etcd.EtcdTls(authority.Value, certificate.Value, key.Value), context.Time, Timeout);
-                    await new LeadershipHandover(etcd, Random.Shared, context.Time, context.Logs.CreateLogger<LeadershipHandover>()).RunAsync(cancel);
+                    using var etcd = ClusterEtcd.Connect(
+                        [url],
+                        new Etcd.EtcdTls(authority.Value, certificate.Value, key.Value),
+                        context.Time,
+                        Timeout
+                    );
+                    await new LeadershipHandover(
+                        etcd,
+                        Random.Shared,
+                        context.Time,
+                        context.Logs.CreateLogger<LeadershipHandover>()
+                    ).RunAsync(cancel);
                     return 0;
                 };
             }

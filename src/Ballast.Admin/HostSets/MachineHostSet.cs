@@ -27,7 +27,8 @@ public sealed class MachineHostSet(HostPaths paths, string program, TimeProvider
 
     public HostPaths First => paths;
 
-    public IReadOnlyList<ManagedHost> Hosts => [new(_host, KubeletDaemon.Kept(paths, program), IsNode: !paths.RunsOnlyEtcd, EtcdUrls: null)];
+    public IReadOnlyList<ManagedHost> Hosts =>
+        [new(_host, KubeletDaemon.Kept(paths, program), IsNode: !paths.RunsOnlyEtcd, EtcdUrls: null)];
 
     public IReadOnlyList<CertificateHost> CertificateHosts => [new(_host.Name, paths, paths)];
 

@@ -21,7 +21,9 @@ public sealed class CheckEtcdPhase : IPhase
         if (context.Neighbours?.EtcdHosts.Contains(context.Host) == true)
             return "";
         // Through the endpoint: the host's own load balancer does not run yet.
-        using var api = context.ExternalMembers is not null ? null : ClientFactory.Create(context.Paths.Kubeconfig("admin.conf"), "ballast");
+        using var api = context.ExternalMembers is not null
+            ? null
+            : ClientFactory.Create(context.Paths.Kubeconfig("admin.conf"), "ballast");
         using var etcd = await EtcdJoinPhase.ConnectAsync(context, api, cancel);
         try
         {

@@ -44,7 +44,10 @@ public sealed class DownloadCertsPhase : IPhase
         using var api = TokenClient.Create(context.Discovered!, context.JoinToken!);
         await new UploadedCertificates(UploadedCertificates.Certificates, api, context.Time).DownloadAsync(
             [.. SharedOf(context).Where(f => !ControlPlanePki.IsAuthorityKey(f.Path))],
-            [.. SharedOf(context).Where(f => ControlPlanePki.IsAuthorityKey(f.Path)), .. context.IsControlPlane ? context.Files.SharedWhereThere : []],
+            [
+                .. SharedOf(context).Where(f => ControlPlanePki.IsAuthorityKey(f.Path)),
+                .. context.IsControlPlane ? context.Files.SharedWhereThere : [],
+            ],
             key,
             cancel
         );

@@ -50,7 +50,11 @@ public sealed class EtcdJoinPhase : IPhase
     internal static async Task<EtcdClient> ConnectAsync(PhaseContext context, ApiClient? api, CancellationToken cancel) =>
         context.Neighbours is { } neighbours
             ? ClusterEtcd.Connect(neighbours.EtcdHosts, context.Time)
-            : ClusterEtcd.Connect(context.ExternalMembers ?? await MembersAsync(api!, context.Host.Name, cancel), context.Paths, context.Time);
+            : ClusterEtcd.Connect(
+                context.ExternalMembers ?? await MembersAsync(api!, context.Host.Name, cancel),
+                context.Paths,
+                context.Time
+            );
 
     private static async Task<IReadOnlyList<Uri>> MembersAsync(ApiClient api, string except, CancellationToken cancel) =>
         await ClusterEtcd.MembersOfAsync(api, except, cancel) is { Count: > 0 } members

@@ -73,7 +73,9 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
         );
         if (!dryRun && earlier is not null && !earlier.Address.Equals(self.Address))
             await new AddressChange(earlier, steps, time).RunAsync(self.Address, cancel);
-        var settings = join.Witness ? join.Host.WithoutPods() : await new MachineRuntime(host.Paths, steps).DecideAsync(join.Host, startsKubelet: !dryRun, cancel);
+        var settings = join.Witness
+            ? join.Host.WithoutPods()
+            : await new MachineRuntime(host.Paths, steps).DecideAsync(join.Host, startsKubelet: !dryRun, cancel);
         using var context = new PhaseContext(cluster, self, settings, program, steps, time)
         {
             IsControlPlane = join.ControlPlane && !join.Witness,
@@ -84,7 +86,10 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
             JoinToken = token,
             Discovered = info,
         };
-        var phases = join.Witness ? HostPhases.JoinWitness : join.ControlPlane ? HostPhases.JoinControlPlane : HostPhases.JoinWorker;
+        var phases =
+            join.Witness ? HostPhases.JoinWitness
+            : join.ControlPlane ? HostPhases.JoinControlPlane
+            : HostPhases.JoinWorker;
         if (dryRun)
             HostPhases.List(phases, context);
         else

@@ -141,7 +141,10 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
     private async Task<IReadOnlyList<Uri>> OthersAsync(ApiClient? api, string member, Uri own, CancellationToken cancel)
     {
         // A witness may be the last host, with no API left to ask.
-        var known = api is null || paths.RunsOnlyEtcd ? new MachineEtcd(HostIdentity.Read(paths), time).Named : await ClusterEtcd.MembersOfAsync(api, member, cancel);
+        var known =
+            api is null || paths.RunsOnlyEtcd
+                ? new MachineEtcd(HostIdentity.Read(paths), time).Named
+                : await ClusterEtcd.MembersOfAsync(api, member, cancel);
         using var etcd = ClusterEtcd.Connect([.. known, own], paths, time);
         var listed = (await etcd.Members.ListAsync(cancel)).SelectMany(m => m.ClientUrls).Select(u => new Uri(u));
         return [.. known.Union(listed).Where(u => u != own)];
@@ -168,7 +171,9 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         }
         try
         {
-            await (paths.IsWitness ? Witnesses.ForgetAsync(api, node, cancel) : api.Resources<V1Node>().DeleteAsync(null, node, null, cancel));
+            await (
+                paths.IsWitness ? Witnesses.ForgetAsync(api, node, cancel) : api.Resources<V1Node>().DeleteAsync(null, node, null, cancel)
+            );
             return node;
         }
         catch (HttpOperationException gone) when (gone.IsNotFound)

@@ -45,7 +45,13 @@ public sealed record RolloutScope(string Kubeconfig, string CaFile, IReadOnlyLis
     internal static async Task<RolloutScope> OfEtcdHostAsync(Host host, TimeProvider time, CancellationToken cancel)
     {
         var members = await new MachineEtcd(host, time).MembersAsync(cancel);
-        return new("", "", [], () => ClusterEtcd.Connect([.. members.Select(m => new Uri(m))], host.Paths, time), $"ballast etcd health{host.Paths.Flags}");
+        return new(
+            "",
+            "",
+            [],
+            () => ClusterEtcd.Connect([.. members.Select(m => new Uri(m))], host.Paths, time),
+            $"ballast etcd health{host.Paths.Flags}"
+        );
     }
 
     /// <summary>A worker has no static pods that the cluster depends on.</summary>

@@ -51,15 +51,28 @@ public static class Witnesses
     internal static Task RecordAsync(ApiClient api, Host host, CancellationToken cancel)
     {
         const string Zone = ClusterFileHost.ZoneLabel + "=";
-        var labels = KubeletDaemon.Kept(host.Paths, "ballast").Command.Where(flag => flag.StartsWith("--node-labels=", StringComparison.Ordinal));
-        var zone = labels.SelectMany(flag => flag.Split('=', 2)[1].Split(',')).LastOrDefault(l => l.StartsWith(Zone, StringComparison.Ordinal));
+        var labels = KubeletDaemon
+            .Kept(host.Paths, "ballast")
+            .Command.Where(flag => flag.StartsWith("--node-labels=", StringComparison.Ordinal));
+        var zone = labels
+            .SelectMany(flag => flag.Split('=', 2)[1].Split(','))
+            .LastOrDefault(l => l.StartsWith(Zone, StringComparison.Ordinal));
         var witness = new Witness(host.Name, $"{host.Address}", zone?[Zone.Length..] ?? "");
         var map = new JsonObject
         {
             ["apiVersion"] = "v1",
             ["kind"] = "ConfigMap",
-            ["metadata"] = new JsonObject { ["name"] = MapOf(witness.Name), ["labels"] = new JsonObject { [Label] = "" } },
-            ["data"] = new JsonObject { ["name"] = witness.Name, ["address"] = witness.Address, ["zone"] = witness.Zone },
+            ["metadata"] = new JsonObject
+            {
+                ["name"] = MapOf(witness.Name),
+                ["labels"] = new JsonObject { [Label] = "" },
+            },
+            ["data"] = new JsonObject
+            {
+                ["name"] = witness.Name,
+                ["address"] = witness.Address,
+                ["zone"] = witness.Zone,
+            },
         };
         return api.Resources<V1ConfigMap>().ApplyAsync(Namespace, MapOf(witness.Name), map, "ballast-witness", dryRun: false, cancel);
     }

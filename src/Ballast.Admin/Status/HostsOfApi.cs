@@ -93,7 +93,9 @@ public sealed class HostsOfApi : IStatusSource
                 .. (await kubelets)?.Against(nodes) ?? [],
                 .. nodes.Where(n => !n.IsControlPlane && controlPlanes.Contains(n.Name())).Select(WithoutRole),
                 .. etcd.Problems(isStacked ? controlPlanes : [], _host.Paths.Flags),
-                .. witnesses.Where(w => etcd.IsConfirmed && !etcd.Learners.Contains(w.Name) && !WitnessHost(w, etcd).Any()).Select(WithoutMember),
+                .. witnesses
+                    .Where(w => etcd.IsConfirmed && !etcd.Learners.Contains(w.Name) && !WitnessHost(w, etcd).Any())
+                    .Select(WithoutMember),
             ],
             Problems = [.. hosts.SelectMany(ProblemsOf), .. PodNetwork.Problems(nodes)],
         };

@@ -1,7 +1,7 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
-using Ballast.Admin.HostSets;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;

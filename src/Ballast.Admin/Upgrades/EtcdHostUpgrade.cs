@@ -16,7 +16,10 @@ public sealed class EtcdHostUpgrade(HostPaths paths, string program, ISteps step
     {
         using var held = HostLock.Take(paths);
         var host = HostIdentity.Read(paths);
-        var cluster = ClusterConfiguration.Parse(await File.ReadAllTextAsync(paths.EtcdHostConfiguration, cancel), paths.EtcdHostConfiguration);
+        var cluster = ClusterConfiguration.Parse(
+            await File.ReadAllTextAsync(paths.EtcdHostConfiguration, cancel),
+            paths.EtcdHostConfiguration
+        );
         var target = new HostTarget(host, new(host, cluster, program, null, time), KubeletDaemon.Kept(paths, program), IsNode: false);
         var scope = await RolloutScope.OfEtcdHostAsync(host, time, cancel);
         var etcd = new EtcdUpgrade(scope, steps, time);

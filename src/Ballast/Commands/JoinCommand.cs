@@ -10,7 +10,10 @@ internal static class JoinCommand
 {
     public static Command Create()
     {
-        var command = new Command("join", "Join this machine to a cluster, as a worker, a further control plane or a witness.").WithExamples(
+        var command = new Command(
+            "join",
+            "Join this machine to a cluster, as a worker, a further control plane or a witness."
+        ).WithExamples(
             "ballast join api.example.com:6443 --token abcdef.0123456789abcdef --discovery-token-ca-cert-hash sha256:…",
             "ballast join api.example.com:6443 --token … --discovery-token-ca-cert-hash sha256:… --control-plane --certificate-key …",
             "ballast join api.example.com:6443 --token … --discovery-token-ca-cert-hash sha256:… --witness --certificate-key …",
@@ -36,7 +39,10 @@ internal static class JoinCommand
             Description = "Trust any CA that is signed with the token, without checking its hash.",
         };
         var controlPlane = new Option<bool>("--control-plane") { Description = "Become a control plane, with an etcd member." };
-        var witness = new Option<bool>("--witness") { Description = "Run only an etcd member, as the third vote beside two control planes." };
+        var witness = new Option<bool>("--witness")
+        {
+            Description = "Run only an etcd member, as the third vote beside two control planes.",
+        };
         var key = new Option<string?>("--certificate-key")
         {
             Description = "The key to decrypt the shared certificates with, as a control plane printed it.",
@@ -82,10 +88,11 @@ internal static class JoinCommand
                 if (!rehearsal)
                 {
                     Console.WriteLine(
-                        join.Witness ? $"{self.Name} is now a witness. See it on a control plane: ballast status" : join.ControlPlane
+                        join.Witness ? $"{self.Name} is now a witness. See it on a control plane: ballast status"
+                        : join.ControlPlane
                             ? $"{self.Name} is now a control plane of the cluster.\n\nTry next:\n  "
                                 + string.Join("\n  ", InitCommand.NextCommands(self))
-                            : $"{self.Name} has joined. See it on a control plane: ballast status"
+                        : $"{self.Name} has joined. See it on a control plane: ballast status"
                     );
                 }
                 return 0;

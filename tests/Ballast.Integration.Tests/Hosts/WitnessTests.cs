@@ -17,13 +17,18 @@ public sealed class WitnessTests
         await using var network = await Machines.NetworkAsync(("w", 21));
         var machines = await TwoAndAWitnessAsync(network);
         var status = await StatusAsync(machines, code: 0);
-        Assert.Equal(["cp1 control-plane", "cp2 control-plane", "w witness"], status["hosts"]!.AsArray().Select(h => $"{h!["name"]} {h["role"]}"));
+        Assert.Equal(
+            ["cp1 control-plane", "cp2 control-plane", "w witness"],
+            status["hosts"]!.AsArray().Select(h => $"{h!["name"]} {h["role"]}")
+        );
         Assert.Equal(1, (int)status["budget"]!["mayFail"]!);
         Assert.All(status["budget"]!["losses"]!.AsArray(), loss => Assert.True((bool)loss!["survives"]!));
         Assert.Equal(["node/cp1", "node/cp2"], (await machines.KubectlAsync("get", "nodes", "-o", "name")).Lines);
         Assert.False(File.Exists($"{network.Root("w")}/etc/kubernetes/pki/sa.key"));
 
-        var id = (await machines.BallastAsync("w", "etcd", "member", "list")).MustSucceed().Lines.Single(l => l.Contains(".21:", StringComparison.Ordinal));
+        var id = (await machines.BallastAsync("w", "etcd", "member", "list"))
+            .MustSucceed()
+            .Lines.Single(l => l.Contains(".21:", StringComparison.Ordinal));
         await EtcdctlAsync(network, "move-leader", id.Split(' ')[0]);
         await TestCluster.EventuallyAsync(
             async () => (await StatusAsync(machines))["etcd"]!.AsArray().Any(m => (bool)m!["leader"]! && (string?)m["name"] != "w"),
@@ -34,7 +39,11 @@ public sealed class WitnessTests
         (await machines.BallastAsync("cp1", "upgrade", "apply", "--yes", "--extra-arg", "etcd:snapshot-count=9000")).MustSucceed();
         (await machines.BallastAsync("w", "upgrade", "node")).MustSucceed();
         Assert.Contains("--snapshot-count=9000", await ManifestAsync(network, "w"), StringComparison.Ordinal);
-        Assert.Contains("etcd-peer", (await machines.BallastAsync("w", "certs", "renew", "all")).MustSucceed().Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "etcd-peer",
+            (await machines.BallastAsync("w", "certs", "renew", "all")).MustSucceed().Output,
+            StringComparison.Ordinal
+        );
 
         await network.KillAsync("w");
         Directory.Delete($"{network.Root("w")}/var/lib/etcd", recursive: true);
@@ -66,7 +75,11 @@ public sealed class WitnessTests
         await RotateAsync("w", "--certificate-key", key);
         foreach (var host in "cp1 cp2 w w cp1 cp2".Split(' '))
             await RotateAsync(host);
-        Assert.DoesNotContain(old, await File.ReadAllTextAsync($"{network.Root("w")}/etc/kubernetes/pki/etcd/ca.crt", Cancel), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            old,
+            await File.ReadAllTextAsync($"{network.Root("w")}/etc/kubernetes/pki/etcd/ca.crt", Cancel),
+            StringComparison.Ordinal
+        );
         await machines.VotersAsync("w", "cp1", "cp2", "w");
 
         async Task<ShellResult> RotateAsync(string host, params string[] more) =>

@@ -60,7 +60,13 @@ internal sealed class CaRotationKeys(string folder)
     /// <summary>Copies them from a host that already uses them, after its cluster was restored to an earlier snapshot.</summary>
     public void Adopt(HostPaths host, NewAuthorities announced)
     {
-        if (!announced.Certificates.All(c => File.Exists(host.Pki(c.Key) + ".key") && PemText.Blocks(File.ReadAllText(host.Pki(c.Key) + ".crt")) is [var own, ..] && own == c.Value))
+        if (
+            !announced.Certificates.All(c =>
+                File.Exists(host.Pki(c.Key) + ".key")
+                && PemText.Blocks(File.ReadAllText(host.Pki(c.Key) + ".crt")) is [var own, ..]
+                && own == c.Value
+            )
+        )
             return;
         foreach (var name in announced.Certificates.Keys.Append(ServiceAccount))
             AtomicFile.Write(PathOf(name) + ".key", File.ReadAllText(host.Pki(name) + ".key"), AtomicFile.Secret);

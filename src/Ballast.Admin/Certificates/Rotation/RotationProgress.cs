@@ -23,11 +23,7 @@ public sealed record RotationHost(string Name, bool IsControlPlane, RotationStag
     internal static RotationHost Of(string name, bool hasKeys, IDictionary<string, string>? annotations, string id)
     {
         var said = annotations?.TryGetValue(RotationRecord.DoneAnnotation, out var done) == true ? done.Split('.') : [];
-        return new(
-            name,
-            hasKeys,
-            said is [var rotation, var stage] && rotation == id ? RotationStages.Find(stage) : null
-        );
+        return new(name, hasKeys, said is [var rotation, var stage] && rotation == id ? RotationStages.Find(stage) : null);
     }
 
     /// <summary>The node's annotation value: <c>20261127T120000Z.reissue</c>.</summary>

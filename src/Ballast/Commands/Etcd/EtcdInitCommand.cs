@@ -36,7 +36,10 @@ internal static class EtcdInitCommand
                 var settings = host.Settings(result, file.Host);
                 var (self, isDryRun) = (host.Host(result, settings), result.GetValue(dryRun) || file.DryRun);
                 await new EtcdHostInit(self, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(
-                    file with { Host = settings },
+                    file with
+                    {
+                        Host = settings,
+                    },
                     [.. result.GetValue(join)!.Select(Member)],
                     isDryRun,
                     InitCommand.Timeout(result, wait),

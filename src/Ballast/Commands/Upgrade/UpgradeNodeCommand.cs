@@ -27,11 +27,14 @@ internal static class UpgradeNodeCommand
                     TimeProvider.System
                 );
                 var changed = machine.IsExternalEtcd
-                    ? await new EtcdHostUpgrade(machine, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(cancel)
+                    ? await new EtcdHostUpgrade(
+                        machine,
+                        Environment.ProcessPath!,
+                        new ConsoleSteps(TimeProvider.System),
+                        TimeProvider.System
+                    ).RunAsync(cancel)
                     : (await upgrade.FollowAsync(cancel)).Count > 0;
-                Console.WriteLine(
-                    changed ? "This host is upgraded and healthy." : "This host is up to date: nothing was changed."
-                );
+                Console.WriteLine(changed ? "This host is upgraded and healthy." : "This host is up to date: nothing was changed.");
                 return 0;
             }
         );
