@@ -17,6 +17,8 @@ internal sealed class Endpoint : IDisposable
     {
         Address = address;
         var handler = ((security?.Transport ?? new()) with { ConnectTimeout = options.DialTimeout }).CreateHandler();
+        if (options.Dial is { } dial)
+            handler.ConnectCallback = async (_, cancel) => await dial(address, cancel);
         // etcd drops clients that ping more often than every 5 s, or without a call on the connection.
         handler.KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests;
         (handler.KeepAlivePingDelay, handler.KeepAlivePingTimeout) = (TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(3));

@@ -12,6 +12,9 @@ public sealed record EtcdOptions(IReadOnlyList<Uri> Endpoints)
     /// <summary>Starts the span of a call by the name of its method, if the caller is traced. Null for no tracing.</summary>
     public Func<string, Activity?>? StartSpan { get; init; }
 
+    /// <summary>Opens the connection to a member. Null for TCP from this machine.</summary>
+    public Func<Uri, CancellationToken, Task<Stream>>? Dial { get; init; }
+
     /// <summary>Longest wait for a connection, TLS included.</summary>
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(2);
 

@@ -3,7 +3,7 @@ using Ballast.ComponentBase.Processes;
 namespace Ballast.Admin.Hosts;
 
 /// <summary>Runs systemctl. Its output goes to this program's standard error.</summary>
-internal static class Systemctl
+public static class Systemctl
 {
     /// <exception cref="IOException">It exited with a non-zero code.</exception>
     public static void MustRun(params string[] arguments)

@@ -3,7 +3,7 @@ using Ballast.Admin.Files;
 namespace Ballast.Admin.Hosts;
 
 /// <summary>A daemon run as a systemd unit, so it restarts after a crash or reboot.</summary>
-internal sealed class SystemdUnit(Daemon daemon)
+public sealed class SystemdUnit(Daemon daemon)
 {
     /// <summary>Exists if systemd is the machine's init.</summary>
     private const string Running = "/run/systemd/system";
@@ -21,7 +21,8 @@ internal sealed class SystemdUnit(Daemon daemon)
 
     private string Name => NameOf(daemon.Name);
 
-    private static string[] Installed => System.IO.File.Exists(FileOf(Containerd)) ? ["kubelet", Containerd] : ["kubelet"];
+    /// <summary>The units of this machine's daemons.</summary>
+    public static string[] Installed => System.IO.File.Exists(FileOf(Containerd)) ? ["kubelet", Containerd] : ["kubelet"];
 
     /// <summary>Is this the machine itself, and does systemd run on it?</summary>
     public static bool IsUsedOn(HostPaths paths) => paths.Root == "/" && Directory.Exists(Running);

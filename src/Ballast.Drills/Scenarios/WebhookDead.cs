@@ -66,7 +66,7 @@ internal sealed class WebhookDead()
     private static V1ValidatingWebhookConfiguration CatchAll(string ns) =>
         KubernetesYaml.Deserialize<V1ValidatingWebhookConfiguration>(
             $$"""
-            metadata: {name: {{ns}} }
+            metadata: {name: {{ns}}, labels: { {{Sandbox.Label}}: webhook} }
             webhooks:
             - name: dead.drill.ballast.dev
               clientConfig: {service: {namespace: {{ns}}, name: dead} }

@@ -23,7 +23,7 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
             seen.Observe(StateChange.Nodes, node.Metadata.Name, node.Readiness, node.IsReady ? Tone.Good : Tone.Bad)
         );
         foreach (var member in target.Layout.Etcd)
-            Poll(StateChange.Members, member.Name, cancel => MemberAsync(target.Cluster.UrlOf(member), cancel));
+            Poll(StateChange.Members, member.Name, cancel => MemberAsync(new(member.Endpoint), cancel));
         foreach (var balancer in target.Cluster.Balancers)
             Poll(StateChange.Balancers, balancer, cancel => BalancerAsync(balancer, cancel));
     }

@@ -32,9 +32,6 @@ public interface IDrillTarget
     /// <inheritdoc cref="IHostSet.ConnectEtcdAsync"/>
     Task<EtcdClient> ConnectEtcdAsync(CancellationToken cancel);
 
-    /// <summary>Where that client reaches a member.</summary>
-    Uri UrlOf(EtcdMemberStatus member);
-
     /// <summary>The state of each control plane's API server as a load balancer sees it; null if it does not hold the endpoint.</summary>
     Task<IReadOnlyDictionary<string, string>?> BackendsAsync(string balancer, CancellationToken cancel);
 

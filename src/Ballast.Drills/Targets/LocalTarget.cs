@@ -25,8 +25,6 @@ public class LocalTarget(IHostSet hostSet, TimeProvider time) : IDrillTarget
 
     public Task<EtcdClient> ConnectEtcdAsync(CancellationToken cancel) => hostSet.ConnectEtcdAsync(cancel);
 
-    public Uri UrlOf(EtcdMemberStatus member) => new(member.Endpoint);
-
     public virtual Task<IReadOnlyDictionary<string, string>?> BackendsAsync(string balancer, CancellationToken cancel) =>
         Task.FromResult<IReadOnlyDictionary<string, string>?>(null);
 

@@ -3,6 +3,8 @@ using System.Runtime.InteropServices;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.Apply.Faults;
+using Ballast.Apply.Operations;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.Drills;
@@ -51,10 +53,10 @@ internal sealed class DrillCommand
     };
     private readonly Option<string?> _image = new("--image")
     {
-        Description = "An image with busybox for the application. A cluster of 'up' needs none.",
+        Description = "An image with busybox for the application. With 'up' or -f, one is made.",
         HelpName = "IMAGE",
     };
-    private readonly Option<bool> _consent = new("--i-know-what-it-breaks") { Description = "Allow the drill on a real machine." };
+    private readonly Option<bool> _consent = new("--i-know-what-it-breaks") { Description = "Allow the drill on this machine. With -f: do not ask." };
     private readonly ConsoleSteps _steps = new(TimeProvider.System);
     private readonly HostSetSelection _selection;
     private readonly Output _output;
@@ -73,19 +75,21 @@ internal sealed class DrillCommand
         {
             DrillReportCommands.List(),
             DrillReportCommands.Compare(),
+            InjectCommand.Create(),
         }.WithExamples(
             "ballast drill etcd-leader-killed",
             "ballast drill --all --report drill-report",
+            "ballast drill -f cluster.yaml --all",
             "ballast drill control-plane-lost --schedule \"0 10 * * TUE\""
         );
-        command.OnRun(new DrillCommand(command).RunAsync);
-        return command;
+        var drill = new DrillCommand(command);
+        command.OnRun(drill.HereAsync);
+        return command.WithFile(drill.OnMachinesAsync);
     }
 
-    private async Task<int> RunAsync(ParseResult result, CancellationToken interrupt)
+    private Task<int> HereAsync(ParseResult result, CancellationToken interrupt)
     {
-        var plan = PlanOf(result);
-        var schedule = result.GetValue(_schedule) is { } cron ? BackupSchedule.Parse(cron) : null;
+        var plan = PlanOf(result, _selection.Flags(result));
         if (!_selection.Of(result).IsWhole && !result.GetValue(_consent))
             throw new ClusterException("a drill kills and freezes the components of this machine, floods the API, and blocks writes", 2)
             {
@@ -98,7 +102,33 @@ internal sealed class DrillCommand
             && !all.Hosts.Any(h => KubeletDaemon.RunsContainers(h.Host.Paths))
         )
             throw new ClusterException("--image cannot be used, because this cluster's pods are hollow: leave it out", 2);
+        return RunAsync(result, plan, (day, folder, cancel) => DrillAsync(result, TargetOf(result), day, folder, cancel), interrupt);
+    }
 
+    private Task<int> OnMachinesAsync(ClusterMachines machines, ParseResult result, CancellationToken interrupt)
+    {
+        var plan = PlanOf(result, machines.Flags);
+        var question = $"This stops, freezes, cuts off and reboots {ClusterMachines.Names(machines.Hosts)}, and blocks writes. Continue?";
+        if (!result.GetValue(_consent) && !Console.IsInputRedirected && !Prompt.Confirm(question))
+            throw new ClusterException("the drill was not confirmed: nothing was touched", 2);
+        return RunAsync(result, plan, ConnectAndDrillAsync, interrupt);
+
+        async Task<int> ConnectAndDrillAsync(DrillPlan day, string? folder, CancellationToken cancel)
+        {
+            await using var target = await SshTarget.OpenAsync(machines, _steps, TimeProvider.System, cancel);
+            return await DrillAsync(result, target, day, folder, cancel);
+        }
+    }
+
+    /// <summary>Drills once, or on the schedule.</summary>
+    private async Task<int> RunAsync(
+        ParseResult result,
+        DrillPlan plan,
+        Func<DrillPlan, string?, CancellationToken, Task<int>> drill,
+        CancellationToken interrupt
+    )
+    {
+        var schedule = result.GetValue(_schedule) is { } cron ? BackupSchedule.Parse(cron) : null;
         // A dropped SSH session must not leave etcd frozen.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
         var onTerminal = !Console.IsErrorRedirected;
@@ -115,7 +145,7 @@ internal sealed class DrillCommand
         try
         {
             if (schedule is null)
-                return await DrillAsync(result, plan, folder, stop.Token);
+                return await drill(plan, folder, stop.Token);
             await new GameDays(schedule, _steps, TimeProvider.System).RunAsync(GameDayAsync, stop.Token);
             return 0;
         }
@@ -124,18 +154,18 @@ internal sealed class DrillCommand
             throw new ClusterException("interrupted; no fault is left in place", 130);
         }
 
-        // The plan is made again, so that each day gets its own random seed.
+        // Each day gets its own random seed.
         Task GameDayAsync(DateTimeOffset due) =>
-            DrillAsync(result, PlanOf(result), folder is null ? null : Path.Combine(folder, $"{due:yyyyMMdd'T'HHmm'Z'}"), stop.Token);
+            drill(plan with { Seed = SeedOf(result) }, folder is null ? null : Path.Combine(folder, $"{due:yyyyMMdd'T'HHmm'Z'}"), stop.Token);
     }
 
-    private async Task<int> DrillAsync(ParseResult result, DrillPlan plan, string? folder, CancellationToken cancel)
+    private async Task<int> DrillAsync(ParseResult result, IDrillTarget target, DrillPlan plan, string? folder, CancellationToken cancel)
     {
         var table = _output.IsJson(result) ? Console.Error : Console.Out;
         DrillReport report;
         using (var progress = new DrillProgress(table, folder))
             report = await ApiFailures.TranslateAsync(() =>
-                new DrillRun(TargetOf(result), plan, progress, _steps, TimeProvider.System).RunAsync(cancel)
+                new DrillRun(target, plan, progress, _steps, TimeProvider.System).RunAsync(cancel)
             );
         var next = folder is null ? "For timelines, add --report DIR." : $"Timelines: {Path.Combine(folder, "report.html")}";
         await table.WriteLineAsync($"\n{report.Summary}. {next}");
@@ -146,7 +176,7 @@ internal sealed class DrillCommand
             : 1;
     }
 
-    private DrillPlan PlanOf(ParseResult result)
+    private DrillPlan PlanOf(ParseResult result, string selection)
     {
         var named = (result.GetValue(_scenarios) ?? []).Select(Scenario.Named).ToList();
         if (result.GetValue(_all) == named.Count > 0)
@@ -156,11 +186,11 @@ internal sealed class DrillCommand
         if (!GoDuration.TryParse(result.GetValue(_hold) ?? "0", out var hold) || hold < TimeSpan.Zero || hold > TimeSpan.FromMinutes(30))
             throw new ClusterException($"--hold {result.GetValue(_hold)} is not a duration of up to 30m, like 90s", 2);
 
-        var flags = Again(_hold) + Again(_image) + (result.GetValue(_consent) ? $" {_consent.Name}" : "") + _selection.Flags(result);
+        var flags = Again(_hold) + Again(_image) + (result.GetValue(_consent) ? $" {_consent.Name}" : "") + selection;
         return new(
             named.Count > 0 ? named : Scenario.All,
             result.GetValue(_rounds),
-            result.GetValue(_seed) ?? Random.Shared.Next(100_000),
+            SeedOf(result),
             hold,
             result.GetValue(_image),
             flags
@@ -168,6 +198,8 @@ internal sealed class DrillCommand
 
         string Again(Option<string?> option) => result.GetValue(option) is { } value ? $" {option.Name} {value}" : "";
     }
+
+    private int SeedOf(ParseResult result) => result.GetValue(_seed) ?? Random.Shared.Next(100_000);
 
     private LocalTarget TargetOf(ParseResult result) =>
         _selection.Machine(result) is null

@@ -73,6 +73,9 @@ internal sealed class DebianMachine(string name, string root, RoutedNetwork netw
         );
     }
 
+    /// <summary>It has shut itself down, for a reboot too, which only a test can complete.</summary>
+    public bool HasHalted => _nspawn is { HasExited: true };
+
     /// <summary>As when its power is cut: every process ends at once.</summary>
     public async Task SwitchOffAsync()
     {
