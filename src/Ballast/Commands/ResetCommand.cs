@@ -79,15 +79,11 @@ internal static class ResetCommand
         Console.WriteLine($"This deletes the whole cluster, with its certificates and its etcd data, from {hosts}.");
         if (Console.IsInputRedirected)
             throw new ClusterException("this was not confirmed; nothing was touched", 2) { Hint = "run the same command with --yes" };
-        Console.Write("Delete it? [y/N] ");
-        return Console.ReadLine()?.Trim() is "y" or "Y" or "yes";
+        return Prompt.Confirm("Delete it?");
     }
 
     private static bool Confirm(HostPaths paths)
     {
-        if (Console.IsInputRedirected)
-            return false;
-        Console.Write($"Delete the host below {paths.Root}, its certificates and its etcd data? [y/N] ");
-        return Console.ReadLine()?.Trim() is "y" or "Y" or "yes";
+        return Prompt.Confirm($"Delete the host below {paths.Root}, its certificates and its etcd data?");
     }
 }

@@ -121,7 +121,6 @@ internal static class RotateCaCommand
             {
                 Hint = "run the same command with --yes",
             };
-        Console.Write("Begin? [y/N] ");
-        return Console.ReadLine()?.Trim() is "y" or "Y" or "yes";
+        return Prompt.Confirm("Begin?");
     }
 }

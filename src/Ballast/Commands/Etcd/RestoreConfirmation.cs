@@ -33,8 +33,7 @@ internal sealed class RestoreConfirmation
             {
                 Hint = "run the same command with --yes",
             };
-        Console.Write("Continue? [y/N] ");
-        return Console.ReadLine()?.Trim() is "y" or "Y" or "yes";
+        return Prompt.Confirm("Continue?");
     }
 
     private static IEnumerable<string> Lines(RestorePlan plan)

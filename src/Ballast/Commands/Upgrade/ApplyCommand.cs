@@ -57,8 +57,7 @@ internal static class ApplyCommand
             Console.WriteLine($"  {change.Component}@{change.Host}: {string.Join("; ", change.Changes)}");
         if (!plan.Any(c => c.IsNeeded))
             return;
-        Console.Write("Upgrade these hosts, one at a time? [y/N] ");
-        if (Console.IsInputRedirected || Console.ReadLine()?.Trim() is not ("y" or "Y" or "yes"))
+        if (!Prompt.Confirm("Upgrade these hosts, one at a time?"))
             throw new ClusterException("the upgrade was not confirmed: nothing was changed", 2) { Hint = "ballast upgrade apply --yes" };
     }
 }
