@@ -38,7 +38,9 @@ internal sealed record FaultRules(int SshPort)
                 $"udp {peerPort} 53 accept",
                 "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-advert } accept",
                 .. Peers.Select(address => $"{(address.AddressFamily == AddressFamily.InterNetwork ? "ip" : "ip6")} {peer} {address} drop"),
-                .. LostPerMille > 0 ? [string.Create(CultureInfo.InvariantCulture, $"numgen random mod 1000 < {LostPerMille} drop")] : Array.Empty<string>(),
+                .. LostPerMille > 0
+                    ? [string.Create(CultureInfo.InvariantCulture, $"numgen random mod 1000 < {LostPerMille} drop")]
+                    : Array.Empty<string>(),
                 DropsAll ? "drop" : "accept",
                 "}",
             ]

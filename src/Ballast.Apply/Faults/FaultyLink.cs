@@ -21,8 +21,30 @@ internal static class FaultyLink
     /// <exception cref="ClusterException">The link has a queue that somebody has configured.</exception>
     public static void Throttle(IPAddress address, int kilobitsPerSecond)
     {
-        var link = NetworkInterface.GetAllNetworkInterfaces().First(i => i.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(address)));
-        Must(new("tc", ["qdisc", "add", "dev", link.Name, "root", "handle", Handle, "tbf", "rate", $"{kilobitsPerSecond}kbit", "burst", "4kb", "latency", "200ms"]));
+        var link = NetworkInterface
+            .GetAllNetworkInterfaces()
+            .First(i => i.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(address)));
+        Must(
+            new(
+                "tc",
+                [
+                    "qdisc",
+                    "add",
+                    "dev",
+                    link.Name,
+                    "root",
+                    "handle",
+                    Handle,
+                    "tbf",
+                    "rate",
+                    $"{kilobitsPerSecond}kbit",
+                    "burst",
+                    "4kb",
+                    "latency",
+                    "200ms",
+                ]
+            )
+        );
     }
 
     /// <summary>What is not installed has broken nothing.</summary>
@@ -51,7 +73,10 @@ internal static class FaultyLink
     }
 
     private static int ParentOf(int id) =>
-        int.Parse(File.ReadLines($"/proc/{id}/status").First(line => line.StartsWith("PPid:", StringComparison.Ordinal))[5..], CultureInfo.InvariantCulture);
+        int.Parse(
+            File.ReadLines($"/proc/{id}/status").First(line => line.StartsWith("PPid:", StringComparison.Ordinal))[5..],
+            CultureInfo.InvariantCulture
+        );
 
     private static string Must(ProcessSpec program)
     {

@@ -13,10 +13,7 @@ namespace Ballast.Apply.Faults;
 /// <param name="program">Full path of the ballast executable.</param>
 public sealed class MachineFaults(string program, DrillImage image, TimeProvider time)
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        Converters = { new JsonStringEnumConverter() },
-    };
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { Converters = { new JsonStringEnumConverter() } };
 
     private readonly HostPaths _paths = new("/");
 
@@ -92,13 +89,24 @@ public sealed class MachineFaults(string program, DrillImage image, TimeProvider
                 break;
             case FaultAction.Reboot:
                 // In a moment, so that the answer still gets out.
-                if (new ProcessSpec("systemd-run", "--on-active=1", "--timer-property=AccuracySec=100ms", "systemctl", "reboot").Run().Failure is { } failure)
+                if (
+                    new ProcessSpec("systemd-run", "--on-active=1", "--timer-property=AccuracySec=100ms", "systemctl", "reboot")
+                        .Run()
+                        .Failure is
+                    { } failure
+                )
                     throw new ClusterException($"it cannot be rebooted: {failure}");
                 break;
             case FaultAction.Impair:
                 if (request.KilobitsPerSecond > 0)
                     FaultyLink.Throttle(IPAddress.Parse(request.Address!), request.KilobitsPerSecond);
-                FaultyLink.Apply(FaultyLink.NoRules with { Peers = [.. request.Peers.Select(IPAddress.Parse)], LostPerMille = request.LostPerMille });
+                FaultyLink.Apply(
+                    FaultyLink.NoRules with
+                    {
+                        Peers = [.. request.Peers.Select(IPAddress.Parse)],
+                        LostPerMille = request.LostPerMille,
+                    }
+                );
                 break;
         }
         return true;

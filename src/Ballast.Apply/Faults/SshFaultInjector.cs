@@ -27,7 +27,9 @@ internal sealed class SshFaultInjector(IReadOnlyDictionary<string, SshHost> host
         foreach (var host in controlPlanes)
         {
             if (!(await AskAsync(host, new(FaultAction.Begin), cancel)).Done)
-                throw new ClusterException($"another drill is running on {host.Name}, or was killed less than a minute ago: try again later");
+                throw new ClusterException(
+                    $"another drill is running on {host.Name}, or was killed less than a minute ago: try again later"
+                );
             KeepRenewing(host);
         }
     }
@@ -49,7 +51,10 @@ internal sealed class SshFaultInjector(IReadOnlyDictionary<string, SshHost> host
             return;
         }
         var poll = new Poll(TimeSpan.FromSeconds(1), RebootTimeout, time);
-        while (await HostAnswer.OfAsync(hosts[host], (_, _) => BootIdAsync(host), CancellationToken.None) is var now && (now.Value ?? before) == before)
+        while (
+            await HostAnswer.OfAsync(hosts[host], (_, _) => BootIdAsync(host), CancellationToken.None) is var now
+            && (now.Value ?? before) == before
+        )
         {
             if (!await poll.NextAsync(CancellationToken.None))
                 throw new ClusterException($"{host} has not booted {poll.Within}: {now.Problem ?? "it never went down"}");
@@ -66,7 +71,10 @@ internal sealed class SshFaultInjector(IReadOnlyDictionary<string, SshHost> host
                 new(FaultAction.Impair)
                 {
                     Address = hosts[host].Entry.Address.ToString(),
-                    Peers = [.. impairment.CutOffFrom.Select(peer => hosts.GetValueOrDefault(peer)?.Entry.Address.ToString()).OfType<string>()],
+                    Peers =
+                    [
+                        .. impairment.CutOffFrom.Select(peer => hosts.GetValueOrDefault(peer)?.Entry.Address.ToString()).OfType<string>(),
+                    ],
                     LostPerMille = impairment.LostPerMille,
                     KilobitsPerSecond = impairment.KilobitsPerSecond,
                 }
@@ -110,7 +118,11 @@ internal sealed class SshFaultInjector(IReadOnlyDictionary<string, SshHost> host
         {
             await Task.Delay(FaultDeadline.Length / 3, time, _stop.Token);
             // Not cancelled, or it could start the deadline after its end.
-            var answer = await HostAnswer.OfAsync(host, (_, token) => AskAsync(host, new(FaultAction.Renew), token), CancellationToken.None);
+            var answer = await HostAnswer.OfAsync(
+                host,
+                (_, token) => AskAsync(host, new(FaultAction.Renew), token),
+                CancellationToken.None
+            );
             if (answer.Problem is { } problem && !_rebooting.Keys.Any(name => hosts[name] == host))
                 steps.Warn($"a fault may end early: {problem}");
         }
@@ -118,7 +130,11 @@ internal sealed class SshFaultInjector(IReadOnlyDictionary<string, SshHost> host
 
     /// <summary>The start of process 1 tells two boots of a container apart, too.</summary>
     private async Task<string> BootIdAsync(string host) =>
-        (await hosts[host].RunAsync(new("sh", "-ec", "cat /proc/sys/kernel/random/boot_id; cut -d' ' -f22 /proc/1/stat"), CancellationToken.None)) is { ExitCode: 0 } boot
+        (
+            await hosts[host]
+                .RunAsync(new("sh", "-ec", "cat /proc/sys/kernel/random/boot_id; cut -d' ' -f22 /proc/1/stat"), CancellationToken.None)
+        )
+            is { ExitCode: 0 } boot
             ? boot.Output
             : throw new IOException($"{host} does not tell when it has booted");
 }

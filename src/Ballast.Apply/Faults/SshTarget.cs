@@ -68,7 +68,8 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
                 new(_members)
                 {
                     Tls = new(CopyOf("etcd/ca.crt"), CopyOf("apiserver-etcd-client.crt"), CopyOf("apiserver-etcd-client.key")),
-                    Dial = (member, token) => (HostAt(member.IdnHost) ?? _machines.ControlPlanes[0]).DialAsync($"{member.Host}:{member.Port}", token),
+                    Dial = (member, token) =>
+                        (HostAt(member.IdnHost) ?? _machines.ControlPlanes[0]).DialAsync($"{member.Host}:{member.Port}", token),
                 },
                 _time
             )
@@ -115,7 +116,11 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
             };
         var status = await StatusAsync(cancel);
         _members = [.. status.Etcd.Select(member => new Uri(member.Endpoint))];
-        foreach (var (name, address) in status.Hosts.Select(h => (h.Name, h.Address)).Concat(status.Etcd.Zip(_members, (m, url) => (m.Name, url.IdnHost))))
+        foreach (
+            var (name, address) in status
+                .Hosts.Select(h => (h.Name, h.Address))
+                .Concat(status.Etcd.Zip(_members, (m, url) => (m.Name, url.IdnHost)))
+        )
         {
             if (HostAt(address) is { } host)
                 _hosts.TryAdd(name, host);
@@ -124,7 +129,8 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
         foreach (var name in new[] { "ca.crt", "etcd/ca.crt", "apiserver-etcd-client.crt", "apiserver-etcd-client.key" })
         {
             using var content = new MemoryStream(
-                await first.ReadFileAsync(first.Paths.Pki(name), cancel) ?? throw new ClusterException($"{first.Name} has no {first.Paths.Pki(name)}")
+                await first.ReadFileAsync(first.Paths.Pki(name), cancel)
+                    ?? throw new ClusterException($"{first.Name} has no {first.Paths.Pki(name)}")
             );
             AtomicFile.Write(CopyOf(name), content, AtomicFile.Secret);
         }

@@ -56,7 +56,10 @@ internal sealed class DrillCommand
         Description = "An image with busybox for the application. With 'up' or -f, one is made.",
         HelpName = "IMAGE",
     };
-    private readonly Option<bool> _consent = new("--i-know-what-it-breaks") { Description = "Allow the drill on this machine. With -f: do not ask." };
+    private readonly Option<bool> _consent = new("--i-know-what-it-breaks")
+    {
+        Description = "Allow the drill on this machine. With -f: do not ask.",
+    };
     private readonly ConsoleSteps _steps = new(TimeProvider.System);
     private readonly HostSetSelection _selection;
     private readonly Output _output;
@@ -156,7 +159,14 @@ internal sealed class DrillCommand
 
         // Each day gets its own random seed.
         Task GameDayAsync(DateTimeOffset due) =>
-            drill(plan with { Seed = SeedOf(result) }, folder is null ? null : Path.Combine(folder, $"{due:yyyyMMdd'T'HHmm'Z'}"), stop.Token);
+            drill(
+                plan with
+                {
+                    Seed = SeedOf(result),
+                },
+                folder is null ? null : Path.Combine(folder, $"{due:yyyyMMdd'T'HHmm'Z'}"),
+                stop.Token
+            );
     }
 
     private async Task<int> DrillAsync(ParseResult result, IDrillTarget target, DrillPlan plan, string? folder, CancellationToken cancel)
@@ -187,14 +197,7 @@ internal sealed class DrillCommand
             throw new ClusterException($"--hold {result.GetValue(_hold)} is not a duration of up to 30m, like 90s", 2);
 
         var flags = Again(_hold) + Again(_image) + (result.GetValue(_consent) ? $" {_consent.Name}" : "") + selection;
-        return new(
-            named.Count > 0 ? named : Scenario.All,
-            result.GetValue(_rounds),
-            SeedOf(result),
-            hold,
-            result.GetValue(_image),
-            flags
-        );
+        return new(named.Count > 0 ? named : Scenario.All, result.GetValue(_rounds), SeedOf(result), hold, result.GetValue(_image), flags);
 
         string Again(Option<string?> option) => result.GetValue(option) is { } value ? $" {option.Name} {value}" : "";
     }

@@ -15,10 +15,17 @@ public sealed class FileDrillTests
         await using var cluster = await FileCluster.CreateAsync();
         DebianMachine[] machines = [.. cluster.Planes, cluster.Worker, .. await cluster.Laptop.AddAsync(("w2", 1))];
         await machines[^1].MustAsync(await cluster.Planes[0].MustAsync("ballast token create --print-join-command"));
-        await File.AppendAllTextAsync(Path.Combine(cluster.Laptop.Folder, "cluster.yaml"), $"\n- {{address: {machines[^1].Address}}}\n", TestContext.Current.CancellationToken);
+        await File.AppendAllTextAsync(
+            Path.Combine(cluster.Laptop.Folder, "cluster.yaml"),
+            $"\n- {{address: {machines[^1].Address}}}\n",
+            TestContext.Current.CancellationToken
+        );
         await cluster.NothingIsWrongAsync();
 
-        var played = await PlayAsync(cluster, "scheduler-killed control-plane-lost control-plane-frozen etcd-leader-partitioned slow-network etcd-full");
+        var played = await PlayAsync(
+            cluster,
+            "scheduler-killed control-plane-lost control-plane-frozen etcd-leader-partitioned slow-network etcd-full"
+        );
         Assert.Equal("it needs a cluster of up", (string?)played["etcd-full"]["reason"]);
         foreach (var name in new[] { "scheduler-killed", "control-plane-lost" })
             Assert.NotNull(played[name]["measurements"]!.AsArray().Single(m => (string?)m!["name"] == "new leader")!["value"]);
@@ -63,7 +70,9 @@ public sealed class FileDrillTests
         foreach (var scenario in played.Values.Where(s => (string?)s["name"] != "etcd-full"))
         {
             Assert.True(scenario["faultAt"] is not null, scenario.ToJsonString());
-            Assert.All(scenario["breaches"]!.AsArray(), breach => Assert.Matches("≤|^no (failed requests|leader changes|application errors)$", (string?)breach!["guarantee"]));
+            Assert.All(scenario["breaches"]!.AsArray(), breach =>
+                Assert.Matches("≤|^no (failed requests|leader changes|application errors)$", (string?)breach!["guarantee"])
+            );
         }
         return played;
     }
