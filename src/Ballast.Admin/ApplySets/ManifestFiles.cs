@@ -44,9 +44,20 @@ public sealed class ManifestFiles
     /// <summary>Needs no cluster, so call it before anything is changed.</summary>
     /// <param name="paths">Files, and folders: of those, every .yaml, .yml and .json at any depth, unless it is hidden.</param>
     /// <exception cref="ClusterException">Names every problem.</exception>
-    public static ManifestFiles Read(IEnumerable<string> paths)
+    public static ManifestFiles Read(IEnumerable<string> paths) => Of(paths.SelectMany(FilesAt).Distinct().Select(ConfigurationFile.Read));
+
+    /// <summary>From the <see cref="Texts"/> of another machine.</summary>
+    /// <exception cref="ClusterException">Names every problem.</exception>
+    public static ManifestFiles Parse(IEnumerable<KeyValuePair<string, string>> texts) =>
+        Of(texts.Select(file => ConfigurationFile.Parse(file.Value, file.Key)));
+
+    /// <summary>The text of each file, by its path.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> Texts() =>
+        [.. _files.Select(file => KeyValuePair.Create(file.Name, ConfigurationFile.ReadText(file.Name)))];
+
+    private static ManifestFiles Of(IEnumerable<ConfigurationFile> files)
     {
-        var read = new ManifestFiles([.. paths.SelectMany(FilesAt).Distinct().Select(ConfigurationFile.Read)]);
+        var read = new ManifestFiles([.. files]);
         // As kubectl does, which is what charts are tested with.
         read._files.ForEach(file => file.AllowsRepeatedKeys = true);
         read.Check(exitCode: 2);

@@ -1,4 +1,5 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
 
@@ -10,20 +11,30 @@ namespace Ballast.Admin.Upgrades;
 /// </summary>
 public sealed class EtcdHostUpgrade(HostPaths paths, string program, ISteps steps, TimeProvider time)
 {
+    /// <summary>Replaces that configuration, once the host is healthy with it.</summary>
+    public ClusterConfiguration? Wanted { get; init; }
+
+    public IReadOnlyList<ComponentChange> Plan() => Target().Plan(new Dictionary<(string, string), string>());
+
     /// <returns>False if it was up to date.</returns>
     /// <exception cref="ClusterException">It did not become healthy.</exception>
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         using var held = HostLock.Take(paths);
-        var host = HostIdentity.Read(paths);
-        var cluster = ClusterConfiguration.Parse(
-            await File.ReadAllTextAsync(paths.EtcdHostConfiguration, cancel),
-            paths.EtcdHostConfiguration
-        );
-        var target = new HostTarget(host, new(host, cluster, program, null, time), KubeletDaemon.Kept(paths, program), IsNode: false);
+        var (host, target) = (HostIdentity.Read(paths), Target());
         var scope = await RolloutScope.OfEtcdHostAsync(host, time, cancel);
         var etcd = new EtcdUpgrade(scope, steps, time);
         await etcd.CheckAsync([host], cancel);
-        return await new HostUpgrade(target, scope, api: null, steps, time).RunAsync(cancel) | await etcd.RunAsync(host, cancel);
+        var isChanged = await new HostUpgrade(target, scope, api: null, steps, time).RunAsync(cancel) | await etcd.RunAsync(host, cancel);
+        if (Wanted is not null)
+            AtomicFile.Write(paths.EtcdHostConfiguration, Wanted.Render(), AtomicFile.Secret);
+        return isChanged;
+    }
+
+    private HostTarget Target()
+    {
+        var host = HostIdentity.Read(paths);
+        var cluster = Wanted ?? ClusterConfiguration.Parse(File.ReadAllText(paths.EtcdHostConfiguration), paths.EtcdHostConfiguration);
+        return new(host, new(host, cluster, program, null, time), KubeletDaemon.Kept(paths, program), IsNode: false);
     }
 }

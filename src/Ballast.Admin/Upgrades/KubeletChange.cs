@@ -33,7 +33,7 @@ public sealed class KubeletChange(
     private readonly Host _host = HostIdentity.Read(paths);
 
     /// <summary>Stores the configuration for the hosts that join later.</summary>
-    public static Task StoreAsync(ApiClient api, ClusterConfiguration cluster, CancellationToken cancel) =>
+    private Task<V1ConfigMap> StoreAsync(ApiClient api, CancellationToken cancel) =>
         api.Resources<V1ConfigMap>()
             .MergePatchAsync("kube-system", SharedKubeletConfiguration.MapName, SharedKubeletConfiguration.NewMap(cluster), cancel);
 
@@ -68,7 +68,7 @@ public sealed class KubeletChange(
         if (HostIdentity.IsControlPlane(paths))
         {
             using var admin = ClientFactory.Create(paths.Kubeconfig("admin.conf"), "ballast");
-            await StoreAsync(admin, cluster, cancel);
+            await StoreAsync(admin, cancel);
         }
         try
         {

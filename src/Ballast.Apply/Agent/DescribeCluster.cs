@@ -34,7 +34,7 @@ internal sealed record DescribeCluster(ClusterDocuments Cluster, bool HasEtcdHos
             {
                 Name = current.ClusterName,
                 Endpoint = current.ControlPlaneEndpoint,
-                Authorities = Authorities.In(agent.Paths.Pki("ca.crt")),
+                Authorities = [.. Authorities.In(agent.Paths.Pki("ca.crt")), .. Authorities.In(agent.Paths.Pki("etcd/ca.crt"))],
                 Hosts = [.. hosts, .. alone.Select(member => new KnownHost(member.Called, AddressOf(member), role, null, FactsOf(member)))],
                 IsRotatingCas = await CaRotation.IsUnderWayAsync(api, cancel),
                 Backups = await BackupSettingsMap.FindAsync(api, cancel),

@@ -1,7 +1,10 @@
 using Ballast.Admin;
+using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
+using Ballast.Apply.Facts;
 using Ballast.Client;
 using k8s.Models;
 
@@ -19,10 +22,9 @@ internal sealed record DrainNode(string Node) : Request<string>
 }
 
 /// <summary>Takes what is left of a machine out of the cluster. A member that is healthy by now is never removed.</summary>
-/// <param name="Node">Null to keep it.</param>
-/// <param name="Member">The id of its etcd member; null for none.</param>
+/// <param name="Host">Has the member and the Node that are to go.</param>
 /// <param name="Answers">Whether a machine is up at its address, and has reset the leader's connections.</param>
-internal sealed record ForgetHost(string? Node, string? Member, bool Answers) : Request<bool>
+internal sealed record ForgetHost(KnownHost Host, bool Answers) : Request<bool>
 {
     private static readonly TimeSpan UntilOthersAreDone = TimeSpan.FromMinutes(2);
 
@@ -39,19 +41,22 @@ internal sealed record ForgetHost(string? Node, string? Member, bool Answers) : 
 
     protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
     {
-        if (Member is not null)
+        using var api = agent.Api();
+        // First, since it is its member by which a later run would find it. One that has never started goes by a URL, and has no record.
+        if (Host.Role == ClusterFileRole.Witness && Uri.CheckHostName(Host.Name) == UriHostNameType.Dns)
+            await Witnesses.ForgetAsync(api, Host.Name, cancel);
+        if (Host.Member is { } member)
             await ChangeLock.HoldAsync(
                 agent.Paths.Kubeconfig("admin.conf"),
                 "ballast apply",
                 agent.Steps,
                 agent.Time,
-                (_, token) => RemoveMemberAsync(agent, Member, token),
+                (_, token) => RemoveMemberAsync(agent, member.Id, token),
                 cancel,
                 UntilOthersAreDone
             );
-        using var api = agent.Api();
-        if (Node is not null)
-            await DeleteNodeAsync(api, Node, cancel);
+        if (Host.Node is not null)
+            await DeleteNodeAsync(api, Host.Name, cancel);
         return true;
     }
 

@@ -63,10 +63,12 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(ForgetHost), nameof(ForgetHost))]
 [JsonDerivedType(typeof(LabelNodes), nameof(LabelNodes))]
 [JsonDerivedType(typeof(ConfigureKubelet), nameof(ConfigureKubelet))]
+[JsonDerivedType(typeof(UpgradeEtcdHost), nameof(UpgradeEtcdHost))]
 [JsonDerivedType(typeof(ScheduleBackups), nameof(ScheduleBackups))]
 [JsonDerivedType(typeof(AwaitBackup), nameof(AwaitBackup))]
 [JsonDerivedType(typeof(CheckEndpoint), nameof(CheckEndpoint))]
 [JsonDerivedType(typeof(AdoptRestored), nameof(AdoptRestored))]
+[JsonDerivedType(typeof(ApplyManifests), nameof(ApplyManifests))]
 [JsonDerivedType(typeof(AwaitHealth), nameof(AwaitHealth))]
 internal abstract record Request
 {

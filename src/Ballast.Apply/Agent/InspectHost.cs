@@ -31,7 +31,7 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         {
             HostName = hostName,
             HasAddress = (await new LocalHost(host, Program, agent.Time).AddressesAsync(cancel)).Contains(host.Address),
-            Authorities = Authorities.In(paths.Pki("ca.crt")),
+            Authorities = Authorities.In(paths.Pki(paths.IsExternalEtcd ? "etcd/ca.crt" : "ca.crt")),
             Setup = SetupOf(paths),
             Unfinished = UnfinishedWork.On(paths),
             MissingPackages = MachinePackages.MissingOf(Packages(cluster)),
@@ -57,16 +57,16 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
             : MachinePackages.ForProxy,
         ];
 
-    private JoinedAs? SetupOf(HostPaths paths)
+    private static JoinedAs? SetupOf(HostPaths paths)
     {
-        if (!File.Exists(paths.KubeletFlags) || !File.Exists(paths.KubeletConfig) || HostIdentity.Address(paths) is not { } address)
+        if (!File.Exists(paths.KubeletFlags) || HostIdentity.Name(paths) is not { } name || HostIdentity.Address(paths) is not { } address)
             return null;
-        var etcd = File.Exists(paths.Manifest("etcd")) ? ManifestDifference.Read(paths.Manifest("etcd")) : null;
-        if (HostIdentity.NodeName(paths) is { } node)
-            return new(node, $"{address}", HostIdentity.IsControlPlane(paths) ? ClusterFileRole.ControlPlane : ClusterFileRole.Worker);
-        return etcd is null
-            ? null
-            : new(ManifestDifference.FlagOf(etcd, "name") ?? "", $"{address}", IsNode ? ClusterFileRole.Etcd : Entry.Role);
+        var role =
+            paths.IsExternalEtcd ? ClusterFileRole.Etcd
+            : paths.IsWitness ? ClusterFileRole.Witness
+            : HostIdentity.IsControlPlane(paths) ? ClusterFileRole.ControlPlane
+            : ClusterFileRole.Worker;
+        return new(name, $"{address}", role);
     }
 
     private static BackupSetup? BackupsOf(HostPaths paths)
@@ -91,6 +91,8 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         CancellationToken cancel
     )
     {
+        if (Entry.Role == ClusterFileRole.Etcd)
+            cluster = cluster with { ControlPlaneEndpoint = ClusterConfiguration.WithPort(Entry.Address) };
         using var context = new PhaseContext(cluster, host, Entry.Settings(), Program, agent.Steps, agent.Time)
         {
             IsControlPlane = Entry.Role == ClusterFileRole.ControlPlane,
@@ -110,7 +112,12 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
     {
         if (new HostProcesses(agent.Paths).List().All(process => process.Component != "kubelet"))
             return facts with { IsStopped = true };
-        if (IsNode)
+        if (agent.Paths.IsExternalEtcd)
+        {
+            var member = new EtcdHostUpgrade(agent.Paths, Program, agent.Steps, agent.Time) { Wanted = cluster };
+            return facts with { Changes = [.. member.Plan().Where(change => change.IsNeeded).SelectMany(InWords).Distinct()] };
+        }
+        if (!agent.Paths.RunsOnlyEtcd)
             facts = facts with
             {
                 KubeletChanges = new KubeletChange(agent.Paths, cluster, Entry.Settings(), Program, agent.Steps, agent.Time).Plan(),

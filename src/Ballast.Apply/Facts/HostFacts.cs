@@ -13,7 +13,7 @@ internal sealed record HostFacts
 
     public DateTimeOffset Now { get; init; }
 
-    /// <summary>The hashes of the cluster CAs that it trusts: none on an empty machine, two during a rotation.</summary>
+    /// <summary>The hashes of the cluster CAs that it trusts: none on an empty machine, two during a rotation. A host of etcd has etcd's.</summary>
     public IReadOnlyList<string> Authorities { get; init; } = [];
 
     /// <summary>Null until it has a kubelet.</summary>
@@ -63,6 +63,9 @@ internal enum Unfinished
     Nothing,
     Init,
     Join,
+
+    /// <summary>The member that an external etcd begins with. Like the others, it is unfinished until a cluster uses it.</summary>
+    FirstMember,
 
     /// <summary>The three parts of a restore: a control plane with the backup's CAs, its data, and its new addresses.</summary>
     RestoreInit,

@@ -22,6 +22,7 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
     /// <summary>False if the file says nothing of backups.</summary>
     public bool NamesBackups { get; init; }
 
+    /// <summary>How many files of manifests it names.</summary>
     public int Manifests { get; init; }
 
     /// <summary>The backup to restore; null for none.</summary>

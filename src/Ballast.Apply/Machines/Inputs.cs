@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.ApplySets;
 using Ballast.Admin.Configuration;
 using Ballast.Apply.Facts;
 using Ballast.Backups;
@@ -23,6 +24,8 @@ internal sealed class Inputs(ClusterFile file, ApplyOptions options) : IDisposab
     /// <summary>Null if the file turns them off.</summary>
     public BackupSetup? Backups { get; } = BackupsOf(file.Backups, file.Backups.KeyFile ?? options.Restore?.KeyFile);
 
+    public IReadOnlyList<KeyValuePair<string, string>> Manifests { get; private init; } = [];
+
     /// <summary>Null if nothing is to be restored.</summary>
     public FetchedBackup? Restore { get; private set; }
 
@@ -37,7 +40,10 @@ internal sealed class Inputs(ClusterFile file, ApplyOptions options) : IDisposab
     {
         if (options.Archives is { } archives && !Directory.Exists(archives))
             throw new ClusterException($"--archives {archives} is not a folder", 2);
-        var inputs = new Inputs(file, options);
+        var manifests = ManifestFiles.Read(file.Manifests);
+        foreach (var warning in manifests.Warnings)
+            progress.Warn("", warning);
+        var inputs = new Inputs(file, options) { Manifests = manifests.Texts() };
         if (options.Restore is { } restore)
             await progress.RunAsync("", $"Fetch the backup from {restore.Target}", async () =>
                 inputs.Restore = await FetchedBackup.FetchAsync(restore, file, time, cancel)

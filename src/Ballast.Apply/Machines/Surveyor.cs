@@ -21,6 +21,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
         {
             Backups = inputs.Backups,
             NamesBackups = _file.Given.Contains("backups"),
+            Manifests = inputs.Manifests.Count,
             Restore = inputs.Restore?.Facts,
             Prune = inputs.Options.Prune,
             Version = inputs.Package.Version,
@@ -96,7 +97,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             {
                 var cluster = await way.Machine.AskAsync(request, cancel);
                 fleet.ControlPlane = way.Machine;
-                return survey with { Cluster = cluster };
+                return survey with { Cluster = await WithManifestsAsync(cluster, way.Machine, cancel) };
             }
             catch (Exception failed) when (failed is IOException or ClusterException)
             {
@@ -104,6 +105,23 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             }
         }
         return errors.Count == 0 ? survey : survey with { ClusterError = string.Join("; ", errors) };
+    }
+
+    /// <summary>A refusal is only a warning: it may come from a webhook on the very host that this run is to bring back.</summary>
+    private async Task<ClusterFacts> WithManifestsAsync(ClusterFacts cluster, Machine controlPlane, CancellationToken cancel)
+    {
+        try
+        {
+            return cluster with { ManifestChanges = await controlPlane.AskAsync(new ApplyManifests(inputs.Manifests, DryRun: true), cancel) };
+        }
+        catch (ClusterException refused)
+        {
+            return cluster with
+            {
+                ManifestChanges = ["the changes are not known"],
+                Warnings = [.. cluster.Warnings, $"the manifests cannot be applied as things are: {refused.Message}"],
+            };
+        }
     }
 
     /// <summary>A host that is down and has no name in the file goes by that of its Node.</summary>

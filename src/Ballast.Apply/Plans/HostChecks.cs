@@ -35,7 +35,9 @@ internal sealed class HostChecks(Survey survey, Roster roster)
         const string Reset = "to take it out of that one, run on it: ballast reset";
         if (facts.Authorities.Count == 0 || survey.ClusterError is not null)
             return null;
-        var begun = survey.Hosts.FirstOrDefault(h => h.Facts?.Unfinished is not (null or Unfinished.Nothing or Unfinished.Join));
+        var begun = survey
+            .Hosts.Where(h => (h.Role == ClusterFileRole.Etcd) == (host.Role == ClusterFileRole.Etcd))
+            .FirstOrDefault(h => h.Facts?.Unfinished is not (null or Unfinished.Nothing or Unfinished.Join));
         if ((survey.Cluster?.Authorities ?? survey.Restore?.Authorities ?? begun?.Facts!.Authorities) is not { } own)
             return "it belongs to a cluster none of whose control planes is in the file; to bring that back from a backup, use "
                 + $"--restore-from; {Reset}";

@@ -38,6 +38,7 @@ public enum StepAction
     Restore,
     JoinEtcd,
     JoinControlPlane,
+    JoinWitness,
     JoinWorker,
     UpgradeEtcd,
     UpgradeControlPlane,

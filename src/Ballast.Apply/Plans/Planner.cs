@@ -7,6 +7,8 @@ namespace Ballast.Apply.Plans;
 /// <summary>Makes a plan from a survey. It asks nobody, so every decision can be tested in a table.</summary>
 internal sealed class Planner
 {
+    private static readonly StepAction[] MemberJoins = [StepAction.JoinControlPlane, StepAction.JoinWitness, StepAction.JoinEtcd];
+
     private readonly Survey _survey;
     private readonly Roster _roster;
     private readonly List<SurveyedHost> _joining;
@@ -42,7 +44,7 @@ internal sealed class Planner
         Create();
         Join(ClusterFileRole.Etcd, StepAction.JoinEtcd);
         Join(ClusterFileRole.ControlPlane, StepAction.JoinControlPlane);
-        Join(ClusterFileRole.Witness, StepAction.JoinEtcd);
+        Join(ClusterFileRole.Witness, StepAction.JoinWitness);
         UpgradeControlPlanes();
         ConfigureKubelets(ClusterFileRole.ControlPlane);
         Join(ClusterFileRole.Worker, StepAction.JoinWorker);
@@ -137,7 +139,7 @@ internal sealed class Planner
                 _warnings.Add("the cluster exists, so no backup is restored; to take it back to one: ballast etcd snapshot restore");
             return;
         }
-        foreach (var host in _joining.Where(h => h.Role == ClusterFileRole.Etcd))
+        foreach (var host in _joining.Where(h => h.Role == ClusterFileRole.Etcd).OrderBy(h => h.Facts!.Unfinished != Unfinished.FirstMember))
             Add(host, StepAction.StartEtcd, "Start an etcd member");
         _joining.RemoveAll(h => h.Role == ClusterFileRole.Etcd);
         var planes = _joining.FindAll(h => h.Role == ClusterFileRole.ControlPlane);
@@ -174,6 +176,8 @@ internal sealed class Planner
                 Add(first, StepAction.UpgradeControlPlane, "Store the file's configuration");
         }
         Upgrade(ClusterFileRole.Witness, StepAction.UpgradeEtcd);
+        foreach (var host in _joining.Where(h => h.Role == ClusterFileRole.Witness && cluster.HasOtherConfiguration))
+            Add(host, StepAction.UpgradeEtcd, "Take the file's flags");
     }
 
     private void Upgrade(ClusterFileRole role, StepAction action)
@@ -216,13 +220,13 @@ internal sealed class Planner
         if (_survey.Cluster is { ManifestChanges: [_, ..] changes })
             _steps.Add(new("", StepAction.Manifests, $"Apply the manifests: {string.Join(", ", changes)}"));
         else if (_survey.Cluster is null && (_survey.Manifests > 0 || _survey.Restore is not null))
-            _steps.Add(new("", StepAction.Manifests, $"Apply the manifests: {_survey.Manifests} objects"));
+            _steps.Add(new("", StepAction.Manifests, "Apply the manifests"));
     }
 
     private void CheckQuorum()
     {
         var ill = _roster.IllMembers.Select(k => k.Name).ToList();
-        if (ill.Count > 0 && Has(StepAction.JoinControlPlane, StepAction.JoinEtcd, StepAction.UpgradeControlPlane, StepAction.UpgradeEtcd))
+        if (ill.Count > 0 && Has([.. MemberJoins, StepAction.UpgradeControlPlane, StepAction.UpgradeEtcd]))
             _problems.Add(
                 $"no etcd member can join or restart while that of {string.Join(" and ", ill)} is not healthy: repair it, or take its host "
                     + "out of the file and add --prune"
@@ -230,7 +234,7 @@ internal sealed class Planner
         var leaving = _steps.Select(s => s.Known).Where(k => k?.Member is { IsLearner: false }).ToList();
         var voters = (_survey.Cluster?.Hosts ?? []).Where(k => k.Member is { IsLearner: false }).ToList();
         var size = new QuorumSize(voters.Count - leaving.Count(k => !k!.IsAlive), voters.Count(k => k.Member!.IsHealthy));
-        var joined = _steps.Count(s => s.Action is StepAction.JoinControlPlane or StepAction.JoinEtcd);
+        var joined = _steps.Count(s => MemberJoins.Contains(s.Action));
         size = new(size.Voters + joined, size.Healthy + joined);
         foreach (var known in leaving.Where(k => k!.IsAlive))
         {

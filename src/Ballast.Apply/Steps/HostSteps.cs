@@ -32,9 +32,12 @@ internal sealed class HostSteps(Inputs inputs, Fleet fleet, Survey survey)
 
     /// <summary>Each control plane is given the file's configuration, so it does not matter which of them stores it.</summary>
     public Task UpgradeAsync(string name, CancellationToken cancel) =>
-        fleet[name] is { Entry.Role: ClusterFileRole.ControlPlane } plane
-            ? plane.Machine.RunWithAsync(["upgrade", "apply", "--yes", "--root-dir=/"], _file.Cluster.Render(), cancel)
-            : fleet[name].Machine.RunAsync(["upgrade", "node"], cancel);
+        fleet[name].Entry.Role switch
+        {
+            ClusterFileRole.ControlPlane => fleet[name].Machine.RunWithAsync(["upgrade", "apply", "--yes", "--root-dir=/"], _file.Cluster.Render(), cancel),
+            ClusterFileRole.Etcd => fleet[name].Machine.AskAsync(new UpgradeEtcdHost(ClusterDocuments.Of(_file.ClusterOfEtcdHosts)), cancel),
+            _ => fleet[name].Machine.RunAsync(["upgrade", "node"], cancel),
+        };
 
     public Task ConfigureKubeletAsync(string name, CancellationToken cancel) =>
         fleet[name]
@@ -43,7 +46,7 @@ internal sealed class HostSteps(Inputs inputs, Fleet fleet, Survey survey)
     public Task ForgetAsync(KnownHost known, CancellationToken cancel)
     {
         var answers = survey.Hosts.Concat(survey.Others).Any(host => host.Address == known.Address && host.Facts is not null);
-        return fleet.ControlPlane!.AskAsync(new ForgetHost(known.Node is null ? null : known.Name, known.Member?.Id, answers), cancel);
+        return fleet.ControlPlane!.AskAsync(new ForgetHost(known, answers), cancel);
     }
 
     /// <summary>A control plane leaves the quorum by itself, and refuses if that would be its end.</summary>

@@ -14,6 +14,7 @@ namespace Ballast.Apply.Steps;
 internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan plan, IApplyProgress progress)
 {
     private readonly HostSteps _hosts = new(inputs, fleet, survey);
+    private readonly EtcdHostSteps _etcd = new(inputs.File, fleet, survey);
 
     /// <exception cref="ClusterException">Names every host on which the stage has failed.</exception>
     public async Task RunAsync(CancellationToken cancel)
@@ -34,16 +35,18 @@ internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan
             StepAction.Install => EachAsync(stage, options.Parallel, s => _hosts.InstallAsync(s.Host, cancel), goesOn: true),
             StepAction.Forget => EachAsync(stage, 1, s => _hosts.ForgetAsync(s.Known!, cancel)),
             StepAction.Remove => EachAsync(stage, 1, s => _hosts.RemoveAsync(s.Known!, cancel)),
-            StepAction.StartEtcd => throw new ClusterException("hosts of the role etcd are not supported"),
-            StepAction.Init => EachAsync(stage, 1, s => _hosts.InitAsync(s.Host, cancel)),
+            StepAction.StartEtcd => EachAsync(stage, 1, s => _etcd.StartAsync(s.Host, cancel)),
+            StepAction.JoinEtcd => EachAsync(stage, 1, s => _etcd.JoinAsync(s.Host, cancel)),
+            StepAction.Init => EachAsync(stage, 1, s => InitAsync(s.Host, cancel)),
             StepAction.Restore => EachAsync(stage, 1, s => new RestoreStep(inputs, fleet, survey).RunAsync(s.Host, cancel)),
-            StepAction.JoinControlPlane or StepAction.JoinEtcd => JoinAsync(stage, 1, cancel),
+            StepAction.JoinControlPlane or StepAction.JoinWitness => JoinAsync(stage, 1, cancel),
             StepAction.JoinWorker => JoinAsync(stage, options.Parallel, cancel),
             StepAction.UpgradeControlPlane or StepAction.UpgradeEtcd => EachAsync(stage, 1, s => _hosts.UpgradeAsync(s.Host, cancel)),
             StepAction.UpgradeWorker => EachAsync(stage, options.MaxUnavailable, s => _hosts.UpgradeAsync(s.Host, cancel)),
             StepAction.ConfigureKubelet => EachAsync(stage, 1, s => _hosts.ConfigureKubeletAsync(s.Host, cancel)),
             StepAction.Label => LabelAsync(stage, cancel),
             StepAction.Backups => ScheduleBackupsAsync(stage, cancel),
+            StepAction.Manifests => EachAsync(stage, 1, _ => fleet.ControlPlane!.AskAsync(new ApplyManifests(inputs.Manifests, false), cancel)),
             _ => throw new InvalidOperationException($"{stage[0].Action} has no work"),
         };
     }
@@ -75,6 +78,13 @@ internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan
         {
             Hint = $"{hint}run apply again: it goes on from here",
         };
+    }
+
+    private async Task InitAsync(string name, CancellationToken cancel)
+    {
+        await _etcd.AdmitAsync(fleet[name].Machine, cancel);
+        await _hosts.InitAsync(name, cancel);
+        await _etcd.FinishAsync(cancel);
     }
 
     private async Task JoinAsync(List<PlanStep> stage, int atOnce, CancellationToken cancel)

@@ -32,7 +32,7 @@ internal sealed class RestoreStep(Inputs inputs, Fleet fleet, Survey survey)
         await machine.Host.DeleteFileAsync(Snapshot, cancel);
         string[] survivors = [.. survey.Hosts.Where(host => host.Facts is { IsFinished: true }).Select(host => host.Name)];
         await machine.AskAsync(new AdoptRestored(ClusterDocuments.Of(inputs.File.Cluster), survivors), cancel);
-        // The backup may be of an older build, and lack roles that this one needs.
+        // Stores the new endpoint, and the roles that the backup of an older build lacks.
         await machine.RunWithAsync(setup.Arguments, setup.Yaml, cancel);
         await machine.NoteAsync(Unfinished.Nothing, cancel);
         fleet.ControlPlane = machine;

@@ -17,7 +17,7 @@ public sealed class PlannerTests
         ["a second run"] = (Five, ""),
         ["two servers and a witness"] = (
             Scene.Empty("witness1 cp1 cp2"),
-            "Install witness1 cp1 cp2; Init cp1; JoinControlPlane cp2; JoinEtcd witness1; Backups cp1 cp2"
+            "Install witness1 cp1 cp2; Init cp1; JoinControlPlane cp2; JoinWitness witness1; Backups cp1 cp2"
         ),
         ["a witness that is there"] = (Scene.Running("cp1 cp2 witness1"), ""),
         ["hosts of etcd"] = (
