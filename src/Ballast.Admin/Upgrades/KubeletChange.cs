@@ -32,6 +32,24 @@ public sealed class KubeletChange(
 
     private readonly Host _host = HostIdentity.Read(paths);
 
+    /// <summary>Takes the networks from the running cluster, since a file may leave them out.</summary>
+    /// <exception cref="ClusterException">The API does not answer, or the file asks for what a cluster cannot change.</exception>
+    public static Task<KubeletChange> ToAsync(
+        ClusterConfiguration file,
+        HostConfiguration settings,
+        HostPaths paths,
+        string program,
+        ISteps steps,
+        TimeProvider time,
+        CancellationToken cancel
+    ) =>
+        ApiFailures.TranslateAsync(async () =>
+        {
+            using var api = ClientFactory.Create(paths.Kubeconfig("kubelet.conf"), "ballast");
+            var cluster = new ConfigurationChange(file, []).On(await ClusterObjects.ConfigurationAsync(api, cancel));
+            return new KubeletChange(paths, cluster with { KubeletConfiguration = file.KubeletConfiguration }, settings, program, steps, time);
+        });
+
     /// <summary>Stores the configuration for the hosts that join later.</summary>
     private Task<V1ConfigMap> StoreAsync(ApiClient api, CancellationToken cancel) =>
         api.Resources<V1ConfigMap>()

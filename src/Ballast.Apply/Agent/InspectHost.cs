@@ -98,7 +98,8 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
             IsControlPlane = Entry.Role == ClusterFileRole.ControlPlane,
             IsNode = IsNode,
             HasEtcd = HasEtcd(cluster),
-            // As for a host that joins, the files for an external etcd are still to come.
+            // As for a host that joins: the files for an external etcd are still to come, and the virtual address may be in use.
+            Discovered = new(cluster.Server, ""),
             JoinToken = BootstrapToken.Generate(),
         };
         var findings = (await PreflightPhase.FindAsync(context, cancel))
@@ -117,13 +118,13 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
             var member = new EtcdHostUpgrade(agent.Paths, Program, agent.Steps, agent.Time) { Wanted = cluster };
             return facts with { Changes = [.. member.Plan().Where(change => change.IsNeeded).SelectMany(InWords).Distinct()] };
         }
-        if (!agent.Paths.RunsOnlyEtcd)
-            facts = facts with
-            {
-                KubeletChanges = new KubeletChange(agent.Paths, cluster, Entry.Settings(), Program, agent.Steps, agent.Time).Plan(),
-            };
         try
         {
+            if (!agent.Paths.RunsOnlyEtcd)
+            {
+                var kubelet = await KubeletChange.ToAsync(cluster, Entry.Settings(), agent.Paths, Program, agent.Steps, agent.Time, cancel);
+                facts = facts with { KubeletChanges = kubelet.Plan() };
+            }
             var upgrade = new ClusterUpgrade(new MachineHostSet(agent.Paths, Program, agent.Time), Program, agent.Steps, agent.Time);
             var plan = (await upgrade.PlanAsync(new(cluster, []), cancel)).Where(c => c.Host == facts.Setup!.Name && c.IsNeeded);
             return facts with { Changes = [.. plan.SelectMany(InWords).Distinct()] };
