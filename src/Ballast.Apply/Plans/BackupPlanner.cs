@@ -27,6 +27,11 @@ internal sealed class BackupPlanner(Survey survey)
     private IEnumerable<SurveyedHost> ControlPlanes =>
         survey.Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts: not null });
 
+    public IEnumerable<string> Warnings() =>
+        ControlPlanes.Select(h => h.Facts!.Backups?.Key).OfType<string>().ToList() is [_, ..] keys && !keys.Contains(Wanted?.Key ?? "")
+            ? [$"the backups' key is {(Wanted is null ? "deleted" : "replaced")} on the control planes: older backups open only with your copy"]
+            : [];
+
     public IEnumerable<PlanStep> Steps()
     {
         var wanted = Wanted;

@@ -38,6 +38,7 @@ internal sealed class Planner
         _problems.AddRange(new HostChecks(_survey, _roster).Problems());
         _warnings.AddRange(Reached.SelectMany(h => h.Facts!.Warnings.Select(warning => $"{h.Name}: {warning}")));
         _warnings.AddRange(_survey.Cluster?.Warnings ?? []);
+        _warnings.AddRange(backups.Warnings());
         Install();
         ForgetReplaced();
         Remove(_roster.Unlisted.Where(k => !k.IsAlive));

@@ -24,6 +24,21 @@ public sealed class PlannerTests
             Scene.Empty("cp1 etcd1 etcd2 etcd3"),
             "Install cp1 etcd1 etcd2 etcd3; StartEtcd etcd1 etcd2 etcd3; Init cp1; Backups cp1"
         ),
+        ["hosts of etcd that a killed run has begun with the second"] = (
+            Scene
+                .Empty("cp1 etcd1 etcd2 etcd3")
+                .Facts("etcd2", f => f with { Unfinished = Unfinished.FirstMember, Authorities = ["sha256:etcd"] })
+                .Facts("cp1", f => f with { Unfinished = Unfinished.Init, Authorities = [Scene.Ca] }),
+            "Install cp1 etcd1 etcd2 etcd3; StartEtcd etcd2 etcd1 etcd3; Init cp1; Backups cp1"
+        ),
+        ["a machine reinstalled under another name"] = (
+            Five.Wiped("w1").Host("w1", h => h with { Name = "web" }),
+            "Install web; Forget w1; JoinWorker web"
+        ),
+        ["the node that a machine has left behind under its old name"] = (
+            Five.WithCluster(c => c with { Hosts = [.. c.Hosts, c.Hosts[3] with { Name = "old", Node = c.Hosts[3].Node! with { IsAlive = false } }] }).Pruned,
+            "Forget old"
+        ),
         ["a further worker"] = (Five.Add("w3"), "Install w3; JoinWorker w3"),
         ["from one control plane to three"] = (
             Scene.Running("cp1").Add("cp2").Add("cp3"),
@@ -125,6 +140,10 @@ public sealed class PlannerTests
             Five.Host("w1", h => h with { Facts = null, Error = "its key has changed" }),
             "w1: its key"
         ),
+        ["an external etcd that has outlived its control planes"] = (
+            Scene.Empty("cp1 etcd1").Facts("etcd1", f => f with { Authorities = ["sha256:etcd"], Setup = new("etcd1", "10.0.0.31", ClusterFileRole.Etcd) }),
+            "etcd1: it belongs to a cluster none of whose"
+        ),
         ["a cluster without a quorum"] = (Five with { Cluster = null, ClusterError = "timeout" }, "no control plane can describe"),
         ["an address of another machine"] = (New.Facts("w1", f => f with { HasAddress = false }), "10.0.0.21 is not an address of"),
         ["two machines of one name"] = (New.Host("w2", h => h with { Name = "w1" }), "10.0.0.21 and 10.0.0.22 are both called w1"),
@@ -201,6 +220,13 @@ public sealed class PlannerTests
 
     [Fact]
     public void A_new_control_plane_gets_the_key_that_the_others_have() => Assert.Equal("key", Five.Wiped("cp1").Plan.Backups!.Key);
+
+    [Fact]
+    public void A_key_does_not_go_without_a_word()
+    {
+        Assert.Contains("is deleted", Assert.Single((Five with { Backups = null }).Plan.Warnings), StringComparison.Ordinal);
+        Assert.Contains("is replaced", Assert.Single((Five with { Backups = Scene.Backups with { Key = "new" } }).Plan.Warnings), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void A_file_that_says_nothing_of_backups_leaves_them_in_their_bucket()
