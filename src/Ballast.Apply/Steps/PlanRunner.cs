@@ -103,15 +103,15 @@ internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan
         return EachAsync([all], 1, _ => fleet.ControlPlane!.AskAsync(new LabelNodes(nodes), cancel));
     }
 
-    /// <summary>One after the other: each writes the schedule into the cluster, and a run that is killed leaves only one key.</summary>
-    private Task ScheduleBackupsAsync(List<PlanStep> stage, CancellationToken cancel)
+    /// <summary>The first goes alone: it writes the schedule into the cluster, and a run that is killed finds the key there.</summary>
+    private async Task ScheduleBackupsAsync(List<PlanStep> stage, CancellationToken cancel)
     {
         var setup = plan.Backups is { Key: null } keyless
-            ? keyless with
-            {
-                Key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)),
-            }
+            ? keyless with { Key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) }
             : plan.Backups;
-        return EachAsync(stage, 1, step => fleet[step.Host].Machine.AskAsync(new ScheduleBackups(setup), cancel));
+        await EachAsync(stage[..1], 1, ScheduleAsync);
+        await EachAsync(stage[1..], stage.Count, ScheduleAsync);
+
+        Task ScheduleAsync(PlanStep step) => fleet[step.Host].Machine.AskAsync(new ScheduleBackups(setup), cancel);
     }
 }
