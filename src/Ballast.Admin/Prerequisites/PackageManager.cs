@@ -34,7 +34,7 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
     public Task<string?> InstallAsync(IReadOnlyList<Package> packages, CancellationToken cancel) =>
         InstallAsync(packages, Arguments(packages), cancel);
 
-    /// <summary>Installs a folder's <c>.deb</c> or <c>.rpm</c> files, if it has any: the packages, and all else as what they depend on.</summary>
+    /// <summary>Installs a folder's <c>.deb</c> or <c>.rpm</c> files: the packages, and all else as what they depend on.</summary>
     /// <inheritdoc cref="InstallAsync(IReadOnlyList{Package}, CancellationToken)"/>
     public async Task<string?> InstallFilesAsync(string folder, IReadOnlyList<Package> packages, CancellationToken cancel)
     {

@@ -13,7 +13,7 @@ internal sealed record HostFacts
 
     public DateTimeOffset Now { get; init; }
 
-    /// <summary>The hashes of the cluster CAs that it trusts: none on an empty machine, two during a rotation. A host of etcd has etcd's.</summary>
+    /// <summary>The hashes of its cluster's CAs, or of etcd's on a host of etcd: none on an empty machine, two in a rotation.</summary>
     public IReadOnlyList<string> Authorities { get; init; } = [];
 
     /// <summary>Null until it has a kubelet.</summary>

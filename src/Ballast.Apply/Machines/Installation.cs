@@ -67,7 +67,7 @@ internal sealed class Installation(Machine machine, ProgramPackage package)
         (machine.Program, _hasUpload) = ($"{package.Home}/ballast", false);
     }
 
-    /// <summary>Installs missing programs: from the files of a folder on this machine, and otherwise from the host's repositories.</summary>
+    /// <summary>Installs missing programs: from a folder on this machine, and otherwise from the host's repositories.</summary>
     public async Task AddPackagesAsync(IReadOnlyList<string> packages, string? archives, CancellationToken cancel)
     {
         if (archives is null)

@@ -29,7 +29,7 @@ internal sealed class BackupPlanner(Survey survey)
 
     public IEnumerable<string> Warnings() =>
         ControlPlanes.Select(h => h.Facts!.Backups?.Key).OfType<string>().ToList() is [_, ..] keys && !keys.Contains(Wanted?.Key ?? "")
-            ? [$"the backups' key is {(Wanted is null ? "deleted" : "replaced")} on the control planes: older backups open only with your copy"]
+            ? [$"the backups' key is {(Wanted is null ? "deleted" : "replaced")} on the hosts: older backups need your copy"]
             : [];
 
     public IEnumerable<PlanStep> Steps()

@@ -5,7 +5,7 @@ using Ballast.Apply.Machines;
 
 namespace Ballast.Apply.Steps;
 
-/// <summary>Makes the first control plane from a backup. The host notes each part, so a later run goes on with the one that is due.</summary>
+/// <summary>Makes the first control plane from a backup. The host notes each part, so a later run can go on.</summary>
 internal sealed class RestoreStep(Inputs inputs, Fleet fleet, Survey survey)
 {
     /// <summary>On disk, and always the same: an interrupted restore is finished only with the file that it began with.</summary>

@@ -68,7 +68,7 @@ public static class BackupControllerCommand
             var server = Server(flags, process.Health, context);
             if (!isOwn)
                 return await process.RunAsync(server, term => TakeBackupsAsync(process.Fence, term), cancel);
-            // Nobody else writes to this target, so no election is needed. It goes on: status and upgrades take the Lease as a sign of life.
+            // Nobody else writes to this target. The election goes on only because status and upgrades look at the Lease.
             await using var own = new Supervisor(context.Logs.CreateLogger<BackupController>(), cancel);
             _ = own.Start(Component, stop => TakeBackupsAsync(null, stop));
             var elected = process.RunAsync(server, term => Task.Delay(Timeout.Infinite, term), own.Stopping);

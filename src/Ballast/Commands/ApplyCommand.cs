@@ -93,7 +93,7 @@ internal sealed class ApplyCommand
     {
         var command = new Command(
             "apply",
-            "Make a cluster of machines match a file, over SSH: create, grow, repair, upgrade. Exit code 3 if something is wrong afterwards."
+            "Make a cluster of machines match a file, over SSH: create, grow, repair, upgrade. Exit code 3 if something is wrong."
         ).WithExamples(
             "ballast apply -f cluster.yaml --dry-run",
             "ballast apply -f cluster.yaml",

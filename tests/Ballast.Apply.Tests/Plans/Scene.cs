@@ -5,7 +5,7 @@ using Ballast.Apply.Plans;
 
 namespace Ballast.Apply.Tests.Plans;
 
-/// <summary>Builds surveys. A host's name says its role and address: cp2 is a control plane at 10.0.0.12, w1 a worker at 10.0.0.21.</summary>
+/// <summary>Builds surveys. A name says role and address: cp2 is a control plane at 10.0.0.12, w1 a worker at 10.0.0.21.</summary>
 internal static class Scene
 {
     public const string Ca = "sha256:ours";

@@ -1,3 +1,4 @@
+using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
 namespace Ballast.Integration.Tests.Hosts.Apply;
@@ -24,7 +25,7 @@ public sealed class EtcdTopologyTests
         );
         Assert.Equal("", await laptop.ApplyAsync());
         await machines[2].SwitchOffAsync();
-        await Clusters.TestCluster.EventuallyAsync(() => laptop.KubectlAsync("get configmap kept")!, Laptop.Timeout, "the API answers");
+        await TestCluster.EventuallyAsync(() => laptop.KubectlAsync("get configmap kept")!, Laptop.Timeout, "the API answers");
         laptop.Site.HasPassed = true;
     }
 
