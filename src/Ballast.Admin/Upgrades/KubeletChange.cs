@@ -47,7 +47,17 @@ public sealed class KubeletChange(
         {
             using var api = ClientFactory.Create(paths.Kubeconfig("kubelet.conf"), "ballast");
             var cluster = new ConfigurationChange(file, []).On(await ClusterObjects.ConfigurationAsync(api, cancel));
-            return new KubeletChange(paths, cluster with { KubeletConfiguration = file.KubeletConfiguration }, settings, program, steps, time);
+            return new KubeletChange(
+                paths,
+                cluster with
+                {
+                    KubeletConfiguration = file.KubeletConfiguration,
+                },
+                settings,
+                program,
+                steps,
+                time
+            );
         });
 
     /// <summary>Stores the configuration for the hosts that join later.</summary>

@@ -7,7 +7,15 @@ internal sealed record ConfigureKubelet(HostEntry Entry, ClusterDocuments Cluste
 {
     protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
     {
-        var change = await KubeletChange.ToAsync(Cluster.Read(), Entry.Settings(), agent.Paths, agent.Program, agent.Steps, agent.Time, cancel);
+        var change = await KubeletChange.ToAsync(
+            Cluster.Read(),
+            Entry.Settings(),
+            agent.Paths,
+            agent.Program,
+            agent.Steps,
+            agent.Time,
+            cancel
+        );
         await change.RunAsync(cancel);
         return true;
     }

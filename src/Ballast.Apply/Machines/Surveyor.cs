@@ -112,7 +112,10 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
     {
         try
         {
-            return cluster with { ManifestChanges = await controlPlane.AskAsync(new ApplyManifests(inputs.Manifests, DryRun: true), cancel) };
+            return cluster with
+            {
+                ManifestChanges = await controlPlane.AskAsync(new ApplyManifests(inputs.Manifests, DryRun: true), cancel),
+            };
         }
         catch (ClusterException refused)
         {

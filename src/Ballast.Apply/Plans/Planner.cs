@@ -140,7 +140,9 @@ internal sealed class Planner
                 _warnings.Add("the cluster exists, so no backup is restored; to take it back to one: ballast etcd snapshot restore");
             return;
         }
-        foreach (var host in _joining.Where(h => h.Role == ClusterFileRole.Etcd).OrderBy(h => h.Facts!.Unfinished != Unfinished.FirstMember))
+        foreach (
+            var host in _joining.Where(h => h.Role == ClusterFileRole.Etcd).OrderBy(h => h.Facts!.Unfinished != Unfinished.FirstMember)
+        )
             Add(host, StepAction.StartEtcd, "Start an etcd member");
         _joining.RemoveAll(h => h.Role == ClusterFileRole.Etcd);
         var planes = _joining.FindAll(h => h.Role == ClusterFileRole.ControlPlane);

@@ -10,7 +10,9 @@ internal sealed class Roster(Survey survey)
 
     /// <summary>Those that the file does not have, and that no machine of it is to replace.</summary>
     public IEnumerable<KnownHost> Unlisted =>
-        _known.Where(known => !survey.Hosts.Any(host => host.Name == known.Name || IsSame(host, known))).Except(Replaced.Select(r => r.Old));
+        _known
+            .Where(known => !survey.Hosts.Any(host => host.Name == known.Name || IsSame(host, known)))
+            .Except(Replaced.Select(r => r.Old));
 
     /// <summary>Those whose name or address now belongs to a machine that has not been set up as them.</summary>
     public IEnumerable<(KnownHost Old, SurveyedHost New)> Replaced =>

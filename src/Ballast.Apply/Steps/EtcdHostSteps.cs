@@ -12,7 +12,9 @@ internal sealed class EtcdHostSteps(ClusterFile file, Fleet fleet, Survey survey
 {
     private readonly List<FleetHost> _members =
     [
-        .. survey.Hosts.Where(h => h is { Role: ClusterFileRole.Etcd, Facts: { IsFinished: true, IsStopped: false } }).Select(h => fleet[h.Name]),
+        .. survey
+            .Hosts.Where(h => h is { Role: ClusterFileRole.Etcd, Facts: { IsFinished: true, IsStopped: false } })
+            .Select(h => fleet[h.Name]),
     ];
 
     /// <summary>For a cluster that is still to be made. Its members stay unfinished, which tells them from a lost cluster's.</summary>
@@ -32,7 +34,9 @@ internal sealed class EtcdHostSteps(ClusterFile file, Fleet fleet, Survey survey
     {
         // A run was killed between init and FinishAsync: they are all members, and each is enough to find the others.
         if (_members.Count == 0)
-            _members.AddRange(survey.Hosts.Where(h => h is { Role: ClusterFileRole.Etcd, Facts.Setup: not null }).Select(h => fleet[h.Name]));
+            _members.AddRange(
+                survey.Hosts.Where(h => h is { Role: ClusterFileRole.Etcd, Facts.Setup: not null }).Select(h => fleet[h.Name])
+            );
         await StartAsync(name, cancel);
         await fleet[name].Machine.NoteAsync(Unfinished.Nothing, cancel);
     }
@@ -43,7 +47,8 @@ internal sealed class EtcdHostSteps(ClusterFile file, Fleet fleet, Survey survey
             ? Task.CompletedTask
             : CopyAsync(controlPlane, ["etcd/ca.crt", "apiserver-etcd-client.crt", "apiserver-etcd-client.key"], cancel);
 
-    public Task FinishAsync(CancellationToken cancel) => Task.WhenAll(_members.Select(m => m.Machine.NoteAsync(Unfinished.Nothing, cancel)));
+    public Task FinishAsync(CancellationToken cancel) =>
+        Task.WhenAll(_members.Select(m => m.Machine.NoteAsync(Unfinished.Nothing, cancel)));
 
     private async Task CopyAsync(Machine to, string[] names, CancellationToken cancel)
     {

@@ -34,8 +34,10 @@ internal sealed class HostSteps(Inputs inputs, Fleet fleet, Survey survey)
     public Task UpgradeAsync(string name, CancellationToken cancel) =>
         fleet[name].Entry.Role switch
         {
-            ClusterFileRole.ControlPlane => fleet[name].Machine.RunWithAsync(["upgrade", "apply", "--yes", "--root-dir=/"], _file.Cluster.Render(), cancel),
-            ClusterFileRole.Etcd => fleet[name].Machine.AskAsync(new UpgradeEtcdHost(ClusterDocuments.Of(_file.ClusterOfEtcdHosts)), cancel),
+            ClusterFileRole.ControlPlane => fleet[name]
+                .Machine.RunWithAsync(["upgrade", "apply", "--yes", "--root-dir=/"], _file.Cluster.Render(), cancel),
+            ClusterFileRole.Etcd => fleet[name]
+                .Machine.AskAsync(new UpgradeEtcdHost(ClusterDocuments.Of(_file.ClusterOfEtcdHosts)), cancel),
             _ => fleet[name].Machine.RunAsync(["upgrade", "node"], cancel),
         };
 

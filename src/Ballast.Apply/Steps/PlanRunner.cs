@@ -46,7 +46,9 @@ internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan
             StepAction.ConfigureKubelet => EachAsync(stage, 1, s => _hosts.ConfigureKubeletAsync(s.Host, cancel)),
             StepAction.Label => LabelAsync(stage, cancel),
             StepAction.Backups => ScheduleBackupsAsync(stage, cancel),
-            StepAction.Manifests => EachAsync(stage, 1, _ => fleet.ControlPlane!.AskAsync(new ApplyManifests(inputs.Manifests, false), cancel)),
+            StepAction.Manifests => EachAsync(stage, 1, _ =>
+                fleet.ControlPlane!.AskAsync(new ApplyManifests(inputs.Manifests, false), cancel)
+            ),
             _ => throw new InvalidOperationException($"{stage[0].Action} has no work"),
         };
     }
@@ -107,7 +109,10 @@ internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan
     private async Task ScheduleBackupsAsync(List<PlanStep> stage, CancellationToken cancel)
     {
         var setup = plan.Backups is { Key: null } keyless
-            ? keyless with { Key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) }
+            ? keyless with
+            {
+                Key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)),
+            }
             : plan.Backups;
         await EachAsync(stage[..1], 1, ScheduleAsync);
         await EachAsync(stage[1..], stage.Count, ScheduleAsync);

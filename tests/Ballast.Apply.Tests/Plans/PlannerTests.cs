@@ -36,7 +36,12 @@ public sealed class PlannerTests
             "Install web; Forget w1; JoinWorker web"
         ),
         ["the node that a machine has left behind under its old name"] = (
-            Five.WithCluster(c => c with { Hosts = [.. c.Hosts, c.Hosts[3] with { Name = "old", Node = c.Hosts[3].Node! with { IsAlive = false } }] }).Pruned,
+            Five.WithCluster(c =>
+                c with
+                {
+                    Hosts = [.. c.Hosts, c.Hosts[3] with { Name = "old", Node = c.Hosts[3].Node! with { IsAlive = false } }],
+                }
+            ).Pruned,
             "Forget old"
         ),
         ["a further worker"] = (Five.Add("w3"), "Install w3; JoinWorker w3"),
@@ -141,7 +146,9 @@ public sealed class PlannerTests
             "w1: its key"
         ),
         ["an external etcd that has outlived its control planes"] = (
-            Scene.Empty("cp1 etcd1").Facts("etcd1", f => f with { Authorities = ["sha256:etcd"], Setup = new("etcd1", "10.0.0.31", ClusterFileRole.Etcd) }),
+            Scene
+                .Empty("cp1 etcd1")
+                .Facts("etcd1", f => f with { Authorities = ["sha256:etcd"], Setup = new("etcd1", "10.0.0.31", ClusterFileRole.Etcd) }),
             "etcd1: it belongs to a cluster none of whose"
         ),
         ["a cluster without a quorum"] = (Five with { Cluster = null, ClusterError = "timeout" }, "no control plane can describe"),
@@ -225,7 +232,11 @@ public sealed class PlannerTests
     public void A_key_does_not_go_without_a_word()
     {
         Assert.Contains("is deleted", Assert.Single((Five with { Backups = null }).Plan.Warnings), StringComparison.Ordinal);
-        Assert.Contains("is replaced", Assert.Single((Five with { Backups = Scene.Backups with { Key = "new" } }).Plan.Warnings), StringComparison.Ordinal);
+        Assert.Contains(
+            "is replaced",
+            Assert.Single((Five with { Backups = Scene.Backups with { Key = "new" } }).Plan.Warnings),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -19,10 +19,7 @@ public sealed class EtcdTopologyTests
 
         await laptop.WipeAsync(machines[0]);
         await laptop.DescribeAsync(machines, Snapshots);
-        Assert.Equal(
-            "Install etcd1, Forget etcd1, JoinEtcd etcd1, UpgradeEtcd etcd2, UpgradeEtcd etcd3",
-            await laptop.ApplyAsync()
-        );
+        Assert.Equal("Install etcd1, Forget etcd1, JoinEtcd etcd1, UpgradeEtcd etcd2, UpgradeEtcd etcd3", await laptop.ApplyAsync());
         Assert.Equal("", await laptop.ApplyAsync());
         await machines[2].SwitchOffAsync();
         await TestCluster.EventuallyAsync(() => laptop.KubectlAsync("get configmap kept")!, Laptop.Timeout, "the API answers");
