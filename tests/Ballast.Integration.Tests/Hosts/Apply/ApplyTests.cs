@@ -154,6 +154,9 @@ public sealed class ApplyTests
         laptop.Site.Tell(doctor.Error + doctor.Output);
         var findings = JsonNode.Parse(doctor.Output)!["findings"]!.AsArray();
         Assert.NotEmpty(findings);
+        // It does not read the files of other machines, and names the command that does.
+        findings.RemoveAll(f => $"{f!["check"]} {f["severity"]}" == "certificates Unknown");
+        await laptop.MustAsync("ballast certs check-expiration -f cluster.yaml");
         Assert.DoesNotContain(findings, f => $"{f!["severity"]}" is not ("Ok" or "Advice") && $"{f["check"]}" != "etcd-latency");
     }
 
