@@ -63,10 +63,11 @@ internal static class BenchCommand
         output.AcceptOnlyFromAmong("table", "json");
         var reference = new Option<string?>("--reference")
         {
-            Description = "With --standalone: upstream's kube-apiserver, measured first, in the same way.",
+            Description = "With --standalone or --only test-cluster: upstream's kube-apiserver, measured first, in the same way.",
             HelpName = "FILE",
         };
         var program = new Option<string>("--program") { Hidden = true, DefaultValueFactory = _ => "ballast" };
+        var startTime = new Option<string>("--start-time") { Hidden = true, DefaultValueFactory = _ => "StartTime" };
         only.Validators.Add(result =>
         {
             foreach (var unknown in Keys(result.GetValueOrDefault<string[]>() ?? []).Except(Works.All.Select(w => w.Key)))
@@ -95,6 +96,7 @@ internal static class BenchCommand
                 output,
                 reference,
                 program,
+                startTime,
             }
         )
             command.Options.Add(option);
@@ -121,7 +123,18 @@ internal static class BenchCommand
                         result.GetValue(standalone) ? null : directory
                     );
                     IReadOnlyList<Result> results;
-                    if (result.GetValue(standalone))
+                    if (options.Only.Contains(Works.TestCluster.Key))
+                    {
+                        results = await TestClusterRun.RunAsync(
+                            result.GetValue(startTime)!,
+                            options.Only.Count == 1 && result.GetValue(reference) is { } upstream
+                                ? upstream
+                                : throw new WorkloadException("--only test-cluster runs alone, and needs --reference"),
+                            result.GetValue(program)!,
+                            cancel
+                        );
+                    }
+                    else if (result.GetValue(standalone))
                     {
                         var theirs = result.GetValue(reference) is { } binary
                             ? await BenchRun.StandaloneAsync(result.GetValue(program)!, binary, workloads, options, cancel)

@@ -1,14 +1,11 @@
 using Ballast.Client;
 using Ballast.Client.Access;
-using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.Client.LeaderElection;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Serving;
 using Ballast.ComponentBase.Supervision;
-using Ballast.ControllerManager.Credentials;
-using Ballast.ControllerManager.Options;
 using Microsoft.Extensions.Logging;
 using Prometheus;
 
@@ -38,47 +35,12 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
         var earlyTakeoverAt = flags.EarlyTakeover.EndpointOf(flags.BindAddress, flags.SecurePort.Value);
         await using var process = new ElectedProcess(election, client, context, earlyTakeoverAt);
         var server = Server(process.Health, flags.Access.Create(flags.Kubeconfig.Value, client, context));
-        return await process.RunAsync(server, token => LeadAsync(process.Fence, controllers, options, token), cancel);
-    }
-
-    /// <summary>Runs every controller until cancelled; when it returns, none acts any more.</summary>
-    private async Task LeadAsync(
-        WriteFence? fence,
-        IReadOnlyList<ControllerDescriptor> descriptors,
-        ControllerManagerOptions options,
-        CancellationToken cancel
-    )
-    {
-        using var client = ClientFactory.Create(flags.Kubeconfig.Value, Component, fence);
-        using var clients = new ControllerClients(
-            client,
-            flags.Kubeconfig.Value,
-            flags.UseServiceAccountCredentials.Value,
-            fence,
-            context.Time
-        );
-        var informers = new SharedInformerFactory(client, context.Time, context.Logs);
-        DrillMetrics.Expose(informers, new(Metrics.DefaultRegistry));
-        var recorders = new List<EventRecorder>();
-        var controllers = new List<(string, Func<CancellationToken, Task>)>();
-        foreach (var descriptor in descriptors)
+        var set = new ControllerSet(controllers, options, flags.Kubeconfig.Value, context)
         {
-            var own = clients.For(descriptor.Identity);
-            var recorder = Recorder(own, descriptor.Identity);
-            recorders.Add(recorder);
-            if (descriptor.Create(new(own, informers, recorder, context.Time, context.Logs, options)) is { } controller)
-                controllers.Add((descriptor.Name, controller.RunAsync));
-            else
-                _logger.LogInformation("Skipping controller {Controller}: nothing to do", descriptor.Name);
-        }
-        try
-        {
-            await RunAsync(controllers, informers, _logger, cancel);
-        }
-        finally
-        {
-            await Task.WhenAll(recorders.Select(r => r.DisposeAsync().AsTask()));
-        }
+            UsesServiceAccounts = flags.UseServiceAccountCredentials.Value,
+            Fence = process.Fence,
+        };
+        return await process.RunAsync(server, set.RunAsync, cancel);
     }
 
     /// <summary>Runs controllers on their informers until cancelled, or until one of them fails.</summary>
@@ -105,9 +67,6 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
             await informers.Completion;
         }
     }
-
-    private EventRecorder Recorder(ApiClient client, string component) =>
-        new(client, component, "", context.Time, context.Logs.CreateLogger<EventRecorder>());
 
     private ComponentServer Server(HealthCheck health, DelegatedAccess access)
     {

@@ -6,9 +6,9 @@ namespace Ballast.Etcd;
 /// </summary>
 public sealed class EtcdClient : IDisposable
 {
-    private readonly EndpointPool _pool;
-    private readonly EtcdOptions _options;
-    private readonly TimeProvider _time;
+    private readonly EndpointPool? _pool;
+    private readonly EtcdOptions _options = new([]);
+    private readonly TimeProvider _time = TimeProvider.System;
 
     public EtcdClient(EtcdOptions options, TimeProvider time)
     {
@@ -23,6 +23,10 @@ public sealed class EtcdClient : IDisposable
         Maintenance = new MaintenanceCalls(calls, _pool, options);
     }
 
+    /// <summary>A client of a store in this process. It has no endpoints, and no members to maintain.</summary>
+    public EtcdClient(IKeyValues keyValues, IWatches watches, ILeases leases) =>
+        (KeyValues, Watches, Leases, Endpoints) = (keyValues, watches, leases, []);
+
     public IReadOnlyList<Uri> Endpoints { get; }
 
     public IKeyValues KeyValues { get; }
@@ -31,12 +35,14 @@ public sealed class EtcdClient : IDisposable
 
     public ILeases Leases { get; }
 
-    public IMembers Members { get; }
+    public IMembers Members => field ?? throw NoMembers();
 
-    public IMemberMaintenance Maintenance { get; }
+    public IMemberMaintenance Maintenance => field ?? throw NoMembers();
 
     /// <summary>A client of other endpoints, with the same credentials and limits. The caller disposes of it.</summary>
     public EtcdClient For(IEnumerable<Uri> endpoints) => new(_options with { Endpoints = [.. endpoints] }, _time);
 
-    public void Dispose() => _pool.Dispose();
+    public void Dispose() => _pool?.Dispose();
+
+    private static NotSupportedException NoMembers() => new("a store in this process has no members");
 }

@@ -163,7 +163,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         var shutdown = new NodeShutdown(options.Resources, workers, _node, _time, _logs.CreateLogger<NodeShutdown>());
         await Supervisor.RunAsync(
             [
-                ("node shutdown", ShutDownAsync),
+                ("node shutdown", options.Node.ClaimedInfo is null ? ShutDownAsync : _ => Task.CompletedTask),
                 ("certificate rotation", stop => RotateCertificateAsync(client, stop)),
                 ("serving certificate rotation", stop => RotateServingCertificateAsync(client, node, stop)),
                 ("node status", node.RunAsync),
@@ -181,6 +181,36 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         {
             await shutdown.RunAsync(() => reporter.HasReportedPhases && !node.IsReportedReady, stop);
             _shutDown.SetResult();
+        }
+    }
+
+    /// <summary>Runs only the parts that talk to the API, until cancelled. Nothing of the machine is read, and no port is opened.</summary>
+    public async Task RunWithoutMachineAsync(CancellationToken cancel)
+    {
+        await using var recorder = new EventRecorder(api!, "kubelet", options.NodeName, _time, _logs.CreateLogger<EventRecorder>());
+        using var prober = new ProbeRunner();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var statuses = new PodStatuses();
+        PodEnvironment environment = new(
+            options.NodeName,
+            [$"{options.NodeIP}"],
+            options.PodLogsFolder,
+            new PodEvents(recorder),
+            _time,
+            _logs
+        )
+        {
+            Folders = new(options.RootFolder),
+        };
+        var workers = new PodWorkers(runtimes, prober, environment, statuses, stop.Token);
+        try
+        {
+            await FollowApiAsync(api!, volumes: null, recorder, workers, statuses, stop.Token);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await workers.WhenStopped().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -36,7 +36,8 @@ internal sealed class KubeScheduler : IDisposable
         Random random,
         TimeProvider time,
         ILoggerFactory logs,
-        FeatureGates? gates = null
+        FeatureGates? gates = null,
+        CollectorRegistry? metrics = null
     )
     {
         _logger = logs.CreateLogger<KubeScheduler>();
@@ -102,7 +103,7 @@ internal sealed class KubeScheduler : IDisposable
             time,
             logs.CreateLogger<SchedulingLoop>()
         );
-        Metrics.DefaultRegistry.AddBeforeCollectCallback(() => Report(_queue, cache));
+        (metrics ?? Metrics.DefaultRegistry).AddBeforeCollectCallback(() => Report(_queue, cache));
     }
 
     /// <summary>Whether bindings or other writes are under way.</summary>

@@ -5,6 +5,7 @@ using Ballast.Backups.Schedules;
 using Ballast.Commands;
 using Ballast.Commands.Certs;
 using Ballast.Commands.Drill;
+using Ballast.Commands.Envtest;
 using Ballast.Commands.Etcd;
 using Ballast.Commands.Upgrade;
 using Ballast.ControllerManager;
@@ -38,6 +39,7 @@ internal static class CommandTree
         ["certs"] = () => CertsCommand.Create(),
         ["upgrade"] = () => UpgradeCommand.Create(),
         ["drill"] = () => DrillCommand.Create(),
+        ["envtest"] = () => EnvtestCommand.Create(),
         // A cluster on machines, from one file.
         ["apply"] = () => Ballast.Commands.ApplyCommand.Create(),
         [Apply.Agent.HostAgent.Command] = () => Ballast.Commands.ApplyCommand.CreateAgent(),
@@ -57,6 +59,7 @@ internal static class CommandTree
         ["containerd"] = () => ContainerdCommand.Create(),
         ["load-balancer"] = () => LoadBalancerCommand.Create(),
         ["kube-apiserver"] = () => KubeApiServerCommand.Create(),
+        [EnvtestServerCommand.Name] = () => EnvtestServerCommand.Create(),
         ["backup-controller"] = () => BackupControllerCommand.Create(),
         ["etcd-witness"] = () => Admin.EtcdQuorum.WitnessCommand.Create(),
         ["completion"] = () => CompletionCommand.Create(),

@@ -1,20 +1,18 @@
+using Ballast.ComponentBase.Linux;
+
 namespace Ballast;
 
-/// <summary>What the program is called by those who start it.</summary>
-internal static class ProgramName
+/// <summary>What the program is called by those who start it. The build adds <see cref="Links"/>.</summary>
+internal static partial class ProgramName
 {
-    /// <summary>Ballast.csproj makes a link for each.</summary>
-    private static readonly string[] Components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy"];
-
     /// <summary>What to type to start this program again, for hints.</summary>
-    public static string Typed => Environment.GetEnvironmentVariable("BALLAST_COMMAND") ?? Started;
+    public static string Typed => Environment.GetEnvironmentVariable("BALLAST_COMMAND") ?? Libc.ProgramInvocationName;
 
-    // The runtime gives the path of the assembly instead.
-    private static string Started => File.ReadAllText("/proc/self/cmdline").Split('\0')[0];
+    public static bool IsComponent(string name) => Links.Split(' ').Contains(name);
 
     /// <summary>Through a link named after a component, the program is that component.</summary>
     public static string[] WithComponent(string[] args) =>
-        Path.GetFileName(Started) is var name && Components.Contains(name) && args.FirstOrDefault() != name
+        Path.GetFileName(Libc.ProgramInvocationName) is var name && IsComponent(name) && args.FirstOrDefault() != name
             ? args is ["--version"]
                 ? args
                 : [name, .. args]

@@ -5,6 +5,9 @@ public sealed class LayerTests
 {
     private const string Executable = "Ballast";
 
+    /// <summary>These put components together in a test's process. The executable uses neither.</summary>
+    private static readonly string[] Packages = ["Ballast.TestClusters.Aspire", "Ballast.TestClusters"];
+
     /// <summary>An operation on hosts with libraries of its own; it alone uses a component, Ballast.Admin.</summary>
     private const string Backups = "Ballast.Backups";
 
@@ -38,7 +41,7 @@ public sealed class LayerTests
     [Fact]
     public void Every_project_has_its_place_in_the_list() =>
         Assert.Equal(
-            Operations.Append(Executable).Concat(Components).Concat(Shared).Order(StringComparer.Ordinal),
+            Operations.Append(Executable).Concat(Packages).Concat(Components).Concat(Shared).Order(StringComparer.Ordinal),
             Repository.Projects("src").Select(p => p.Name).Order(StringComparer.Ordinal)
         );
 
@@ -55,12 +58,22 @@ public sealed class LayerTests
     public void No_source_names_a_component_of_another_project() =>
         Repository.AssertNone(
             from project in Repository.Projects("src")
-            where project.Name != Executable
+            where project.Name != Executable && !Packages.Contains(project.Name)
             from source in project.Sources
             from component in Components
             where component != project.Name && !(Operations.Contains(project.Name) && component == "Ballast.Admin")
             where source.Text.Contains($"using {component}", StringComparison.Ordinal)
             select $"{project.Name}/{source.Path} uses {component}"
+        );
+
+    [Fact]
+    public void Only_test_clusters_use_the_embedded_store() =>
+        Repository.AssertNone(
+            from project in Repository.Projects("src")
+            where !Packages.Contains(project.Name)
+            from source in project.Sources
+            where source.Path != "EmbeddedStore.cs" && source.Text.Contains("EmbeddedStore", StringComparison.Ordinal)
+            select $"{project.Name}/{source.Path} uses the store that keeps nothing on a disk"
         );
 
     [Fact]
@@ -72,6 +85,7 @@ public sealed class LayerTests
             Components
                 .Concat(Shared)
                 .Concat(Operations)
+                .Concat(Packages)
                 .Select(name => name + ".Tests")
                 .Concat(["Ballast.Integration.Tests", "Ballast.Architecture.Tests"])
                 .Order(StringComparer.Ordinal),
@@ -106,6 +120,7 @@ public sealed class LayerTests
     /// <summary>Components share a row, so that none may reference another.</summary>
     private static int Row(string project) =>
         project == Executable ? 0
+        : Array.IndexOf(Packages, project) is >= 0 and var package ? package - Packages.Length
         : Array.IndexOf(Operations, project) is >= 0 and var operation ? 1 + operation
         : Components.Contains(project) ? 1 + Operations.Length
         : Array.IndexOf(Shared, project) is >= 0 and var at ? 2 + Operations.Length + at

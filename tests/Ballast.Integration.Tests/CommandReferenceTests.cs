@@ -17,8 +17,6 @@ public sealed class CommandReferenceTests
 
         """;
 
-    private static readonly string[] Components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy"];
-
     [Fact]
     public void The_reference_says_what_the_help_says()
     {
@@ -35,7 +33,7 @@ public sealed class CommandReferenceTests
     {
         var path = $"{parent} {command.Name}";
         page.Append(null, $"\n{(parent == "ballast" ? "##" : "###")} {path}\n\n{Text(command.Description)}\n");
-        var options = Components.Contains(command.Name) ? [] : command.Options.Where(o => !o.Hidden);
+        var options = ProgramName.IsComponent(command.Name) ? [] : command.Options.Where(o => !o.Hidden);
         List<string> rows =
         [
             .. command.Arguments.Select(a => $"| `{a.Name}` | {Text(a.Description)} |\n"),

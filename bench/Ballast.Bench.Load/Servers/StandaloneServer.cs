@@ -69,6 +69,9 @@ internal sealed class StandaloneServer : IAsyncDisposable
     /// <summary>From the start of the API server's process until it is ready, on an empty etcd.</summary>
     public Figures StartFigures { get; private set; } = new();
 
+    /// <summary>From the start of etcd's process until the API server is ready.</summary>
+    public TimeSpan TimeToReady { get; private set; }
+
     /// <summary>Of a cluster administrator.</summary>
     public string Kubeconfig => _paths.Kubeconfig("super-admin.conf");
 
@@ -134,6 +137,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
         var etcd = _manifests.Etcd([.. _spec.EtcdHosts.Select(h => (h.Name, $"https://{h.Address}:2380"))]);
         var address = _spec.ControlPlaneHosts.First().Address;
         var etcdUrl = $"{(etcdTls ? "https" : "http")}://{address}:2379";
+        var begun = Stopwatch.GetTimestamp();
         Start("etcd", With(etcd, [$"--listen-client-urls={etcdUrl}", $"--advertise-client-urls={etcdUrl}"]));
         using (var plain = new HttpClient())
             await UntilAsync(
@@ -146,6 +150,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
         Start(kubeApiServer ?? _program, With(_manifests.KubeApiServer([etcdUrl], ClusterConfiguration.DefaultServiceSubnet), flags));
         using var api = ApiTarget.FromKubeconfig(Kubeconfig, null).Connect();
         await UntilAsync("kube-apiserver", async () => await api.GetAsync("/readyz", cancel) > 0, cancel);
+        TimeToReady = Stopwatch.GetElapsedTime(begun);
         StartFigures = new()
         {
             Seconds = Stopwatch.GetElapsedTime(started).TotalSeconds,

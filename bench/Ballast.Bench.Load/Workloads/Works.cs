@@ -110,6 +110,9 @@ internal static class Works
 
     public static Work Up { get; } = new("up", "up of 3 control planes and 2 workers", "s", new(), new() { Seconds = 20 });
 
+    /// <summary>Its reference and its goal come from the same run.</summary>
+    public static Work TestCluster { get; } = new("test-cluster", "test cluster", "s", new(), new());
+
     /// <summary>No goal and no reference: to be seen, and compared with other days.</summary>
     public static Work MemoryOf(string component) => new($"memory-{component}", $"memory of {component}, each", "MiB", new(), new());
 
@@ -139,6 +142,7 @@ internal static class Works
         PodStart,
         PodStart50,
         PodStart100,
+        TestCluster,
     ];
 
     /// <summary>The reference is upstream's SLO for the 99th percentile.</summary>

@@ -91,6 +91,9 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
         // The parent's managedFields are the only ones there are: what is applied is applied to the parent's field.
         Func<JsonObject?, ValueTask<JsonObject>> Applying(PatchBody patch, JsonObject configuration)
         {
+            // client-go's apply configuration of a Scale has no name.
+            if (configuration.Name.Length == 0)
+                configuration.Name = request.Info.Name;
             WriteHandlers.Check(request, scope, kind, options, patch, configuration);
             var ofParent = new JsonObject
             {

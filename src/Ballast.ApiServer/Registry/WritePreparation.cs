@@ -11,6 +11,9 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
     /// <summary>Before mutating admission.</summary>
     public void DefaultCreate(ResourceRequest request, JsonObject document)
     {
+        // Upstream refuses it only in its store, which a dry run does not reach.
+        if (request.DryRun)
+            document.MetadataOrNull?.Remove("resourceVersion");
         if (document.ResourceVersion is not ("" or "0"))
             throw StatusException.BadRequest("resourceVersion should not be set on objects to be created");
         if (definition.Namespaced)

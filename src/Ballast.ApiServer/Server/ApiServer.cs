@@ -70,7 +70,7 @@ public sealed class ApiServer : IAsyncDisposable
     private Task _registration = Task.CompletedTask;
 
     /// <exception cref="UsageException">An option that cannot be carried out.</exception>
-    public ApiServer(ApiServerOptions options, ComponentContext context)
+    public ApiServer(ApiServerOptions options, ComponentContext context, Embedding? embedding = null)
     {
         _options = options;
         _context = context;
@@ -78,7 +78,7 @@ public sealed class ApiServer : IAsyncDisposable
         _background = new(_log);
         _tracing = options.TracingConfigFile.Length == 0 ? null : new(options.TracingConfigFile, options.AdvertiseAddress, context);
         _encryption = new(options.Storage.EncryptionConfig, options.Storage.ReloadEncryptionConfig, context);
-        _etcd = new EtcdClient(EtcdOptionsOf(options), context.Time);
+        _etcd = embedding?.Store ?? new EtcdClient(EtcdOptionsOf(options), context.Time);
         _storage = new CachedStorage(
             _etcd,
             options.EtcdPrefix.TrimEnd('/') + "/",
@@ -195,18 +195,13 @@ public sealed class ApiServer : IAsyncDisposable
         )
         {
             Auditor = _auditor,
+            Interceptor = embedding?.Interceptor,
             Freshness = _storage.Freshness,
             Tracing = _tracing,
             FlowControl = _flowControl,
             Extensions = _extensions.Aggregator.Route,
         };
-        var certificate = SecureServing.CertificateFrom(
-            options.TlsCertFile,
-            options.TlsPrivateKeyFile,
-            "kube-apiserver",
-            options.AdvertiseAddress,
-            context
-        );
+        var certificate = ServingCertificate.For(options, context);
         _web = new SecureServing(options.BindAddress, options.SecurePort, certificate)
         {
             RequestClientCertificate = true,
@@ -217,6 +212,9 @@ public sealed class ApiServer : IAsyncDisposable
 
     /// <summary>Completes when a part has failed permanently. The server would still look healthy, so it must be restarted.</summary>
     public Task Failed => _background.Failed;
+
+    /// <summary>True once roles, webhooks and resources are as every earlier write has left them. False if etcd does not answer.</summary>
+    public Task<bool> TryCatchUpAsync() => _storage.TryCatchUpAsync();
 
     /// <summary>Starts serving. Prerequisites gate readiness and are not awaited here.</summary>
     public async Task StartAsync(CancellationToken cancel)
@@ -236,16 +234,20 @@ public sealed class ApiServer : IAsyncDisposable
         _ = _background.Start("authentication", _authentication.RunAsync);
         _ = _background.Start("authorization", _authorization.RunAsync);
         _ = _background.Start("encryption", _encryption.RunAsync);
-        _ = _background.Start("bootstrap", stop => _bootstrap.RunAsync(_catalog, stop));
+        var bootstrapped = _background.Start("bootstrap", stop => _bootstrap.RunAsync(_catalog, stop));
         _ = _background.Start("storage versions", storageVersions.RunAsync);
         _ = _background.Start("control-plane role", role.RunAsync);
         _ = _background.Start("custom resources", _customResources.RunAsync);
         _ = _background.Start("extensions", _extensions.RunAsync);
         _ = _background.Start("service allocations", _serviceAllocations.RunAsync);
         // This one stops first, when the shutdown begins.
-        _registration = _background.Start("kubernetes service", _ =>
-            Supervisor.RunAsync([_kubernetesService.RunAsync], _lifecycle.ShuttingDown)
-        );
+        _registration = _background.Start("kubernetes service", _ => Supervisor.RunAsync([RegisterAsync], _lifecycle.ShuttingDown));
+
+        async Task RegisterAsync(CancellationToken stop)
+        {
+            await bootstrapped.WaitAsync(stop); // the Service needs its namespace and its range
+            await _kubernetesService.RunAsync(stop);
+        }
     }
 
     /// <summary>

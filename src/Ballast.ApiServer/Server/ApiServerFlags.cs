@@ -24,6 +24,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<int> _securePort;
     private readonly Flag<string> _tlsCertFile;
     private readonly Flag<string> _tlsPrivateKeyFile;
+    private readonly Flag<string> _certDirectory;
     private readonly Flag<string> _clientCaFile;
     private readonly Flag<string> _requestHeaderCaFile;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderAllowedNames;
@@ -89,6 +90,12 @@ internal sealed class ApiServerFlags
             "tls-private-key-file",
             "",
             "File containing the default x509 private key matching --tls-cert-file."
+        );
+        _certDirectory = flags.String(
+            "cert-dir",
+            "",
+            "Without --tls-cert-file, the directory that has apiserver.crt and apiserver.key. A self-signed pair is written there if both "
+                + "are missing. Without this flag too, it is kept in memory."
         );
         _clientCaFile = flags.String(
             "client-ca-file",
@@ -252,7 +259,6 @@ internal sealed class ApiServerFlags
         flags.Accepted("endpoint-reconciler-type", "it is lease.");
         flags.Accepted("apiserver-count", "leases count the servers.");
         flags.Accepted("kubelet-https", "kubelets are only spoken to over HTTPS.");
-        flags.Accepted("cert-dir", "without --tls-cert-file a certificate is made in memory.");
     }
 
     /// <exception cref="UsageException">One sentence that names the flag and what is wrong with it.</exception>
@@ -278,6 +284,7 @@ internal sealed class ApiServerFlags
             SecurePort = Port(_securePort),
             TlsCertFile = _tlsCertFile.Value,
             TlsPrivateKeyFile = _tlsPrivateKeyFile.Value,
+            CertDirectory = _certDirectory.Value,
             ClientCaFile = _clientCaFile.Value,
             RequestHeaderClientCaFile = _requestHeaderCaFile.Value,
             RequestHeaderAllowedNames = _requestHeaderAllowedNames.Value,

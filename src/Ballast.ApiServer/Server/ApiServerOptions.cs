@@ -33,6 +33,8 @@ public sealed record ApiServerOptions
 
     public string TlsPrivateKeyFile { get; init; } = "";
 
+    public string CertDirectory { get; init; } = "";
+
     public string ClientCaFile { get; init; } = "";
 
     public string RequestHeaderClientCaFile { get; init; } = "";

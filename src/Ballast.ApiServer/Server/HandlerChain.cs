@@ -53,6 +53,8 @@ public sealed class HandlerChain(
 
     internal Freshness? Freshness { get; init; }
 
+    internal RequestInterceptor? Interceptor { get; init; }
+
     internal RequestTracing? Tracing { get; init; }
 
     /// <summary>Null if only the in-flight limits apply.</summary>
@@ -117,10 +119,7 @@ public sealed class HandlerChain(
 
             // Serve the request.
             using var tracked = request.Info.IsLongRunning ? RequestMetrics.TrackLongRunning(request) : null;
-            if (Extensions(request.Info) is { } forward)
-                await forward(request);
-            else if (request.Info.IsResourceRequest ? !await resources.TryServeAsync(request) : !await paths.TryServeAsync(request))
-                await Answer.TextAsync(request, StatusCodes.Status404NotFound, "404 page not found\n");
+            await (Interceptor is null ? ServeAsync(request) : Interceptor(request, ServeAsync));
         }
         catch (StatusException failure)
         {
@@ -158,6 +157,14 @@ public sealed class HandlerChain(
             RequestTracing.End(span, request);
             await (audit?.EndAsync() ?? Task.CompletedTask);
         }
+    }
+
+    private async Task ServeAsync(ApiRequest request)
+    {
+        if (Extensions(request.Info) is { } forward)
+            await forward(request);
+        else if (request.Info.IsResourceRequest ? !await resources.TryServeAsync(request) : !await paths.TryServeAsync(request))
+            await Answer.TextAsync(request, StatusCodes.Status404NotFound, "404 page not found\n");
     }
 
     private async ValueTask<IFlowTicket?> AdmitAsync(PriorityAndFairness flowControl, ApiRequest request)

@@ -102,7 +102,7 @@ public sealed class KubeconfigDocument
         try
         {
             if (certificate is not null && key is not null)
-                return X509Certificate2.CreateFromPem(certificate, key);
+                return Serving.TlsCertificate.FromPem(certificate, key);
             if (certificate is not null)
                 SourceOf(user, "client-key").Warn("is missing, so the client certificate is not used");
         }

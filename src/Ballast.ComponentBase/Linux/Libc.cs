@@ -28,6 +28,12 @@ public static partial class Libc
     /// <summary>Larger than <c>posix_spawnattr_t</c>, <c>posix_spawn_file_actions_t</c> and <c>sigset_t</c> of glibc and musl.</summary>
     public const int OpaqueSize = 512;
 
+    /// <summary><c>argv[0]</c>, which glibc and musl keep. The runtime gives the path of the assembly instead.</summary>
+    public static string ProgramInvocationName =>
+        Marshal.PtrToStringUTF8(
+            Marshal.ReadIntPtr(NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "program_invocation_name"))
+        ) ?? "";
+
     private const long SysPidfdOpen = 434; // The same number on every architecture.
 
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]

@@ -8,10 +8,13 @@ namespace Ballast.ComponentBase.Logging;
 public static class KlogLoggerFactory
 {
     /// <param name="verbosity">Upstream's <c>--v</c>: below 4 information and worse, from 4 on debugging messages too.</param>
-    public static ILoggerFactory Create(int verbosity) => new Factory(verbosity, TimeProvider.System);
+    public static ILoggerFactory Create(int verbosity) => Create(verbosity, TimeProvider.System, line => Console.Error.Write(line + '\n'));
+
+    /// <summary>Hands each entry to <paramref name="write"/>, one at a time.</summary>
+    public static ILoggerFactory Create(int verbosity, TimeProvider time, Action<string> write) => new Factory(verbosity, time, write);
 
     // The framework's own factory builds a service container first, which slows down every start.
-    private sealed class Factory(int verbosity, TimeProvider time) : ILoggerFactory
+    private sealed class Factory(int verbosity, TimeProvider time, Action<string> write) : ILoggerFactory
     {
         private readonly Lock _gate = new();
 
@@ -50,10 +53,9 @@ public static class KlogLoggerFactory
             Append(line, message);
             if (exception is not null)
                 Append(line.Append(": "), level >= LogLevel.Error ? exception.ToString() : exception.Message);
-            line.Append('\n');
             // One write per line, so that lines from different threads never interleave.
             lock (_gate)
-                Console.Error.Write(line.ToString());
+                write(line.ToString());
         }
 
         /// <summary>

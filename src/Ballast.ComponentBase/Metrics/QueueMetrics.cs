@@ -40,8 +40,11 @@ public sealed class QueueMetrics : IDisposable
     );
 
     private static readonly Lock Running = new(); // guards RunningNow
-    private static readonly Dictionary<string, Func<(int Depth, TimeSpan Sum, TimeSpan Longest)>> RunningNow = [];
 
+    /// <summary>Weak, because a queue holds its whole component, which may end before the process does.</summary>
+    private static readonly Dictionary<string, WeakReference<QueueMetrics>> RunningNow = [];
+
+    private readonly Func<(int Depth, TimeSpan Sum, TimeSpan Longest)> _measure;
     private readonly string _name;
     private readonly Counter.Child _adds;
     private readonly Counter.Child _retries;
@@ -53,9 +56,9 @@ public sealed class QueueMetrics : IDisposable
         {
             lock (Running)
             {
-                foreach (var (name, measure) in RunningNow)
+                foreach (var (name, queue) in RunningNow)
                 {
-                    var (depth, sum, longest) = measure();
+                    var (depth, sum, longest) = queue.TryGetTarget(out var metrics) ? metrics._measure() : default;
                     DepthGauge.WithLabels(name).Set(depth);
                     Unfinished.WithLabels(name).Set(sum.TotalSeconds);
                     Longest.WithLabels(name).Set(longest.TotalSeconds);
@@ -67,13 +70,13 @@ public sealed class QueueMetrics : IDisposable
     /// <param name="running">The items that wait and the work in progress, sampled when metrics are scraped.</param>
     public QueueMetrics(string name, Func<(int Depth, TimeSpan Sum, TimeSpan Longest)> running)
     {
-        _name = name;
+        (_name, _measure) = (name, running);
         _adds = Adds.WithLabels(name);
         _retries = Retries.WithLabels(name);
         _queued = QueueDuration.WithLabels(name);
         _worked = WorkDuration.WithLabels(name);
         lock (Running)
-            RunningNow[name] = running;
+            RunningNow[name] = new(this);
     }
 
     public void Added() => _adds.Inc();

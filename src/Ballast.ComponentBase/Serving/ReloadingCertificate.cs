@@ -72,7 +72,7 @@ public sealed class ReloadingCertificate
 
     private static X509Certificate2 Load((string Certificate, string Key) text)
     {
-        var certificate = X509Certificate2.CreateFromPem(text.Certificate, text.Key);
+        var certificate = TlsCertificate.FromPem(text.Certificate, text.Key);
         X509Certificate2Collection all = [];
         all.ImportFromPem(text.Certificate);
         Intermediates.Keep(certificate, all.Skip(1));

@@ -108,4 +108,7 @@ internal sealed record NodeOptions(
 
     /// <summary>The addresses are those of <c>--node-ip</c>, not detected ones.</summary>
     public bool IsIPGiven { get; init; }
+
+    /// <summary>Set for a node without a machine, which has only the <see cref="Capacity"/> that it claims.</summary>
+    public V1NodeSystemInfo? ClaimedInfo { get; init; }
 }

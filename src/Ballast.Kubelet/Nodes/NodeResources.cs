@@ -10,7 +10,9 @@ namespace Ballast.Kubelet.Nodes;
 internal sealed class NodeResources(KubeletOptions options)
 {
     public Dictionary<string, ResourceQuantity> Capacity { get; } =
-        Machine.Capacity(options.RootFolder, options.Node.MaxPods, options.Node.Capacity);
+        options.Node.ClaimedInfo is null
+            ? Machine.Capacity(options.RootFolder, options.Node.MaxPods, options.Node.Capacity)
+            : options.Node.Capacity.ToDictionary(claim => claim.Key, claim => new ResourceQuantity(claim.Value));
 
     /// <summary>The capacity without what is reserved, and without what eviction keeps free.</summary>
     public Dictionary<string, ResourceQuantity> Allocatable =>

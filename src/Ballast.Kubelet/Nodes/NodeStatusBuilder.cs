@@ -73,7 +73,7 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
             Allocatable = allocatable,
             Conditions = Conditions(previous),
             DaemonEndpoints = new V1NodeDaemonEndpoints { KubeletEndpoint = new V1DaemonEndpoint { Port = options.Port } },
-            NodeInfo = Machine.Info($"{runtime.Name}://{runtime.Version}"),
+            NodeInfo = options.Node.ClaimedInfo ?? Machine.Info($"{runtime.Name}://{runtime.Version}"),
         };
     }
 

@@ -3,10 +3,10 @@ using static Ballast.ApiServer.Tests.Storage.StorageTesting;
 
 namespace Ballast.ApiServer.Tests.Storage;
 
-/// <summary>What every <see cref="IObjectStore"/> keeps; each implementation runs all of it against a real etcd.</summary>
-public abstract class ObjectStoreContract(SingleEtcd etcd)
+/// <summary>What every <see cref="IObjectStore"/> keeps; each runs all of it against a real etcd, and the embedded store.</summary>
+public abstract class ObjectStoreContract(IStoreFixture etcd)
 {
-    protected SingleEtcd Etcd { get; } = etcd;
+    protected IStoreFixture Etcd { get; } = etcd;
 
     /// <summary>The objects below <paramref name="prefix"/>.</summary>
     protected abstract IObjectStore Open(string prefix);

@@ -4,7 +4,15 @@ using static Ballast.ApiServer.Tests.Storage.StorageTesting;
 
 namespace Ballast.ApiServer.Tests.Storage;
 
-public sealed class EtcdObjectStoreTests(SingleEtcd etcd) : ObjectStoreContract(etcd), IClassFixture<SingleEtcd>
+public sealed class EtcdObjectStoreTests(SingleEtcd etcd) : DirectStoreContract(etcd), IClassFixture<SingleEtcd>;
+
+public sealed class CachedObjectStoreTests(SingleEtcd etcd) : CachedStoreContract(etcd), IClassFixture<SingleEtcd>;
+
+public sealed class EmbeddedObjectStoreTests(EmbeddedFixture store) : DirectStoreContract(store), IClassFixture<EmbeddedFixture>;
+
+public sealed class CachedEmbeddedObjectStoreTests(EmbeddedFixture store) : CachedStoreContract(store), IClassFixture<EmbeddedFixture>;
+
+public abstract class DirectStoreContract(IStoreFixture etcd) : ObjectStoreContract(etcd)
 {
     protected override IObjectStore Open(string prefix) => NewEtcdStore(Etcd.Client, prefix);
 
@@ -25,7 +33,7 @@ public sealed class EtcdObjectStoreTests(SingleEtcd etcd) : ObjectStoreContract(
 }
 
 /// <summary>The cache once it is filled.</summary>
-public sealed class CachedObjectStoreTests(SingleEtcd etcd) : ObjectStoreContract(etcd), IClassFixture<SingleEtcd>, IAsyncDisposable
+public abstract class CachedStoreContract(IStoreFixture etcd) : ObjectStoreContract(etcd), IAsyncDisposable
 {
     private readonly CachedStorage _storage = NewCachedStorage(etcd.Client);
 
@@ -37,5 +45,9 @@ public sealed class CachedObjectStoreTests(SingleEtcd etcd) : ObjectStoreContrac
         return store;
     }
 
-    public ValueTask DisposeAsync() => _storage.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return _storage.DisposeAsync();
+    }
 }

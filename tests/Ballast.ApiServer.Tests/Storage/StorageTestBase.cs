@@ -9,8 +9,23 @@ using Prometheus;
 
 namespace Ballast.ApiServer.Tests.Storage;
 
-/// <summary>One etcd member for all tests of a class; each test has a prefix of its own.</summary>
-public sealed class SingleEtcd : IAsyncLifetime
+/// <summary>One store for all tests of a class; each test has a prefix of its own.</summary>
+public interface IStoreFixture
+{
+    EtcdClient Client { get; }
+}
+
+public sealed class EmbeddedFixture : IStoreFixture, IDisposable
+{
+    private readonly EmbeddedStore _store = new(TimeProvider.System);
+
+    public EtcdClient Client => field ??= _store.CreateClient();
+
+    public void Dispose() => _store.Dispose();
+}
+
+/// <summary>One etcd member.</summary>
+public sealed class SingleEtcd : IStoreFixture, IAsyncLifetime
 {
     public EtcdCluster Cluster { get; private set; } = null!;
 

@@ -1,23 +1,19 @@
-using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Ballast.ComponentBase.Serving;
 
 namespace Ballast.Testing.ApiServer;
 
 /// <summary>A throw-away cluster CA in a folder: the files that a server's flags name, and certificates for any client.</summary>
 public sealed class TestPki : IDisposable
 {
-    private readonly X509Certificate2 _ca;
-    private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
+    private readonly ThrowawayAuthority _ca = new();
 
     public TestPki(string folder)
     {
         Folder = folder;
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=kubernetes", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        _ca = request.CreateSelfSigned(_now.AddMinutes(-5), _now.AddDays(1));
-        File.WriteAllText(PathOf("ca.crt"), _ca.ExportCertificatePem());
+        Authority = _ca.Own.Load();
+        File.WriteAllText(PathOf("ca.crt"), _ca.Own.Certificate);
         Write("apiserver", Issue("CN=kube-apiserver", "1.3.6.1.5.5.7.3.1", "kubernetes.default.svc"));
         Write("kubelet", Issue("O=system:nodes,CN=system:node:test", "1.3.6.1.5.5.7.3.1"));
         using var signing = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -27,7 +23,7 @@ public sealed class TestPki : IDisposable
 
     public string Folder { get; }
 
-    public X509Certificate2 Authority => _ca;
+    public X509Certificate2 Authority { get; }
 
     public string PathOf(string name) => Path.Combine(Folder, name);
 
@@ -45,19 +41,12 @@ public sealed class TestPki : IDisposable
         File.WriteAllText(PathOf(name + ".key"), certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
     }
 
-    public void Dispose() => _ca.Dispose();
-
-    private X509Certificate2 Issue(string subject, string usage, params IEnumerable<string> dnsNames)
+    public void Dispose()
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddIpAddress(IPAddress.Loopback);
-        foreach (var name in dnsNames)
-            names.AddDnsName(name);
-        request.CertificateExtensions.Add(names.Build());
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], false));
-        using var certificate = request.Create(_ca, _now.AddMinutes(-5), _now.AddDays(1), RandomNumberGenerator.GetBytes(8));
-        return certificate.CopyWithPrivateKey(key);
+        Authority.Dispose();
+        _ca.Dispose();
     }
+
+    private X509Certificate2 Issue(string subject, string usage, params IEnumerable<string> dnsNames) =>
+        _ca.Issue(new(subject), usage, dnsNames).Load();
 }

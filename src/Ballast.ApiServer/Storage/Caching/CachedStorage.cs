@@ -176,7 +176,7 @@ public sealed partial class CachedStorage : IStorage
         }
     }
 
-    private async Task<bool> TryCatchUpAsync()
+    internal async Task<bool> TryCatchUpAsync()
     {
         try
         {

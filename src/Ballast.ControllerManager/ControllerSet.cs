@@ -1,0 +1,62 @@
+using Ballast.Client;
+using Ballast.Client.Events;
+using Ballast.Client.Informers;
+using Ballast.ComponentBase.Commands;
+using Ballast.ControllerManager.Credentials;
+using Ballast.ControllerManager.Options;
+using Microsoft.Extensions.Logging;
+using Prometheus;
+
+namespace Ballast.ControllerManager;
+
+/// <summary>Controllers with their clients and informers: the work of a leader, or of a test cluster, which elects none.</summary>
+public sealed class ControllerSet(
+    IReadOnlyList<ControllerDescriptor> descriptors,
+    ControllerManagerOptions options,
+    string kubeconfig,
+    ComponentContext context
+)
+{
+    private readonly ILogger _logger = context.Logs.CreateLogger<ControllerManager>();
+
+    /// <summary>Each controller acts as its own ServiceAccount, and not with the kubeconfig's credentials.</summary>
+    public bool UsesServiceAccounts { get; init; } = true;
+
+    public WriteFence? Fence { get; init; }
+
+    /// <summary>Keeps the controllers' caches alive for as long as it lives.</summary>
+    public CollectorRegistry Registry { get; init; } = Metrics.DefaultRegistry;
+
+    /// <summary>Runs every controller until cancelled; when it returns, none acts any more.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        using var client = ClientFactory.Create(kubeconfig, ControllerDescriptor.Manager, Fence);
+        using var clients = new ControllerClients(client, kubeconfig, UsesServiceAccounts, Fence, context.Time);
+        var informers = new SharedInformerFactory(client, context.Time, context.Logs);
+        var metrics = new ControllerMetrics(Registry);
+        DrillMetrics.Expose(informers, metrics);
+        var recorders = new List<EventRecorder>();
+        var controllers = new List<(string, Func<CancellationToken, Task>)>();
+        foreach (var descriptor in descriptors)
+        {
+            var own = clients.For(descriptor.Identity);
+            var recorder = new EventRecorder(own, descriptor.Identity, "", context.Time, context.Logs.CreateLogger<EventRecorder>());
+            recorders.Add(recorder);
+            if (
+                descriptor.Create(new(own, informers, recorder, context.Time, context.Logs, options) { Metrics = metrics }) is
+                { } controller
+            )
+                controllers.Add((descriptor.Name, controller.RunAsync));
+            else
+                _logger.LogInformation("Skipping controller {Controller}: nothing to do", descriptor.Name);
+        }
+        try
+        {
+            await ControllerManager.RunAsync(controllers, informers, _logger, cancel);
+        }
+        finally
+        {
+            await Task.WhenAll(recorders.Select(r => r.DisposeAsync().AsTask()));
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using System.CommandLine;
+using Ballast.Admin;
+using Ballast.Admin.Prerequisites;
+
+namespace Ballast.Commands.Envtest;
+
+/// <summary><c>ballast envtest</c>.</summary>
+internal static class EnvtestCommand
+{
+    public static Command Create()
+    {
+        var command = new Command(
+            "envtest",
+            "Print a folder for KUBEBUILDER_ASSETS, with this program as its kube-apiserver."
+        ).WithExamples("KUBEBUILDER_ASSETS=$(ballast envtest) go test ./...", "ballast envtest --controllers");
+        var controllers = new Option<bool>("--controllers")
+        {
+            Description = "Run the garbage collector and the namespace controller with the API server.",
+        };
+        var etcd = new Option<string?>("--etcd") { Description = "The etcd program; by default the machine's.", HelpName = "FILE" };
+        var directory = new Option<string?>("--bin-dir")
+        {
+            Description = "Where the folder is made; by default ~/.cache/ballast/envtest.",
+            HelpName = "DIR",
+        };
+        foreach (var option in new Option[] { controllers, etcd, directory })
+            command.Options.Add(option);
+        var output = new Output(command);
+        command.OnRun(
+            (result, _) =>
+            {
+                var assets = new EnvtestAssets(
+                    Environment.ProcessPath!,
+                    Etcd(result.GetValue(etcd)),
+                    InstalledPrograms.Find("kubectl") is { } kubectl ? Path.GetFullPath(kubectl) : null,
+                    result.GetValue(controllers)
+                );
+                var path = assets.WriteBelow(result.GetValue(directory) is { Length: > 0 } given ? given : DefaultDirectory());
+                if (output.IsJson(result))
+                    Output.WriteJson(
+                        new
+                        {
+                            Path = path,
+                            assets.Etcd,
+                            assets.Kubectl,
+                            assets.Controllers,
+                        }
+                    );
+                else
+                    Console.WriteLine(path);
+                return Task.FromResult(0);
+            }
+        );
+        return command;
+    }
+
+    private static string Etcd(string? given) =>
+        given is null
+            ? Path.GetFullPath(
+                InstalledPrograms.Find("etcd")
+                    ?? throw new ClusterException(
+                        "envtest starts an etcd, and this machine has none: install etcd-server, or name one with --etcd"
+                    )
+            )
+        : File.Exists(given) ? Path.GetFullPath(given)
+        : throw new ClusterException($"--etcd: there is no file \"{given}\"");
+
+    private static string DefaultDirectory() =>
+        Path.Combine(
+            Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } cache
+                ? cache
+                : Path.Combine(
+                    Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify),
+                    ".cache"
+                ),
+            "ballast/envtest"
+        );
+}
