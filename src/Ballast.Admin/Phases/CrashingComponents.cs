@@ -17,9 +17,10 @@ internal static class CrashingComponents
             return;
         throw new ClusterException(string.Join("; ", crashing.Select(c => $"{c.Name} keeps crashing: {c.Log!.LastWords()}")))
         {
+            // Another run would keep both the manifest and the stored configuration, which later control planes take.
             Hint =
-                $"correct your configuration, delete {string.Join(" and ", crashing.Select(c => host.Paths.Manifest(c.Name)))}, "
-                + "and run the command again: it keeps manifests that exist",
+                $"change a flag with ballast upgrade apply --extra-arg {crashing[0].Name}:FLAG=VALUE (FLAG- removes it), or correct "
+                + $"{host.Paths.Manifest(crashing[0].Name)}; then run the same command again",
         };
     }
 

@@ -69,8 +69,7 @@ public sealed class CheckedSuccessTests
         MustFail(failed, "kube-scheduler keeps crashing: ");
         MustFail(failed, "unknown flag \"--no-such-flag\"");
 
-        await File.WriteAllTextAsync(file, Cluster, Cancel);
-        File.Delete(machine.PathOf("etc/kubernetes/manifests/kube-scheduler.yaml"));
+        (await machine.BallastAsync("upgrade", "apply", "--yes", "--extra-arg", "kube-scheduler:no-such-flag-")).MustSucceed();
         (await machine.BallastAsync(init)).MustSucceed();
         await machine.UntilAsync(null);
         var stored = await machine.KubectlAsync("get", "configmap", "kubeadm-config", "-n", "kube-system", "-o", "yaml");

@@ -35,11 +35,16 @@ public sealed class MachineUpgradeTests
         await RunsOnlyAsync(machine, TestCluster.Program);
 
         await File.WriteAllTextAsync(flags, good, Cancel);
+        (await ApplyAsync()).MustSucceed();
+        await RunsOnlyAsync(machine, next);
+        await machine.KubectlAsync(["get", .. roles]);
+        Assert.Contains("nothing was changed", (await ApplyAsync()).MustSucceed().Output, StringComparison.Ordinal);
 
-        // The running kubelet has read this file already. Neither build starts with it, so the undo does not help.
+        // The running kubelet has read its configuration already. No other starts with it, so an undo does not help.
         var configuration = machine.PathOf("var/lib/kubelet/config.yaml");
         var readable = await File.ReadAllTextAsync(configuration, Cancel);
         await File.AppendAllTextAsync(configuration, "\nnoSuchField: 1\n", Cancel);
+        await File.WriteAllTextAsync(flags, good.Replace("--config=", "--v=1 --config=", StringComparison.Ordinal), Cancel);
         var unwell = await ApplyAsync();
         Assert.True(unwell.Code == 1 && unwell.Error.Contains("so it stays cordoned", StringComparison.Ordinal), unwell.Error);
         Assert.Equal("true", await machine.KubectlAsync("get", "node", LoneMachine.Name, "-o", "jsonpath={.spec.unschedulable}"));
@@ -47,8 +52,6 @@ public sealed class MachineUpgradeTests
         await File.WriteAllTextAsync(configuration, readable, Cancel);
         (await ApplyAsync()).MustSucceed();
         await RunsOnlyAsync(machine, next);
-        await machine.KubectlAsync(["get", .. roles]);
-        Assert.Contains("nothing was changed", (await ApplyAsync()).MustSucceed().Output, StringComparison.Ordinal);
 
         Task<ShellResult> ApplyAsync() =>
             network.RunAsync(LoneMachine.Name, next, "upgrade", "apply", "--yes", "--root-dir", network.Root(LoneMachine.Name));
