@@ -6,7 +6,11 @@ using Ballast.Kubelet.Runtimes;
 namespace Ballast.Kubelet.Volumes;
 
 /// <summary>A file of a volume.</summary>
-internal sealed record VolumeFile(byte[] Content, UnixFileMode Mode);
+internal sealed record VolumeFile(byte[] Content, UnixFileMode Mode)
+{
+    /// <summary>The user that it belongs to; null for the kubelet's own.</summary>
+    public long? Owner { get; init; }
+}
 
 /// <summary>
 /// A volume's folder whose files change all at once, in upstream's layout: what a reader sees are links through <c>..data</c>, and that is
@@ -38,6 +42,8 @@ internal sealed class AtomicFolder(string path, TimeProvider time)
                 Directory.CreateDirectory(Path.GetDirectoryName(target)!, FolderMode);
                 File.WriteAllBytes(target, content.Content);
                 File.SetUnixFileMode(target, content.Mode);
+                if (content.Owner is { } user && Libc.ChangeOwner(target, (uint)user, group: uint.MaxValue) != 0)
+                    throw new IOException($"{target} cannot be given to the user {user}: {Marshal.GetLastPInvokeErrorMessage()}");
             }
             if (group is { } id)
                 VolumeOwner.Give(folder, id, writable: false);

@@ -56,11 +56,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
             else if (source.DownwardAPI is { } fields)
                 AddFields(fields.Items, mode);
             else if (source.ServiceAccountToken is { } token)
-                Add(
-                    token.Path,
-                    Encoding.UTF8.GetBytes(await TokenAsync(pod, volume, token, cancel)),
-                    pod.Spec.SecurityContext?.FsGroup is null ? mode : PrivateMode
-                );
+                AddToken(token.Path, await TokenAsync(pod, volume, token, cancel), mode);
             else if (source.ClusterTrustBundle is { } bundle)
                 Add(bundle.Path, await TrustBundles.ReadAsync(objects, bundle, cancel), mode);
             else if (source.PodCertificate is not null)
@@ -111,6 +107,13 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
                     : PodFields.Resource(pod, item.ResourceFieldRef, allocatable);
                 Add(item.Path, Encoding.UTF8.GetBytes(value), item.Mode ?? mode);
             }
+        }
+
+        void AddToken(string path, string token, int? mode)
+        {
+            var owner = VolumeOwner.OnlyUserOf(pod);
+            Add(path, Encoding.UTF8.GetBytes(token), (owner ?? pod.Spec.SecurityContext?.FsGroup) is null ? mode : PrivateMode);
+            files[path] = files[path] with { Owner = owner };
         }
 
         void Add(string path, byte[] content, int? mode)

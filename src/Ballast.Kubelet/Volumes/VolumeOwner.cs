@@ -11,6 +11,17 @@ internal static class VolumeOwner
     private const UnixFileMode Write = UnixFileMode.UserWrite | UnixFileMode.GroupWrite;
     private const UnixFileMode Enter = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.SetGroup;
 
+    /// <summary>Null unless every container has the same <c>runAsUser</c>.</summary>
+    public static long? OnlyUserOf(V1Pod pod) =>
+        (pod.Spec.InitContainers ?? [])
+            .Concat(pod.Spec.Containers)
+            .Select(container => container.SecurityContext?.RunAsUser ?? pod.Spec.SecurityContext?.RunAsUser)
+            .Distinct()
+            .ToList()
+            is [var only]
+            ? only
+            : null;
+
     /// <summary>Applies the pod's <c>fsGroup</c> to a writable volume, as its <c>fsGroupChangePolicy</c> says.</summary>
     public static void Give(string folder, V1Pod pod, CancellationToken cancel)
     {

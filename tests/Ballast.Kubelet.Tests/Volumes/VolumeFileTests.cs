@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text;
+using Ballast.ComponentBase.Processes;
 using Ballast.Kubelet.Api;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Stats;
@@ -131,6 +132,32 @@ public sealed class VolumeFileTests : IDisposable
             new AtomicFolder(_folder.Path, time).Write(await content.ReadAsync(Build.Pod(), volume, Cancel));
             return await File.ReadAllTextAsync(_folder["token"], Cancel);
         }
+    }
+
+    [Theory]
+    [InlineData("{}", "{}", "644 0 0")]
+    [InlineData("{runAsUser: 1000}", "{}", "600 1000 0")]
+    [InlineData("{runAsUser: 1000, fsGroup: 7}", "{}", "640 1000 7")]
+    [InlineData("{fsGroup: 7}", "{}", "640 0 7")]
+    [InlineData("{runAsUser: 1000}", "{runAsUser: 2000}", "644 0 0")]
+    public async Task A_token_is_private_if_it_is_known_who_reads_it(string ofPod, string ofInitContainer, string modeAndOwners)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can give a file away");
+        using var server = new InMemoryApiServer();
+        var status = new { token = "t", expirationTimestamp = DateTime.UtcNow.AddHours(1) };
+        server.Intercept = (_, _) => Task.FromResult<HttpResponseMessage?>(new() { Content = JsonContent.Create(new { status }) });
+        using var api = server.CreateClient();
+        var time = TimeProvider.System;
+        var pod = Build.Pod(containers: Build.App("app", "true"));
+        pod.Spec.SecurityContext = KubernetesYaml.Deserialize<V1PodSecurityContext>(ofPod);
+        pod.Spec.InitContainers = [KubernetesYaml.Deserialize<V1Container>($"{{name: init, securityContext: {ofInitContainer}}}")];
+        var volume = KubernetesYaml.Deserialize<V1Volume>("{name: v, projected: {sources: [{serviceAccountToken: {path: token}}]}}");
+
+        var files = await new VolumeContent(new ClusterObjects(api, time, NullLoggerFactory.Instance), time).ReadAsync(pod, volume, Cancel);
+        new AtomicFolder(_folder.Path, time).Write(files, pod.Spec.SecurityContext.FsGroup);
+
+        var stat = await new ProcessSpec("stat", "-Lc", "%a %u %g", _folder["token"]).RunAsync(Cancel);
+        Assert.Equal(modeAndOwners, stat.Output.Trim());
     }
 
     [Theory]
