@@ -18,6 +18,9 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
     /// <summary>Another daemon, which is started and restarted with this one.</summary>
     public Daemon? Requires { get; init; }
 
+    /// <summary>Another daemon, which draws clients to this one. It hands them to another host before this one restarts.</summary>
+    public Daemon? Announcer { get; init; }
+
     /// <summary>Extra variables for this start alone, which its children inherit. Ignored under systemd.</summary>
     public IReadOnlyList<(string Name, string Value)> Variables { get; init; } = [];
 
@@ -87,9 +90,12 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
             new SystemdUnit(this).Restart();
             return;
         }
+        if (Announcer is not null)
+            await Announcer.StopAsync(paths, time, cancel);
         // On SIGTERM a load balancer stops accepting and drains. Here clients are better served by starting its replacement immediately.
         await new HostProcesses(paths).StopDaemonAsync(Name, Name == "load-balancer" ? TimeSpan.Zero : Grace, time, cancel);
         EnsureRunning(paths);
+        Announcer?.EnsureRunning(paths);
     }
 
     /// <summary>Stops the daemon, and keeps it from starting at the next boot.</summary>

@@ -43,6 +43,13 @@ internal sealed class DaemonBackup(HostPaths paths, Daemon target)
                             Definition = kept.RequiredDefinition,
                         }
                         : null,
+                    Announcer =
+                        target.Announcer is { } announcer && announcer.Command[0] == target.Command[0]
+                            ? announcer with
+                            {
+                                Command = [program, .. announcer.Command.Skip(1)],
+                            }
+                            : target.Announcer,
                 }
                 : null;
         }

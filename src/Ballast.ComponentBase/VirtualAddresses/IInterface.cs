@@ -9,6 +9,6 @@ public interface IInterface : IAnnouncements
     /// <summary>Adds the address or extends its lifetime. It expires on its own, even if no process is left to remove it.</summary>
     Task KeepAsync(TimeSpan lifetime, CancellationToken cancel);
 
-    /// <summary>Removes the address, if present.</summary>
+    /// <summary>Removes the address, if present, and ends the connections to it.</summary>
     Task RemoveAsync(CancellationToken cancel);
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.ComponentBase.VirtualAddresses;
 
@@ -9,9 +10,12 @@ namespace Ballast.ComponentBase.VirtualAddresses;
 /// </summary>
 public sealed class LinuxInterface : IInterface
 {
+    private static readonly TimeSpan ResetTimeout = TimeSpan.FromMilliseconds(500);
+
     private readonly byte[] _hardware;
     private readonly IAnnouncements _announcements;
     private readonly AddressTable _table;
+    private bool _isKept;
 
     /// <exception cref="UsageException">There is no such interface, or it has no neighbours.</exception>
     public LinuxInterface(VirtualAddress vip)
@@ -42,13 +46,16 @@ public sealed class LinuxInterface : IInterface
     public Task KeepAsync(TimeSpan lifetime, CancellationToken cancel)
     {
         _table.Keep(lifetime);
+        _isKept = true;
         return Task.CompletedTask;
     }
 
-    public Task RemoveAsync(CancellationToken cancel)
+    public async Task RemoveAsync(CancellationToken cancel)
     {
+        if (_isKept && IsInThisNamespace())
+            await ResetConnectionsAsync(cancel);
         _table.Remove();
-        return Task.CompletedTask;
+        _isKept = false;
     }
 
     public Claim Claim(bool isFit) => VirtualAddresses.Claim.Of(isFit, _hardware);
@@ -61,5 +68,20 @@ public sealed class LinuxInterface : IInterface
     {
         _announcements.Dispose();
         _table.Dispose();
+    }
+
+    /// <summary>The sockets stay in the network namespace in which they were opened, but a program would start in this thread's.</summary>
+    private bool IsInThisNamespace() =>
+        NetworkInterface.GetAllNetworkInterfaces().Any(link => link.GetPhysicalAddress().GetAddressBytes().SequenceEqual(_hardware));
+
+    /// <summary>
+    /// Without the address this host cannot tell its clients that their connections are over, and one that waits for an answer or watches
+    /// would sit out its own timeout. This also works for a server that hangs. Where it does not work, that timeout is the only harm.
+    /// </summary>
+    private async Task ResetConnectionsAsync(CancellationToken cancel)
+    {
+        var source = Address.IsIPv6 ? $"[{Address.Address}]" : $"{Address.Address}";
+        var reset = new ProcessSpec("ss", "--kill", "--tcp", "--numeric", "state", "connected", "src", source) { Timeout = ResetTimeout };
+        await ((Task)reset.RunAsync(cancel)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

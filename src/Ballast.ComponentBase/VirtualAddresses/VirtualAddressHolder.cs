@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ComponentBase.VirtualAddresses;
@@ -56,13 +57,18 @@ public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Fu
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            // The next one need not wait.
             if (_holds)
-            {
-                await LetGoAsync();
-                link.Announce(isFit: false);
-            }
+                await HandOnAsync();
         }
+    }
+
+    /// <summary>Resigns, and serves until another host has announced the address, so that a new connection always finds one.</summary>
+    private async Task HandOnAsync()
+    {
+        link.Announce(isFit: false);
+        var poll = new Poll(AnnounceEvery / 4, 2 * AnnounceEvery, time);
+        await poll.UntilAsync(() => link.Heard() is not null, CancellationToken.None);
+        await LetGoAsync();
     }
 
     /// <summary>Decides who holds the address, based on the others' announcements.</summary>

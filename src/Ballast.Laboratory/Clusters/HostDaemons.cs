@@ -35,9 +35,14 @@ public sealed class HostDaemons(ClusterSpec spec, ClusterHost host, HostPaths pa
             : ["kubelet", HostContainerd.Component];
 
     public Daemon Daemon() =>
-        host.Role != HostRole.LoadBalancer ? Kubelet()
-        : spec.LoadBalancer == LoadBalancerKind.Haproxy ? new HAProxyFront(spec, host, paths).Daemon()
-        : LoadBalancer();
+        host.Role != HostRole.LoadBalancer
+            ? Kubelet()
+            : Front() with
+            {
+                Announcer = spec.VirtualAddress is { } address ? VirtualAddress(address) : null,
+            };
+
+    private Daemon Front() => spec.LoadBalancer == LoadBalancerKind.Haproxy ? new HAProxyFront(spec, host, paths).Daemon() : LoadBalancer();
 
     private Daemon LoadBalancer() =>
         new(

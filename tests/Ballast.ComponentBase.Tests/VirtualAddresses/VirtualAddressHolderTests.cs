@@ -88,17 +88,17 @@ public sealed class VirtualAddressHolderTests
     }
 
     [Fact]
-    public async Task One_that_is_told_to_end_takes_it_away_and_the_next_need_not_wait()
+    public async Task One_that_is_told_to_end_keeps_it_until_the_next_has_it()
     {
         var one = Start(1);
         await UntilAsync(() => one.Announces, Promised);
-        var two = Start(2);
+        Start(2);
         await PassAsync(TimeSpan.FromSeconds(2));
         // The other host reads the last regular announcement and the resignation in one go.
         one.Announce(isFit: true);
         await one.StopAsync();
         Assert.False(one.Has);
-        await UntilAsync(() => two.Has, TimeSpan.FromMilliseconds(500));
+        Assert.True(one.LeftItToAnother);
         await StopAsync();
     }
 
@@ -223,6 +223,7 @@ public sealed class VirtualAddressHolderTests
         public async Task StopAsync()
         {
             await _stop.CancelAsync();
+            await test.UntilAsync(() => _run!.IsCompleted, TimeSpan.FromSeconds(2));
             await _run!.WaitAsync(TimeSpan.FromSeconds(10), test.Cancel);
         }
 
@@ -237,8 +238,11 @@ public sealed class VirtualAddressHolderTests
         public Task RemoveAsync(CancellationToken cancel)
         {
             (_until, Left) = (DateTimeOffset.MinValue, false);
+            LeftItToAnother = test._hosts.Exists(other => other.Has);
             return Task.CompletedTask;
         }
+
+        public bool LeftItToAnother { get; private set; }
 
         public int Announcements { get; private set; }
 
