@@ -57,7 +57,7 @@ public sealed class ClusterLifeTests
         await writer.HasLostNothingAsync();
         Assert.Equal("", await laptop.ApplyAsync(code: 3));
         await laptop.WipeAsync(old[0]);
-        Assert.Equal("Install cp1, Forget cp1, JoinControlPlane cp1, Backups cp1", await laptop.ApplyAsync());
+        Assert.Equal("Install cp1, Forget cp1, JoinControlPlane cp1, Label cp1, Backups cp1", await laptop.ApplyAsync());
         await writer.HasLostNothingAsync();
 
         var written = (await laptop.KubectlAsync("get configmaps -o name")).Split('\n');
