@@ -56,6 +56,9 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             own.OnChange(_node.Announce);
             environment = environment with { Node = own, Volumes = new VolumeManager(api!, own, runtimes, statuses, environment) };
         }
+        if (runtimes.Containers is not null)
+            environment = environment with { Resources = new(api, environment) };
+        environment.Resources?.Devices.Plugins.Changed += _node.Announce;
         runtimes.Ordinary.ErrorChanged += _node.Announce;
         var workers = new PodWorkers(runtimes, prober, environment, statuses, supervisor.Stopping);
         KubeletMetrics.Expose(options.NodeName, runtimes);
@@ -88,7 +91,9 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         if (objects is not null)
             _ = supervisor.Start("cluster objects", objects.RunAsync);
         if (api is not null && recorder is not null)
-            _ = supervisor.Start("API", stop => FollowApiAsync(api, environment.Volumes, recorder, workers, statuses, stop));
+            _ = supervisor.Start("API", stop => FollowApiAsync(api, environment, recorder, workers, statuses, stop));
+        else if (environment.Resources is { } resources)
+            _ = supervisor.Start("resources", stop => resources.RunAsync(workers, statuses, Task.CompletedTask, stop));
 
         try
         {
@@ -124,17 +129,19 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
 
     private async Task FollowApiAsync(
         ApiClient client,
-        VolumeManager? volumes,
+        PodEnvironment environment,
         EventRecorder recorder,
         PodWorkers workers,
         PodStatuses statuses,
         CancellationToken cancel
     )
     {
+        var (volumes, resources) = (environment.Volumes, environment.Resources);
         var source = new PodSource(client, options.NodeName, workers, runtimes.Ordinary, _time, _logs);
         using var reporter = new PodStatusReporter(
             statuses,
             volumes,
+            resources,
             source.Informer,
             client,
             _time,
@@ -142,7 +149,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         );
         var node = new NodeReporter(
             client,
-            new NodeStatusBuilder(options, runtimes.Ordinary, _node, _time),
+            new NodeStatusBuilder(options, runtimes.Ordinary, _node, resources?.Devices, _time),
             runtimes.Ordinary,
             options,
             recorder,
@@ -170,6 +177,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
                 ("node lease", lease.RunAsync),
                 ("pod source", source.RunAsync),
                 ("volumes", stop => volumes?.RunAsync(workers, source.Delivered, stop) ?? Task.CompletedTask),
+                ("resources", stop => resources?.RunAsync(workers, statuses, source.Delivered, stop) ?? Task.CompletedTask),
                 ("pod status", reporter.RunAsync),
                 ("mirror pods", mirrors.RunAsync),
             ],

@@ -1,3 +1,5 @@
+using Ballast.Kubelet.DynamicResources;
+using Ballast.Kubelet.Allocations;
 using System.Collections.Concurrent;
 using System.Globalization;
 using Ballast.Client;
@@ -19,6 +21,7 @@ internal sealed class PodStatusReporter : IDisposable
 
     private readonly PodStatuses _statuses;
     private readonly VolumeManager? _volumes;
+    private readonly DraManager? _claims;
     private readonly Informer<V1Pod> _pods;
     private readonly ResourceClient<V1Pod> _client;
     private readonly RateLimitingQueue<string> _queue;
@@ -28,6 +31,7 @@ internal sealed class PodStatusReporter : IDisposable
     public PodStatusReporter(
         PodStatuses statuses,
         VolumeManager? volumes,
+        ResourceManagers? resources,
         Informer<V1Pod> pods,
         ApiClient api,
         TimeProvider time,
@@ -39,6 +43,8 @@ internal sealed class PodStatusReporter : IDisposable
         _queue = new RateLimitingQueue<string>("pod_status", time);
         statuses.Changed += _queue.Add;
         volumes?.Released += _queue.Add;
+        resources?.Released += _queue.Add;
+        _claims = resources?.Claims;
         // A status overwritten by someone else is corrected immediately.
         pods.AddHandler(changed: pod => _queue.Add(OwnUid(pod)));
         pods.Listed += ForgetWritten;
@@ -96,7 +102,13 @@ internal sealed class PodStatusReporter : IDisposable
             _written.TryRemove(uid, out _);
             return;
         }
-        if (PodStatusPatch.Between(seen, seen.WithFinalPhase(entry.Status)) is { } patch)
+        // The claims of a pod that has ended are given to others, so the API hears of that only once they are unprepared.
+        var hasClaims = _claims?.Pods.Contains(uid) == true;
+        var status =
+            hasClaims && entry.Status.Phase is PodPhase.Succeeded or PodPhase.Failed
+                ? entry.Status with { Phase = seen.Status?.Phase }
+                : entry.Status;
+        if (PodStatusPatch.Between(seen, seen.WithFinalPhase(status)) is { } patch)
         {
             seen = await _client.StrategicMergePatchAsync(
                 seen.Metadata.NamespaceProperty,
@@ -108,7 +120,7 @@ internal sealed class PodStatusReporter : IDisposable
             _written[uid] = seen;
         }
         // Once the pod is gone, its successor may mount the same volume, and its claim may be deleted.
-        if (entry.Terminated && !entry.Pod.IsStatic && seen.Metadata.DeletionTimestamp is not null && _volumes?.IsPublished(uid) != true)
+        if (entry.Terminated && !entry.Pod.IsStatic && seen.Metadata.DeletionTimestamp is not null && !hasClaims && _volumes?.IsPublished(uid) != true)
             await ConfirmDeletionAsync(seen, cancel);
     }
 

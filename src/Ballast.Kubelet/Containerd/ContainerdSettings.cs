@@ -118,6 +118,8 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
               sandbox_image = "{PauseImage.Reference}"
               # Where this machine does not let anyone be spared by the OOM killer, containers do without.
               restrict_oom_score_adj = {Toml(!CanLowerOomScores)}
+              # DRA drivers need it, and it is off in 1.7.
+              enable_cdi = true
               # Cilium, Multus and Istio look for the network namespaces of pods in /var/run/netns.
               netns_mounts_under_state_dir = {Toml(NetworkFolder != MachineNetworkFolder)}
 

@@ -1,3 +1,4 @@
+using Ballast.Kubelet.DevicePlugins;
 using System.Net;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Runtimes;
@@ -6,7 +7,7 @@ using k8s.Models;
 namespace Ballast.Kubelet.Nodes;
 
 /// <summary>Makes the Node and its status from what the machine and the options say.</summary>
-internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime, NodeState state, TimeProvider time)
+internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime, NodeState state, DeviceManager? devices, TimeProvider time)
 {
     /// <summary>Tells a cloud controller manager which of the machine's addresses to prefer.</summary>
     public const string ProvidedIPAnnotation = "alpha.kubernetes.io/provided-node-ip";
@@ -60,6 +61,8 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
     {
         var resources = new NodeResources(options);
         var allocatable = resources.Allocatable;
+        foreach (var (name, all, healthy) in devices?.Counts ?? [])
+            (resources.Capacity[name], allocatable[name]) = (new($"{all}"), new($"{healthy}"));
         // An administrator advertises an extended resource by adding it to the capacity.
         foreach (var (name, amount) in previous?.Capacity?.Where(c => c.Key.Contains('/', StringComparison.Ordinal)) ?? [])
             allocatable.TryAdd(name, amount);

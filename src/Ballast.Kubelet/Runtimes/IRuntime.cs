@@ -177,7 +177,10 @@ internal sealed record ContainerConfig(
 /// <param name="Spec">The container of <paramref name="Pod"/>.</param>
 /// <param name="Image">The image that was found or pulled for it.</param>
 /// <param name="TargetId">The container whose processes it sees; null for none.</param>
-internal sealed record ContainerSource(V1Pod Pod, V1Container Spec, Image Image, string? TargetId = null);
+internal sealed record ContainerSource(V1Pod Pod, V1Container Spec, Image Image, string? TargetId = null)
+{
+    public ContainerEdits Edits { get; init; } = ContainerEdits.None;
+}
 
 /// <param name="Propagation">As the API names it; null for none.</param>
 internal sealed record VolumeMount(
@@ -193,6 +196,9 @@ internal sealed record VolumeMount(
 
     /// <summary>Its files belong to the pod, so SELinux gives them the pod's label.</summary>
     public bool Relabel { get; init; }
+
+    /// <summary>For a device: any of <c>r</c>, <c>w</c> and <c>m</c>. Null to go by <see cref="ReadOnly"/>.</summary>
+    public string? Permissions { get; init; }
 }
 
 internal enum ContainerState

@@ -35,6 +35,10 @@ internal interface IRuntimePod
     /// <exception cref="RuntimeException">It cannot; an event has said why.</exception>
     Task PrepareAsync(V1Pod pod, CancellationToken cancel) => Task.CompletedTask;
 
+    /// <summary>Before every sandbox: gives the pod what it gets for itself, such as devices.</summary>
+    /// <inheritdoc cref="Allocations.IResourceManager.AllocateAsync"/>
+    Task<PodFailure?> AllocateAsync(V1Pod pod, CancellationToken cancel) => Task.FromResult<PodFailure?>(null);
+
     /// <summary>Waits until the pod may have a sandbox, and completes its configuration.</summary>
     Task<PodSandboxConfig> ConfigureAsync(V1Pod pod, PodSandboxConfig sandbox, CancellationToken cancel);
 
@@ -48,6 +52,9 @@ internal interface IRuntimePod
 
     /// <summary>Completes when a container that was created may start.</summary>
     Task WaitToStartAsync(V1Pod pod, CancellationToken cancel) => Task.CompletedTask;
+
+    /// <summary>Adds to a new status what only this runtime has.</summary>
+    void Complete(V1Pod pod, V1PodStatus status) { }
 
     /// <inheritdoc cref="PodVolumes.RefreshAsync"/>
     Task<TimeSpan?> RefreshAsync(V1Pod pod, CancellationToken cancel) => Task.FromResult<TimeSpan?>(null);

@@ -54,6 +54,18 @@ internal static class KubeletMetrics
         ["volume_plugin", "operation_name", "status"],
         new() { Buckets = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 15, 25, 50, 120, 300, 600] }
     );
+    public static readonly Counter DevicePluginRegistrations = Metrics.CreateCounter(
+        "kubelet_device_plugin_registration_total",
+        "Registrations of device plugins.",
+        "resource_name"
+    );
+
+    public static readonly Histogram DeviceAllocations = Metrics.CreateHistogram(
+        "kubelet_device_plugin_alloc_duration_seconds",
+        "Time for a device plugin to answer Allocate.",
+        "resource_name"
+    );
+
     public static readonly Counter Evictions = Metrics.CreateCounter("kubelet_evictions", "Pods evicted.", "eviction_signal");
     public static readonly Counter RenewalErrors = Metrics.CreateCounter(
         "kubelet_certificate_manager_client_expiration_renew_errors",

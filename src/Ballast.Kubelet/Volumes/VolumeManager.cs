@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Plugins;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
 using Ballast.Client.Controllers;
@@ -24,7 +25,7 @@ internal sealed class VolumeManager
     private readonly ILogger _logger;
     private readonly OwnNode _node;
     private readonly LocalVolumes _local;
-    private readonly CsiDrivers _drivers;
+    private readonly CsiDrivers _drivers = new();
     private readonly CsiRecords _records;
     private readonly CsiVolumes _csi;
 
@@ -34,10 +35,11 @@ internal sealed class VolumeManager
         _logger = environment.Logs.CreateLogger<VolumeManager>();
         (_node, _paths) = (node, environment.HostPaths);
         _local = new(_folders.Root, _paths, _node, _logger);
-        _drivers = new(_folders.Root, _paths, _time, _logger);
         _records = new(_folders);
         _csi = new(api, _node, _drivers, _records, environment);
     }
+
+    public IPluginHandler Drivers => _drivers;
 
     /// <summary>Raised with a pod's uid after its volumes were released.</summary>
     public event Action<string>? Released;
@@ -93,7 +95,6 @@ internal sealed class VolumeManager
         await Supervisor.RunAsync(
             [
                 ("node watch", _node.Informer.RunAsync),
-                ("CSI driver registration", _drivers.RunAsync),
                 ("volume reports", token => reports.RunAsync(1, token)),
                 ("volume deletions", token => deletions.RunAsync(1, token)),
                 ("volume releases", RunReleasesAsync),
@@ -106,7 +107,7 @@ internal sealed class VolumeManager
 
         async Task RunReleasesAsync(CancellationToken token)
         {
-            await Task.WhenAll([podsKnown.WaitAsync(token), .. _runtimes.All.Select(r => r.ReadyAsync(token))]);
+            await podsKnown.WaitAsync(token);
             await releases.RunAsync(4, token);
         }
     }
@@ -144,8 +145,7 @@ internal sealed class VolumeManager
     private async Task ReleaseAsync(string uid, PodWorkers workers, CancellationToken cancel)
     {
         var status = _statuses.Find(uid);
-        var mayRun = status is null ? workers.Pods.Any(p => p.Uid() == uid) : !status.Terminated;
-        if (mayRun || _runtimes.All.Any(r => r.FindPodSandbox(uid) is { Ready: true }))
+        if (await workers.MayRunAsync(uid, cancel))
             return;
         PodFolders.Delete(_folders.SubPaths(uid));
         foreach (var folder in _folders.Volumes(uid, PodFolders.Csi))

@@ -1,3 +1,4 @@
+using Ballast.Testing;
 using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Tests.Api;
 using k8s.Models;
@@ -55,6 +56,49 @@ public abstract class KubeletOnFakeCri : WholeKubelet
         change?.Invoke(pod);
         return await Pods.CreateAsync(pod, Cancel);
     }
+
+    /// <param name="spec">In YAML.</param>
+    private protected Task<V1Pod> CreatePodAsync(string name, string spec) =>
+        CreateAsync(pod =>
+            (pod.Metadata.Name, pod.Spec) = (name, k8s.KubernetesYaml.Deserialize<V1PodSpec>(spec) with { NodeName = "node-1" })
+        );
+
+    private protected async Task<V1Pod> RunPodAsync(string name, string spec)
+    {
+        await CreatePodAsync(name, spec);
+        return (await Until("default", name, IsReady, name))!;
+    }
+
+    /// <summary>The id of the container with this name that runs in the pod.</summary>
+    private protected async Task<string> RunningAsync(string pod, string container = "app")
+    {
+        string? id = null;
+        await Eventually.TrueAsync(() => (id = Find()) is not null, $"{container} of {pod}");
+        return id!;
+
+        string? Find() =>
+            Fake.Containers.Values.Where(c => c.Config.Labels[CriLabels.PodName] == pod && c.Config.Metadata.Name == container)
+                .FirstOrDefault(c => c.Status.State == global::Cri.V1.ContainerState.ContainerRunning)
+                .Status?.Id;
+    }
+
+    private protected async Task<global::Cri.V1.ContainerConfig> ConfigAsync(string pod, string container = "app") =>
+        Fake.Containers[await RunningAsync(pod, container)].Config;
+
+    private protected Task UntilEventAsync(string reason, string text) =>
+        Eventually.TrueAsync(
+            async () =>
+                (await Client.Resources<Corev1Event>().ListAsync(new(), Cancel)).Items.Any(e =>
+                    e.Reason == reason && e.Message.Contains(text, StringComparison.Ordinal)
+                ),
+            $"{reason}: {text}"
+        );
+
+    private protected Task UntilNodeAsync(Func<V1NodeStatus, bool> holds) =>
+        Eventually.TrueAsync(
+            async () => await Client.Resources<V1Node>().FindAsync(null, "node-1", Cancel) is { } node && holds(node.Status),
+            "the node"
+        );
 
     private protected Task<V1Pod?> UntilApp(Func<V1ContainerStatus, bool> holds, string what) =>
         Until("default", "pod", p => p?.Status?.ContainerStatuses is [var app] && holds(app), what);

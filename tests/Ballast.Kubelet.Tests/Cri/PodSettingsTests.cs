@@ -17,7 +17,6 @@ public sealed class PodSettingsTests : KubeletOnFakeCri
 
     [Theory]
     [InlineData("SupplementalGroupsPolicyNotSupported", "securityContext: {supplementalGroupsPolicy: Strict}\n" + App)]
-    [InlineData("PodFeatureUnsupported", "resourceClaims: [{name: gpu, resourceClaimName: gpu}]\n" + App)]
     [InlineData("PodFeatureUnsupported", "containers: [{name: app, image: image, resources: {limits: {hugepages-2Mi: 4Mi}}}]")]
     [InlineData("PodFeatureUnsupported", "containers: [{name: app, image: image, lifecycle: {stopSignal: SIGUSR1}}]")]
     [InlineData("PodFeatureUnsupported", "volumes: [{name: v, secret: {secretName: s, items: [{key: k, path: p, user: 7}]}}]\n" + App)]
@@ -204,10 +203,4 @@ public sealed class PodSettingsTests : KubeletOnFakeCri
         await CreateWithAsync(spec);
         return (await Until("default", "pod", IsReady, "the pod"))!;
     }
-
-    private Task UntilNodeAsync(Func<V1NodeStatus, bool> holds) =>
-        Eventually.TrueAsync(
-            async () => await Client.Resources<V1Node>().FindAsync(null, "node-1", Cancel) is { } node && holds(node.Status),
-            "the node"
-        );
 }

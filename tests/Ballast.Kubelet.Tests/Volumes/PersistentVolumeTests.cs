@@ -233,7 +233,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         Wire.Capability[] capabilities = [Wire.Capability.StageUnstageVolume, Wire.Capability.ExpandVolume];
         return method switch
         {
-            "GetInfo" => new Wire.PluginInfo
+            "GetInfo" => new PluginRegistration.V1.PluginInfo
             {
                 Type = "CSIPlugin",
                 Name = "disks",

@@ -51,6 +51,9 @@ internal sealed class CriContainers(CriSettings settings)
         result.Envs.AddRange(config.Environment.Select(e => new Wire.KeyValue { Key = e.Key, Value = e.Value }));
         result.Mounts.AddRange(config.Mounts.Where(m => !m.IsDevice).Select(Mount));
         result.Devices.AddRange(config.Mounts.Where(m => m.IsDevice).Select(Device));
+        result.CDIDevices.AddRange(config.Source.Edits.CdiDevices.Select(name => new Wire.CDIDevice { Name = name }));
+        // Before the kubelet's own, which must win.
+        result.Annotations.Add(config.Source.Edits.Annotations.ToDictionary());
         result.Labels[CriLabels.ContainerName] = config.Name;
         result.Labels[CriLabels.PodName] = pod.Metadata.Name;
         result.Labels[CriLabels.PodNamespace] = pod.Metadata.NamespaceProperty;
@@ -70,7 +73,7 @@ internal sealed class CriContainers(CriSettings settings)
         {
             HostPath = device.HostPath,
             ContainerPath = device.ContainerPath,
-            Permissions = device.ReadOnly ? "r" : "mrw",
+            Permissions = device.Permissions ?? (device.ReadOnly ? "r" : "mrw"),
         };
 
     private Wire.Mount Mount(VolumeMount mount) =>

@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Allocations;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Probes;
 using Ballast.Kubelet.Volumes;
@@ -34,6 +35,8 @@ internal sealed class CriPod : IRuntimePod
 
     public bool HasPodNetwork => true;
 
+    private ResourceManagers Resources => _environment.Resources!;
+
     public bool IsLost(V1Pod pod) =>
         pod is { Spec.RestartPolicy: RestartPolicy.Never, Status.Phase: PodPhase.Running } && _runtime.ListContainers(pod.Uid()).Count == 0;
 
@@ -43,6 +46,8 @@ internal sealed class CriPod : IRuntimePod
         PodSupport.RefusalAsync(pod, _runtime, _environment.Node, cancel);
 
     public Task PrepareAsync(V1Pod pod, CancellationToken cancel) => _volumes.PrepareAsync(pod, cancel);
+
+    public Task<PodFailure?> AllocateAsync(V1Pod pod, CancellationToken cancel) => Resources.AllocateAsync(pod, cancel);
 
     public async Task<PodSandboxConfig> ConfigureAsync(V1Pod pod, PodSandboxConfig sandbox, CancellationToken cancel)
     {
@@ -62,18 +67,28 @@ internal sealed class CriPod : IRuntimePod
         var addresses = _environment.AddressesOf(state.Sandbox!);
         var inputs = await ContainerInputs.ReadAsync(_environment.Objects, pod, spec, _environment.Admission?.Allocatable, cancel);
         inputs.FromFile = _volumes.ReadVariable;
+        var edits = await Resources.EditsAsync(pod, spec, cancel);
+        inputs.AddDefaults(edits.Environment);
         config = ContainerConfigs.Resolve(config, pod, spec, addresses, inputs);
         var mounts = _volumes.MountsOf(pod, spec, config.Environment);
         ContainerUsers.Verify(pod, spec, image!);
         var files = new ContainerFiles(_environment.Folders.Of(pod.Uid()), _environment.ClusterDomain);
         return config with
         {
-            Mounts = [.. mounts, .. files.Write(pod, spec, config.Attempt, addresses.PodIPs)],
-            Source = new(pod, spec, image!, TargetOf(spec, state)),
+            Mounts = [.. edits.Mounts, .. mounts, .. files.Write(pod, spec, config.Attempt, addresses.PodIPs)],
+            Source = new(pod, spec, image!, TargetOf(spec, state)) { Edits = edits },
         };
     }
 
     public Task WaitToStartAsync(V1Pod pod, CancellationToken cancel) => _gate?.PassAsync(pod, cancel) ?? Task.CompletedTask;
+
+    public void Complete(V1Pod pod, V1PodStatus status)
+    {
+        // Once the pod has ended, its status keeps what its devices were like then.
+        foreach (var container in status.ContainerStatuses ?? [])
+            container.AllocatedResourcesStatus =
+                Resources.Devices.HealthOf(pod, container.Name) ?? pod.ReportedStatus(container.Name)?.AllocatedResourcesStatus;
+    }
 
     public Task<TimeSpan?> RefreshAsync(V1Pod pod, CancellationToken cancel) => _volumes.RefreshAsync(pod, cancel);
 

@@ -137,13 +137,15 @@ internal sealed class CriRuntime : IRuntime
 
     public async Task<string> CreateContainerAsync(string sandboxId, ContainerConfig config, CancellationToken cancel)
     {
+        if (config.Source!.Edits.CdiDevices.Count > 0)
+            await CdiSupport.DemandAsync(_connection, Name, Version, cancel);
         var attempt = _sandboxes.GetValueOrDefault(sandboxId)?.Config.Attempt ?? 0;
         Directory.CreateDirectory(Path.Combine(LogDirectoryOf(sandboxId), config.Name));
         var request = new Wire.CreateContainerRequest
         {
             PodSandboxId = sandboxId,
             Config = _describeContainer.Describe(config),
-            SandboxConfig = _describeSandbox.Describe(config.Source!.Pod, attempt),
+            SandboxConfig = _describeSandbox.Describe(config.Source.Pod, attempt),
         };
         var answer = await _connection.Runtime.CreateContainerAsync(request, cancellationToken: cancel).Answer(cancel);
         await ReadContainerAsync(answer.ContainerId, sandboxId, cancel);

@@ -39,14 +39,7 @@ internal sealed class CsiRecords(PodFolders folders)
     {
         if (Find(folder) == record)
             return;
-        Directory.CreateDirectory(folder);
-        var draft = FileIn(folder) + ".new";
-        using (var file = File.Create(draft))
-        {
-            JsonSerializer.Serialize(file, record, JsonSerializerOptions.Web);
-            file.Flush(flushToDisk: true);
-        }
-        File.Move(draft, FileIn(folder), overwrite: true);
+        CheckpointFile.Write(FileIn(folder), record, JsonSerializerOptions.Web);
         _records[folder] = record;
         Changed?.Invoke();
     }

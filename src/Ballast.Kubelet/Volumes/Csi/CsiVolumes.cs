@@ -23,7 +23,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<string, bool> _busy = new();
+    private readonly KeyedLock _busy = new(); // CSI allows only one call at a time for a volume.
     private readonly ConcurrentDictionary<string, bool> _published = new();
 
     public async Task<MountedVolume> SetUpAsync(CsiVolume volume, CancellationToken cancel)
@@ -41,7 +41,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         var calls = new CsiCalls(volume, driver, record.StagingPath, TargetIn(folder), environment.HostPaths, environment.Objects);
         var expands = !volume.IsInline && driver.Capabilities.Contains(Wire.Capability.ExpandVolume);
 
-        using var locked = await LockAsync(record, cancel);
+        using var locked = await _busy.EnterAsync(record.UniqueName, cancel);
         if (!_published.ContainsKey(folder))
         {
             records.Add(folder, record);
@@ -70,7 +70,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         if (records.Find(folder) is not { } record)
             return;
         var driver = await DriverAsync(record.DriverName, cancel);
-        using var locked = await LockAsync(record, cancel);
+        using var locked = await _busy.EnterAsync(record.UniqueName, cancel);
         _published.TryRemove(folder, out _);
         await UndoAsync(driver.CallAsync((plugin, options) => plugin.NodeUnpublishVolumeAsync(At(TargetIn(folder)), options), cancel));
         if (record.StagingPath.Length > 0 && records.All.Count(r => r.UniqueName == record.UniqueName) == 1)
@@ -161,14 +161,6 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
     private Task<CsiDriver> DriverAsync(string name, CancellationToken cancel) =>
         WaitAsync(() => drivers.Find(name), $"driver name {name} not found in the list of registered CSI drivers", cancel);
 
-    /// <summary>CSI allows only one call at a time for a volume.</summary>
-    private Task<VolumeLock> LockAsync(CsiRecord record, CancellationToken cancel) =>
-        WaitAsync(
-            () => _busy.TryAdd(record.UniqueName, true) ? new VolumeLock(_busy, record.UniqueName) : null,
-            "another operation on the volume is in progress",
-            cancel
-        );
-
     private async Task<T> WaitAsync<T>(Func<T?> find, string failure, CancellationToken cancel)
         where T : class
     {
@@ -180,10 +172,5 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             if (!await poll.NextAsync(cancel))
                 throw new RuntimeException(failure);
         }
-    }
-
-    private sealed class VolumeLock(ConcurrentDictionary<string, bool> busy, string volume) : IDisposable
-    {
-        public void Dispose() => busy.TryRemove(volume, out _);
     }
 }

@@ -1,0 +1,38 @@
+using System.Text.Json;
+
+namespace Ballast.Kubelet;
+
+/// <summary>What the kubelet must still know after a restart, as JSON. A file is replaced whole, or not at all.</summary>
+internal static class CheckpointFile
+{
+    private static readonly JsonSerializerOptions Strict = new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+
+    public static void Write<T>(string path, T content, JsonSerializerOptions? options = null)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        using (var draft = File.Create(path + ".new"))
+        {
+            JsonSerializer.Serialize(draft, content, options);
+            draft.Flush(flushToDisk: true);
+        }
+        File.Move(path + ".new", path, overwrite: true);
+    }
+
+    /// <summary>Null if there is no such file. A damaged one is named in the log and passed over, because static pods must still run.</summary>
+    /// <param name="use">Throws <see cref="InvalidDataException"/> or <see cref="FormatException"/> if the content makes no sense.</param>
+    public static TResult? Read<T, TResult>(string path, Func<T, TResult> use, ILogger logger)
+        where TResult : class
+    {
+        try
+        {
+            return File.Exists(path) ? use(Parse<T>(File.ReadAllText(path))) : null;
+        }
+        catch (Exception e) when (e is JsonException or IOException or InvalidDataException or FormatException)
+        {
+            logger.LogError("Ignoring the damaged checkpoint {File}; drain the node, or pods may share what is theirs: {Error}", path, e.Message);
+            return null;
+        }
+    }
+
+    public static T Parse<T>(string json) => JsonSerializer.Deserialize<T>(json, Strict) ?? throw new JsonException("it is null");
+}
