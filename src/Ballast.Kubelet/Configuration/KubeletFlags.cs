@@ -1,3 +1,7 @@
+using Ballast.Kubelet.Eviction;
+using k8s;
+using System.Text.Json.Nodes;
+using System.Text.Json;
 using System.Net;
 using System.Net.Sockets;
 using Ballast.ComponentBase.Configuration;
@@ -175,7 +179,7 @@ internal sealed class KubeletFlags(Settings settings)
         file.AllowsRepeatedKeys = true;
         settings.Load(root ?? file.Absent());
         var options = Options();
-        return options with { Warnings = settings.Check(file) };
+        return options with { Warnings = settings.Check(file), InEffect = () => InEffect(options) };
     }
 
     /// <summary>Reports what is wrong with a document to its file.</summary>
@@ -187,6 +191,22 @@ internal sealed class KubeletFlags(Settings settings)
 
     public static IPAddress Address(string text) =>
         IPAddress.TryParse(text, out var address) ? address : throw new FormatException($"\"{text}\" is not an IP address");
+
+    /// <summary>Some settings are kept in the form of their flags, or depend on others.</summary>
+    private JsonObject InEffect(KubeletOptions options)
+    {
+        var fields = settings.InEffect();
+        (fields["kind"], fields["apiVersion"]) = (Kind, Version);
+        fields["evictionHard"] = Thresholds(options.Resources.EvictionHard);
+        fields["evictionSoft"] = Thresholds(options.Resources.EvictionSoft);
+        fields["registerWithTaints"] = JsonNode.Parse(KubernetesJson.Serialize(options.Node.Taints));
+        fields["shutdownGracePeriodCriticalPods"] = GoDuration.Format(options.Resources.ShutdownGracePeriodCriticalPods);
+        fields["podLogsDir"] = options.PodLogsFolder;
+        return fields;
+
+        static JsonNode? Thresholds(IEnumerable<Threshold> all) =>
+            JsonSerializer.SerializeToNode(all.DistinctBy(t => t.Signal).ToDictionary(t => t.Signal, t => t.Value));
+    }
 
     private KubeletOptions Options()
     {

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Net;
 using k8s.Models;
 
@@ -37,6 +38,9 @@ internal sealed record KubeletOptions(
 
     /// <summary>The settings that were accepted, but have no effect: one sentence each, for the log.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The KubeletConfiguration that these options amount to.</summary>
+    public Func<JsonObject> InEffect { get; init; } = () => [];
 
     /// <summary>Checks the pods of manifests.</summary>
     public StaticPods.PodValidator ValidatePod { get; init; } = _ => [];
@@ -100,6 +104,9 @@ internal sealed record NodeOptions(
     TimeSpan LeaseDuration
 )
 {
+    /// <summary>How many images its status lists; negative for all.</summary>
+    public int MaxImages { get; init; } = 50;
+
     /// <summary>What the cloud calls this machine; null for nothing.</summary>
     public string? ProviderID { get; init; }
 

@@ -39,6 +39,12 @@ internal sealed class NodeFlags(Settings settings)
         TimeSpan.FromSeconds(10),
         "How often the Node's status is computed."
     );
+    private readonly Setting<int> _maxImages = settings.Int(
+        "node-status-max-images",
+        "nodeStatusMaxImages",
+        50,
+        "How many images the Node's status lists; -1 for all."
+    );
     private readonly Setting<TimeSpan> _report = settings.Duration(null, "nodeStatusReportFrequency", TimeSpan.FromMinutes(5));
     private readonly Setting<int> _lease = settings.Int(null, "nodeLeaseDurationSeconds", 40, zeroIsUnset: true);
 
@@ -58,6 +64,7 @@ internal sealed class NodeFlags(Settings settings)
         )
         {
             HasExternalCloud = _cloud.Demand(name => name is "" or "external", "must be external, or empty for no cloud") == "external",
+            MaxImages = _maxImages.Value,
             ProviderID = _providerID.Value.Length > 0 ? _providerID.Value : null,
         };
     }

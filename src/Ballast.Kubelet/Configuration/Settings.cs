@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using System.Text.Json;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
@@ -13,6 +15,7 @@ internal sealed class Settings(FlagSet flags)
     private readonly List<Action<ConfigurationField>> _reads = [];
     private readonly List<string> _problems = [];
     private readonly List<string> _warnings = [];
+    private readonly Dictionary<string, Func<JsonNode?>> _shown = [];
 
     public FlagSet Flags => flags;
 
@@ -66,6 +69,23 @@ internal sealed class Settings(FlagSet flags)
     public void OnLoad(string? field, Action<ConfigurationField?> read) =>
         _reads.Add(root => read(field?.Split('.').Aggregate(root, (parent, name) => parent[name])));
 
+    /// <summary>Says what <see cref="InEffect"/> has at this path, in place of the setting's own value.</summary>
+    public void Show(string field, Func<JsonNode?> value) => _shown[field] = value;
+
+    /// <summary>The fields that have an effect, as a KubeletConfiguration has them. Empty ones are left out.</summary>
+    public JsonObject InEffect()
+    {
+        JsonObject root = [];
+        foreach (var (path, value) in _shown.OrderBy(field => field.Key, StringComparer.Ordinal))
+        {
+            if (value() is not { } node || node.ToJsonString() is "\"\"" or "[]" or "{}")
+                continue;
+            var names = path.Split('.');
+            names[..^1].Aggregate<string, JsonNode>(root, (parent, name) => parent[name] ??= new JsonObject())[names[^1]] = node;
+        }
+        return root;
+    }
+
     public void RefuseFlag(string? flag, string message) => _problems.Add($"--{flag}: {message}");
 
     public void WarnOfFlag(string? flag, string message) => _warnings.Add($"--{flag}: {message}");
@@ -91,6 +111,8 @@ internal sealed class Settings(FlagSet flags)
     private Setting<T> Add<T>(Flag<T>? flag, string? path, T value, Func<ConfigurationField, object?> read)
     {
         var setting = new Setting<T>(this, flag?.Name, value);
+        if (path is not null)
+            Show(path, () => setting.Value is TimeSpan time ? GoDuration.Format(time) : JsonSerializer.SerializeToNode(setting.Value));
         OnLoad(path, field =>
         {
             var written = field is { IsSet: true } ? read(field) : null;

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.ComponentBase.Flags;
 
 namespace Ballast.Kubelet.Configuration;
@@ -62,7 +63,6 @@ internal static class UnusedSettings
         new("kubeAPIBurst", "kube-api-burst", NotThrottled, "100", "0"),
         new("contentType", "kube-api-content-type", "the kubelet speaks JSON", "application/vnd.kubernetes.protobuf", "application/json"),
         new("configMapAndSecretChangeDetectionStrategy", null, "volumes are refreshed every minute", "Watch"),
-        new("nodeStatusMaxImages", "node-status-max-images", "the Node lists no images", "50", "0"),
         new("volumeStatsAggPeriod", "volume-stats-agg-period", "volumes are measured on request", "1m"),
         new("runtimeRequestTimeout", "runtime-request-timeout", "a pod waits for the runtime as long as that takes", "2m"),
         new("containerLogMaxWorkers", null, "all logs are checked every second", "1"),
@@ -129,7 +129,12 @@ internal static class UnusedSettings
     public static void Declare(Settings settings)
     {
         foreach (var entry in Refused)
+        {
             entry.Declare(settings, isHarmless: false);
+            // It can have no other value, and security scanners look for these.
+            if (entry is { Field: { } field, Accepted: [var only] })
+                settings.Show(field, () => only is "true" or "false" or "0" ? JsonNode.Parse(only) : only);
+        }
         foreach (var entry in Harmless)
             entry.Declare(settings, isHarmless: true);
     }

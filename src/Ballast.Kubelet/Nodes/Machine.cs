@@ -23,6 +23,8 @@ internal static class Machine
             ["memory"] = new($"{Memory("MemTotal") / KiB}Ki"),
             ["pods"] = new(maxPods.ToString(CultureInfo.InvariantCulture)),
         };
+        foreach (var (resource, bytes) in HugePages.OfMachine)
+            capacity[resource] = HugePages.Quantity(bytes);
         foreach (var (resource, amount) in claimed)
             capacity[resource] = new(amount);
         return capacity;

@@ -29,6 +29,7 @@ internal sealed class NodeReporter(
     private readonly ResourceClient<V1Node> _nodes = api.Resources<V1Node>();
     private readonly Dictionary<string, string> _told = []; // Condition type to the reason last reported as an event.
     private readonly LastNode _last = new(options.RootFolder, logger);
+    private readonly NodeImages _images = new(runtime, options.Node.MaxImages, time, logger);
     private volatile V1Node? _node;
     private long _reported;
     private IList<string> _podCidrs = []; // As last sent to the runtime.
@@ -144,6 +145,7 @@ internal sealed class NodeReporter(
     private async Task ReportAsync(CancellationToken cancel)
     {
         var status = builder.Status(_node!.Status);
+        status.Images = await _images.ListAsync(_node.Status?.Images, cancel);
         TellConditions(status);
         if (
             _reported != 0
@@ -157,6 +159,7 @@ internal sealed class NodeReporter(
         // What an earlier runtime could do must not stay.
         patch["status"]!["runtimeHandlers"] ??= null;
         patch["status"]!["features"] ??= null;
+        patch["status"]!["images"] ??= null;
         foreach (var gone in _node.Status?.Allocatable?.Keys.Except(status.Allocatable.Keys) ?? [])
             patch["status"]!["allocatable"]![gone] = null;
         _node = await _nodes.StrategicMergePatchAsync(null, options.NodeName, patch.ToJsonString(), cancel, subresource: "status");
@@ -177,6 +180,7 @@ internal sealed class NodeReporter(
             {
                 own.Addresses is null ? null : status.Addresses,
                 status.RuntimeHandlers,
+                status.Images,
                 status.Features,
                 status.DaemonEndpoints,
                 status.NodeInfo,

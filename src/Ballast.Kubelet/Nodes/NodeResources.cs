@@ -19,7 +19,7 @@ internal sealed class NodeResources(KubeletOptions options)
         new(Capacity)
         {
             [PodResources.Cpu] = new($"{Unreserved(PodResources.Cpu)}m"),
-            [PodResources.Memory] = new($"{Usable(PodResources.Memory, Threshold.Memory) / 1024}Ki"),
+            [PodResources.Memory] = new($"{Math.Max(0, Usable(PodResources.Memory, Threshold.Memory) - InHugePages) / 1024}Ki"),
             [PodResources.Storage] = new($"{Usable(PodResources.Storage, Threshold.NodeFs)}"),
         };
 
@@ -31,6 +31,8 @@ internal sealed class NodeResources(KubeletOptions options)
                 ? (int)Math.Max(0, Machine.Pids.Capacity - pids)
                 : null,
         };
+
+    private long InHugePages => Capacity.Keys.Where(HugePages.IsResource).Sum(Total);
 
     private long Total(string resource) => PodResources.Amount(Capacity, resource) ?? 0;
 

@@ -7,6 +7,8 @@ internal interface IImageService
     /// <exception cref="RuntimeException">The runtime cannot tell.</exception>
     Task<Image?> FindAsync(string reference, CancellationToken cancel);
 
+    Task<IReadOnlyList<StoredImage>> ListAsync(CancellationToken cancel);
+
     /// <summary>The images that could be pulled again: not the pinned ones, nor those loaded from an archive.</summary>
     Task<IReadOnlyList<StoredImage>> ListReplaceableAsync(CancellationToken cancel);
 
@@ -24,7 +26,7 @@ internal interface IImageService
 /// <param name="User">The id of the user that it runs as; null if it names one instead, or says nothing.</param>
 internal sealed record Image(string Id, long Size, long? User = null, string UserName = "");
 
-/// <param name="Names">Its tags and digests.</param>
+/// <param name="Names">Its digests and tags.</param>
 internal sealed record StoredImage(string Id, long Size, IReadOnlyList<string> Names);
 
 internal sealed record RegistryCredentials(string UserName, string Password);

@@ -123,6 +123,7 @@ internal sealed class KubeletServer(
             ["metrics", "cadvisor"] => new("get", ["metrics"], () => _stats.CadvisorAsync(http)),
             ["metrics", var component] => new("get", ["metrics"], () => LoopbackMetrics.RelayAsync(http, component, options.NodeIP)),
             ["stats", "summary"] => new("get", ["stats"], () => _stats.SummaryAsync(http)),
+            ["configz"] => new("get", ["configz", "proxy"], () => WriteConfigurationAsync(http)),
             ["pods"] => new("get", ["pods", "proxy"], () => WritePodsAsync(http, AllPods)),
             ["runningpods" or "logs" or "containerLogs" or "exec" or "attach" or "portForward", ..]
                 when !options.Server.HasDebuggingHandlers => new("get", ["proxy"], () =>
@@ -145,6 +146,14 @@ internal sealed class KubeletServer(
         var measured = await _host.MeasureAsync();
         await MetricsEndpoint.HandleAsync(http);
         await http.Response.WriteAsync(measured, http.RequestAborted);
+    }
+
+    private Task WriteConfigurationAsync(HttpContext http)
+    {
+        var configuration = options.InEffect();
+        if (runtimes.Ordinary.Cgroups is { } cgroups)
+            configuration["cgroupDriver"] = cgroups.Driver.Name; // The runtime has the last word.
+        return http.Response.WriteAsJsonAsync(new { kubeletconfig = configuration }, http.RequestAborted);
     }
 
     private IEnumerable<V1Pod> AllPods => statuses.All.Select(e => e.Pod with { Status = e.Status });

@@ -53,6 +53,14 @@ internal static class Mounts
             );
     }
 
+    /// <summary>Does nothing if something is mounted there.</summary>
+    /// <param name="pageSize">In bytes.</param>
+    public static void HugePages(string folder, long pageSize)
+    {
+        if (!MountTable.Contains(folder))
+            Check(Libc.Mount("nodev", folder, "hugetlbfs", 0, string.Create(CultureInfo.InvariantCulture, $"pagesize={pageSize}")), folder);
+    }
+
     /// <summary>
     /// Bind-mounts <paramref name="path"/> below <paramref name="folder"/> at <paramref name="target"/>, creating a directory if nothing is
     /// there. Anyone who can write to the folder may plant symlinks at any time; nothing outside it is ever mounted.

@@ -277,11 +277,14 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
 
     private static MountedVolume SetUpEmptyDir(V1Pod pod, V1EmptyDirVolumeSource empty, string folder)
     {
-        if (empty.Medium is not (null or "" or "Memory"))
+        var isHuge = empty.Medium?.Split('-')[0] == "HugePages";
+        if (empty.Medium is not (null or "" or "Memory") && !isHuge)
             throw new RuntimeException($"the medium {empty.Medium} is not supported");
         Directory.CreateDirectory(folder);
         if (empty.Medium == "Memory")
             Mounts.Memory(folder, empty.SizeLimit?.ToDouble() is > 0 and var limit ? (long)Math.Ceiling(limit) : null);
+        else if (isHuge)
+            Mounts.HugePages(folder, Nodes.HugePages.PageSize(pod, empty.Medium!));
         // Once it is in use, its permissions are the pod's business.
         if (!Directory.EnumerateFileSystemEntries(folder).Any())
         {

@@ -234,6 +234,28 @@ public sealed class KubeletConfigurationTests
         Assert.Equal((1250, 50, 90), (options.Reserved["cpu"], Assert.Single(options.EvictionHard).Of(1000), options.ImageGCHighPercent));
     }
 
+    [Fact]
+    public void What_is_in_effect_is_a_configuration_that_says_the_same()
+    {
+        var options = Read(
+            "maxPods: 5\nkubeReserved: {cpu: 250m}\nregisterWithTaints: [{key: a, effect: NoSchedule}]\nfileCheckFrequency: 90s",
+            "--max-pods=7"
+        );
+
+        var fields = options.InEffect();
+
+        string[] values =
+        [
+            $"{fields["maxPods"]} {fields["kubeReserved"]!["cpu"]} {fields["fileCheckFrequency"]} {fields["registerWithTaints"]![0]!["key"]}",
+            $"{fields["evictionHard"]!["memory.available"]} {fields["evictionHard"]!["nodefs.available"]}",
+            $"{fields["authentication"]!["anonymous"]!.ToJsonString()} {fields["readOnlyPort"]} {fields["authorization"]!["mode"]}",
+        ];
+        Assert.Equal(["7 250m 1m30s a", "100Mi 10%", """{"enabled":false} 0 Webhook"""], values);
+        var again = Read(string.Concat(fields.Where(f => f.Key is not ("kind" or "apiVersion")).Select(f => $"{f.Key}: {f.Value!.ToJsonString()}\n")));
+        Assert.Equal(fields.ToJsonString(), again.InEffect().ToJsonString());
+        Assert.Empty(again.Warnings);
+    }
+
     private static string Refusal(string text, params string[] arguments) =>
         Assert.Throws<UsageException>(() => Read(text, arguments)).Message;
 

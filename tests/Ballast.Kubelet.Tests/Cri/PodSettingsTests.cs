@@ -17,7 +17,7 @@ public sealed class PodSettingsTests : KubeletOnFakeCri
 
     [Theory]
     [InlineData("SupplementalGroupsPolicyNotSupported", "securityContext: {supplementalGroupsPolicy: Strict}\n" + App)]
-    [InlineData("PodFeatureUnsupported", "containers: [{name: app, image: image, resources: {limits: {hugepages-2Mi: 4Mi}}}]")]
+    [InlineData("OutOfhugepages-2Mi", "containers: [{name: app, image: image, resources: {limits: {hugepages-2Mi: 4Ti}}}]")]
     [InlineData("PodFeatureUnsupported", "containers: [{name: app, image: image, lifecycle: {stopSignal: SIGUSR1}}]")]
     [InlineData("PodFeatureUnsupported", "volumes: [{name: v, secret: {secretName: s, items: [{key: k, path: p, user: 7}]}}]\n" + App)]
     [InlineData("NodeAffinity", "nodeSelector: {topology.kubernetes.io/zone: zone-2}\n" + App)]

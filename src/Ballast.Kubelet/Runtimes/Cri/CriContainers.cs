@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Nodes;
 using System.Globalization;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Pods;
@@ -104,6 +105,7 @@ internal sealed class CriContainers(CriSettings settings)
             }
         );
         resources.OomScoreAdj = OomScores.Of(pod, spec, settings.Memory);
+        resources.HugepageLimits.AddRange(HugePageLimits(pod, spec));
         resources.Unified.Add(Unified(settings.Cgroups.All));
         return resources;
     }
@@ -116,6 +118,12 @@ internal sealed class CriContainers(CriSettings settings)
             CpuQuota = limits.CpuQuota ?? 0,
             MemoryLimitInBytes = limits.Memory ?? 0,
         };
+
+    /// <summary>A container gets none of the node's huge pages unless it asks, or its pod does as a whole.</summary>
+    private IEnumerable<Wire.HugepageLimit> HugePageLimits(V1Pod pod, V1Container spec) =>
+        from resource in settings.HugePages.Where(pool => pool.Value > 0).Select(pool => pool.Key).Union(HugePages.Of(pod))
+        let limit = PodResources.Limit(spec.Resources, resource) ?? PodResources.Limit(pod.Spec.Resources, resource) ?? 0
+        select new Wire.HugepageLimit { PageSize = HugePages.CgroupSize(resource), Limit = (ulong)limit };
 
     /// <summary>As upstream on cgroup v2: an OOM kill ends all processes of the container, and none of them swaps (KEP-2400).</summary>
     /// <remarks>runc refuses a setting whose file the kernel does not have.</remarks>

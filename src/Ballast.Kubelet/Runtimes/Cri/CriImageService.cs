@@ -21,6 +21,9 @@ internal sealed class CriImageService(CriConnection connection, ImagePull? pull 
         return new Image(image.Id, (long)image.Size, user, image.Username);
     }
 
+    public async Task<IReadOnlyList<StoredImage>> ListAsync(CancellationToken cancel) =>
+        [.. (await connection.Images.ListImagesAsync(new(), cancellationToken: cancel).Answer(cancel)).Images.Select(Stored)];
+
     public async Task<IReadOnlyList<StoredImage>> ListReplaceableAsync(CancellationToken cancel)
     {
         var all = await connection.Images.ListImagesAsync(new(), cancellationToken: cancel).Answer(cancel);
@@ -29,7 +32,7 @@ internal sealed class CriImageService(CriConnection connection, ImagePull? pull 
         [
             .. all
                 .Images.Where(i => !i.Pinned && !i.RepoTags.Intersect([PauseImage.Reference, .. loaded]).Any())
-                .Select(i => new StoredImage(i.Id, (long)i.Size, [.. i.RepoTags, .. i.RepoDigests])),
+                .Select(Stored),
         ];
     }
 
@@ -68,6 +71,8 @@ internal sealed class CriImageService(CriConnection connection, ImagePull? pull 
         };
         await connection.Images.PullImageAsync(request, cancellationToken: cancel).Answer(cancel);
     }
+
+    private static StoredImage Stored(Wire.Image image) => new(image.Id, (long)image.Size, [.. image.RepoDigests, .. image.RepoTags]);
 
     private async Task<string[]> LoadedAsync(CancellationToken cancel)
     {

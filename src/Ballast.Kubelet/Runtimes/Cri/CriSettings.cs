@@ -9,6 +9,9 @@ internal sealed record CriSettings(string NodeIP, string LogsFolder, string Secc
     /// <summary>The machine's total memory, against which pod requests are weighed.</summary>
     public long Memory { get; init; } = Nodes.Machine.TotalMemory;
 
+    /// <summary>The bytes that the machine has of each size.</summary>
+    public IReadOnlyDictionary<string, long> HugePages { get; init; } = Nodes.HugePages.OfMachine;
+
     public Configuration.ContainerOptions Containers { get; init; } = new();
 
     /// <summary>Where the cgroups of pods are.</summary>
