@@ -64,7 +64,8 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         KubeletMetrics.Expose(options.NodeName, runtimes);
 
         var stats = new StatsProvider(runtimes, statuses, environment);
-        var server = new KubeletServer(options, workers, statuses, runtimes, stats, _signed, api, context);
+        var usage = new VolumeUsage(_time, _logs.CreateLogger<VolumeUsage>());
+        var server = new KubeletServer(options, workers, statuses, runtimes, stats, usage, _signed, api, context);
         _ = supervisor.Start("server", server.RunAsync);
         _ = supervisor.Start("healthz server", server.ServeHealthzAsync);
         if (options.ManifestPath is { } path)
@@ -120,6 +121,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             ApiPods = api?.Resources<V1Pod>(),
             Folders = new PodFolders(options.RootFolder),
             HostPaths = new HostPaths(options.HostRoot),
+            Nfs = new(options.MounterPath),
             Network = options.ManifestPath is null ? null : new(statuses),
             ClusterDomain = options.ClusterDomain,
             Containers = options.Containers,

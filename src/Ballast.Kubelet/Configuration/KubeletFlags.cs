@@ -145,6 +145,12 @@ internal sealed class KubeletFlags(Settings settings)
         "",
         "The path of a network namespace to pull images in, for a containerd that has no route to registries."
     );
+    private readonly Setting<string> _mounter = settings.String(
+        "experimental-mounter-path",
+        null,
+        "",
+        "A program that is given the mount command of an nfs volume to run, for a machine without mount.nfs."
+    );
     private readonly Setting<string> _cgroupRoot = settings.String("cgroup-root", "cgroupRoot", "/", "The cgroup below which pods run.");
     private readonly Setting<string> _cgroupDriver = settings.String(
         "cgroup-driver",
@@ -253,6 +259,7 @@ internal sealed class KubeletFlags(Settings settings)
             HostRoot = Path.GetFullPath(_hostRoot.Value, Environment.CurrentDirectory),
             Pulls = _pulls.Read(),
             ImagePullNetns = NullIfEmpty(_pullNetns.Value),
+            MounterPath = NullIfEmpty(_mounter.Value),
             DefaultPodNetwork = _defaultNetwork.Value,
             BootstrapKubeconfigPath = NullIfEmpty(_bootstrapKubeconfig.Value),
             RotateCertificates = _rotate.Value,

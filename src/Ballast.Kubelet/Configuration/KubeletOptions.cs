@@ -54,6 +54,9 @@ internal sealed record KubeletOptions(
     /// <summary>The path of the network namespace in which images are pulled; null for the runtime's own.</summary>
     public string? ImagePullNetns { get; init; }
 
+    /// <summary>A program that runs <c>mount</c> for <c>nfs</c> volumes; null to run that directly.</summary>
+    public string? MounterPath { get; init; }
+
     public Pulls.PullOptions Pulls { get; init; } = new();
 
     /// <summary>False if pods must wait for a network plugin that somebody installs.</summary>

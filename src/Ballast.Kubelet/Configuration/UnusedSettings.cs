@@ -41,7 +41,6 @@ internal static class UnusedSettings
         new("shutdownGracePeriodByPodPriority", null, "use shutdownGracePeriod and shutdownGracePeriodCriticalPods"),
         new(null, "config-dir", "put all settings into --config"),
         new(null, "exit-on-lock-contention", Lock, "false"),
-        new(null, "experimental-mounter-path", "use a CSI driver"),
     ];
 
     private static readonly Entry[] Harmless =

@@ -24,6 +24,7 @@ internal sealed class KubeletServer(
     PodStatuses statuses,
     RuntimeSet runtimes,
     StatsProvider stats,
+    VolumeUsage volumes,
     ServingCertificateStore? signed,
     ApiClient? api,
     ComponentContext context
@@ -35,10 +36,10 @@ internal sealed class KubeletServer(
         authorization: api,
         context
     );
-    private readonly HostMetrics _host = new(options, workers, context);
+    private readonly HostMetrics _host = new(options, workers, volumes, context);
     private readonly ContainerLogs _logs = new(statuses, runtimes, context.Time);
     private readonly ContainerStreams _streams = new(statuses, runtimes, context.Time);
-    private readonly StatsEndpoints _stats = new(stats);
+    private readonly StatsEndpoints _stats = new(stats, workers, volumes);
     private readonly HealthEndpoints _health = new("/healthz", [HealthCheck.Ping], (check, reason) =>
         context.Logs.CreateLogger<KubeletServer>().LogInformation("{Check}: {Reason}", check, reason)
     );

@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Pods;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ballast.ComponentBase.Metrics;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Ballast.Kubelet.Serving;
 
 /// <summary>Serves <c>/stats/summary</c>, <c>/metrics/resource</c> and <c>/metrics/cadvisor</c>.</summary>
-internal sealed class StatsEndpoints(StatsProvider stats)
+internal sealed class StatsEndpoints(StatsProvider stats, PodWorkers workers, VolumeUsage volumes)
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
@@ -18,7 +19,7 @@ internal sealed class StatsEndpoints(StatsProvider stats)
     {
         var (full, cancel) = (http.Request.Query["only_cpu_and_memory"] != "true", http.RequestAborted);
         var summary = await stats.SummaryAsync(withStorage: full, cancel);
-        await http.Response.WriteAsJsonAsync(full ? await stats.WithNetworkAsync(summary, cancel) : summary, Json, cancel);
+        await http.Response.WriteAsJsonAsync(full ? await WithVolumesAsync(await stats.WithNetworkAsync(summary, cancel)) : summary, Json, cancel);
     }
 
     public async Task ResourceAsync(HttpContext http) =>
@@ -28,6 +29,15 @@ internal sealed class StatsEndpoints(StatsProvider stats)
     {
         var summary = await stats.SummaryAsync(withStorage: false, http.RequestAborted);
         await WriteMetricsAsync(http, UsageMetrics.Cadvisor(await stats.WithNetworkAsync(summary, http.RequestAborted)));
+    }
+
+    private async Task<Summary> WithVolumesAsync(Summary summary)
+    {
+        var active = workers.Active.ToDictionary(worker => worker.Pod.Metadata.Uid);
+        var pods = summary.Pods.Select(async pod =>
+            active.TryGetValue(pod.PodRef.Uid, out var worker) ? pod with { Volume = [.. pod.Volume ?? [], .. await volumes.OfAsync(worker)] } : pod
+        );
+        return summary with { Pods = await Task.WhenAll(pods) };
     }
 
     private static Task WriteMetricsAsync(HttpContext http, string text)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
@@ -10,13 +9,8 @@ using static Ballast.Kubelet.Stats.MetricsText;
 namespace Ballast.Kubelet.Stats;
 
 /// <summary>The part of <c>/metrics</c> that is read from the host at each scrape: its volumes, certificates and clock.</summary>
-internal sealed class HostMetrics(KubeletOptions options, PodWorkers workers, ComponentContext context)
+internal sealed class HostMetrics(KubeletOptions options, PodWorkers workers, VolumeUsage volumes, ComponentContext context)
 {
-    private static readonly TimeSpan FileSystemTimeout = TimeSpan.FromSeconds(2);
-
-    /// <summary>A dead network file system never answers. It may block one thread, but not one for each scrape.</summary>
-    private readonly ConcurrentDictionary<string, Lazy<Task<FsStats>>> _measuring = new();
-
     private readonly ILogger _logger = context.Logs.CreateLogger<HostMetrics>();
 
     public Func<X509Certificate2>? ServingCertificate { get; set; }
@@ -25,16 +19,16 @@ internal sealed class HostMetrics(KubeletOptions options, PodWorkers workers, Co
 
     public async Task<string> MeasureAsync()
     {
-        var claims = await Task.WhenAll(Claims().DistinctBy(claim => claim.Labels).Select(UsageAsync));
+        var claims = await ClaimsAsync();
         Series<DateTime?>[] own = [new("", null, options.KubeconfigPath is { } path ? ExpiryOf(path) : null)];
         Series<DateTime?>[] serving = [new("", null, ServingCertificate?.Invoke().NotAfter.ToUniversalTime())];
         return new MetricsText()
-            .Add("kubelet_volume_stats_capacity_bytes", "Size of the volume", claims, v => v?.CapacityBytes)
-            .Add("kubelet_volume_stats_available_bytes", "Free space of the volume", claims, v => v?.AvailableBytes)
-            .Add("kubelet_volume_stats_used_bytes", "Used space of the volume", claims, v => v?.UsedBytes)
-            .Add("kubelet_volume_stats_inodes", "Inodes of the volume", claims, v => v?.Inodes)
-            .Add("kubelet_volume_stats_inodes_free", "Free inodes of the volume", claims, v => v?.InodesFree)
-            .Add("kubelet_volume_stats_inodes_used", "Used inodes of the volume", claims, v => v?.Inodes - v?.InodesFree)
+            .Add("kubelet_volume_stats_capacity_bytes", "Size of the volume", claims, v => v.CapacityBytes)
+            .Add("kubelet_volume_stats_available_bytes", "Free space of the volume", claims, v => v.AvailableBytes)
+            .Add("kubelet_volume_stats_used_bytes", "Used space of the volume", claims, v => v.UsedBytes)
+            .Add("kubelet_volume_stats_inodes", "Inodes of the volume", claims, v => v.Inodes)
+            .Add("kubelet_volume_stats_inodes_free", "Free inodes of the volume", claims, v => v.InodesFree)
+            .Add("kubelet_volume_stats_inodes_used", "Used inodes of the volume", claims, v => v.InodesUsed)
             .Add("volume_manager_total_volumes", "Volumes that are wanted, and that are mounted", VolumeCounts(), count => count)
             .Add("kubelet_certificate_manager_client_ttl_seconds", "Until the client certificate expires", own, SecondsUntil)
             .Add("kubelet_certificate_manager_server_ttl_seconds", "Until the serving certificate expires", serving, SecondsUntil)
@@ -47,27 +41,13 @@ internal sealed class HostMetrics(KubeletOptions options, PodWorkers workers, Co
 
     private double? SecondsUntil(DateTime? end) => (end - Now)?.TotalSeconds;
 
-    private IEnumerable<Series<string>> Claims() =>
-        from worker in workers.Active
-        from volume in worker.Volumes.Values
-        where volume is { Claim: not null, IsDevice: false }
-        let labels = Labels(("namespace", worker.Pod.Metadata.NamespaceProperty), ("persistentvolumeclaim", volume.Claim!.Value.Name))
-        select new Series<string>(labels, null, volume.Path);
-
-    private async Task<Series<FsStats?>> UsageAsync(Series<string> claim)
-    {
-        var usage = _measuring.GetOrAdd(claim.Of, path => new(() => Task.Run(() => MachineUsage.FileSystem(path, Now)))).Value;
-        await Task.WhenAny(usage, Task.Delay(FileSystemTimeout, context.Time));
-        if (usage.IsCompleted)
-            _measuring.TryRemove(claim.Of, out _);
-        if (!usage.IsCompletedSuccessfully)
-            _logger.LogWarning(
-                "Cannot measure the volume {Path}: {Error}",
-                claim.Of,
-                usage.Exception?.InnerException?.Message ?? "no answer"
-            );
-        return new(claim.Labels, null, usage.IsCompletedSuccessfully ? await usage : null);
-    }
+    private async Task<List<Series<VolumeStats>>> ClaimsAsync() =>
+        [
+            .. from volume in (await Task.WhenAll(workers.Active.Select(volumes.OfAsync))).SelectMany(own => own).DistinctBy(v => v.PvcRef)
+            where volume.PvcRef is not null
+            let labels = Labels(("namespace", volume.PvcRef!.Namespace), ("persistentvolumeclaim", volume.PvcRef.Name))
+            select new Series<VolumeStats>(labels, null, volume),
+        ];
 
     private IEnumerable<Series<int>> VolumeCounts() =>
         from worker in workers.Active

@@ -48,7 +48,7 @@ internal sealed class StatsProvider(RuntimeSet runtimes, PodStatuses statuses, P
                     }
                 )
                 .ToList();
-            var total = volumes.Sum(v => v.UsedBytes) + containers.Sum(c => c.Rootfs!.UsedBytes + c.Logs!.UsedBytes);
+            var total = volumes.Sum(v => v.UsedBytes ?? 0) + containers.Sum(c => c.Rootfs!.UsedBytes + c.Logs!.UsedBytes);
             total += OwnFiles(pod).Sum(sizes.GetValueOrDefault);
             return stats with { Containers = containers, Volume = volumes, EphemeralStorage = node.Fs with { UsedBytes = total } };
         }

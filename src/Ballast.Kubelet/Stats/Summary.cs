@@ -32,10 +32,10 @@ internal sealed record PodStats(PodReference PodRef, DateTime StartTime, IReadOn
 
     public NetworkStats? Network { get; init; }
 
-    /// <summary>Its <c>emptyDir</c> volumes on disk.</summary>
+    /// <summary>Its <c>emptyDir</c> volumes on disk. <c>/stats/summary</c> adds those that have a size of their own.</summary>
     public IReadOnlyList<VolumeStats>? Volume { get; init; }
 
-    /// <summary>Writable layers, logs and <see cref="Volume"/> together.</summary>
+    /// <summary>Writable layers, logs and <c>emptyDir</c> volumes on disk together.</summary>
     [JsonPropertyName("ephemeral-storage")]
     public FsStats? EphemeralStorage { get; init; }
 }
@@ -68,10 +68,19 @@ internal sealed record NetworkStats(string Name, long RxBytes, long RxErrors, lo
 /// <param name="UsedBytes">The usage of the measured item. The other figures are those of its whole file system.</param>
 internal record FsStats(DateTime Time, long UsedBytes, long AvailableBytes, long CapacityBytes, long InodesFree, long Inodes);
 
-internal sealed record VolumeStats : FsStats
+internal sealed record VolumeStats : VolumeFigures
 {
-    public VolumeStats(string name, FsStats usage)
-        : base(usage) => Name = name;
+    public VolumeStats(string name, DateTime time, VolumeFigures figures)
+        : base(figures) => (Name, Time) = (name, time);
+
+    public VolumeStats(string name, FsStats fs)
+        : this(name, fs.Time, new(fs.CapacityBytes, fs.AvailableBytes, fs.UsedBytes, fs.Inodes, fs.InodesFree, InodesUsed: null)) { }
 
     public string Name { get; }
+
+    public DateTime Time { get; }
+
+    public PvcReference? PvcRef { get; init; }
 }
+
+internal sealed record PvcReference(string Name, string Namespace);

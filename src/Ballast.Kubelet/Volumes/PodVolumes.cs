@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Stats;
 using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.Client.Events;
@@ -25,6 +26,9 @@ internal sealed record MountedVolume(string Path, bool ReadOnly = false)
 
     /// <summary>The bytes of the node's own disk that a <c>local-path</c> volume was promised; null for other volumes.</summary>
     public long? LocalPathSize { get; init; }
+
+    /// <summary>Null unless it has a size of its own. It may block.</summary>
+    public Func<Task<VolumeFigures>>? Measure { get; init; }
 
     /// <summary>The name of its claim, and the kind of volume that is bound to it; null if it has no claim.</summary>
     public (string Name, string Kind)? Claim { get; init; }
@@ -58,6 +62,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
             { DownwardAPI: not null } => "downward-api",
             { Projected: not null } => "projected",
             { Image: not null } => PodFolders.Image,
+            { Nfs: not null } => NfsVolumes.Kind,
             { Csi: not null } => PodFolders.Csi,
             _ => mounted?.Claim?.Kind ?? "unknown",
         };
@@ -251,6 +256,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
             { Secret: not null } => await WriteAsync(pod, volume, Folder("secret"), cancel),
             { DownwardAPI: not null } => await WriteAsync(pod, volume, Folder("downward-api"), cancel),
             { Projected: not null } => await WriteAsync(pod, volume, Folder("projected"), cancel),
+            { Nfs: { } nfs } => await environment.Nfs.SetUpAsync(Folder(NfsVolumes.Kind), nfs, [], readOnly: false, cancel),
             { Image: not null } => await MountImageAsync(pod, volume, Folder(PodFolders.Image), cancel),
             { PersistentVolumeClaim: not null } or { Ephemeral: not null } or { Csi: not null } => environment.Volumes is { } manager
             && !pod.IsStatic
@@ -291,7 +297,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
             File.SetUnixFileMode(folder, (UnixFileMode)0b111_111_111);
             VolumeOwner.Give(folder, pod, CancellationToken.None);
         }
-        return new(folder) { Relabel = true };
+        return new(folder) { Relabel = true, Measure = empty.Medium == "Memory" ? VolumeUsage.OfFileSystem(folder) : null };
     }
 
     private async Task<MountedVolume> MountImageAsync(V1Pod pod, V1Volume volume, string folder, CancellationToken cancel)

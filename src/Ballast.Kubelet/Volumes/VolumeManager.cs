@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Stats;
 using Ballast.Kubelet.Plugins;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
@@ -25,6 +26,7 @@ internal sealed class VolumeManager
     private readonly ILogger _logger;
     private readonly OwnNode _node;
     private readonly LocalVolumes _local;
+    private readonly NfsVolumes _nfs;
     private readonly CsiDrivers _drivers = new();
     private readonly CsiRecords _records;
     private readonly CsiVolumes _csi;
@@ -33,7 +35,7 @@ internal sealed class VolumeManager
     {
         (_api, _runtimes, _statuses, _folders, _time) = (api, runtimes, statuses, environment.Folders, environment.Time);
         _logger = environment.Logs.CreateLogger<VolumeManager>();
-        (_node, _paths) = (node, environment.HostPaths);
+        (_node, _paths, _nfs) = (node, environment.HostPaths, environment.Nfs);
         _local = new(_folders.Root, _paths, _node, _logger);
         _records = new(_folders);
         _csi = new(api, _node, _drivers, _records, environment);
@@ -59,14 +61,26 @@ internal sealed class VolumeManager
         {
             { Local: not null } => _local.SetUp(pod, bound, readOnly, cancel),
             { HostPath: { } host } => _paths.SetUp(host) with { ReadOnly = readOnly },
+            { Nfs: { } nfs } => await _nfs.SetUpAsync(
+                _folders.Volume(pod.Uid(), NfsVolumes.Kind, bound.Name()),
+                nfs,
+                bound.Spec.MountOptions ?? [],
+                readOnly,
+                cancel
+            ),
             { Csi: not null } => await _csi.SetUpAsync(new(pod, bound.Name(), bound.Spec, claim, readOnly), cancel),
-            _ => throw new RuntimeException($"PersistentVolume {bound.Name()} must be of type local, hostPath or csi"),
+            _ => throw new RuntimeException($"PersistentVolume {bound.Name()} must be of type local, hostPath, nfs or csi"),
         };
         var kind =
             bound.Spec.Csi is not null ? PodFolders.Csi
             : bound.Spec.Local is not null ? "local-volume"
+            : bound.Spec.Nfs is not null ? NfsVolumes.Kind
             : "host-path";
-        return mounted with { Claim = (claim.Name(), kind) };
+        return mounted with
+        {
+            Claim = (claim.Name(), kind),
+            Measure = mounted.Measure ?? (mounted.IsDevice ? null : VolumeUsage.OfFileSystem(mounted.Path)),
+        };
     }
 
     /// <param name="podsKnown">Completes once every pod of the API has been given to <paramref name="workers"/>.</param>

@@ -21,7 +21,7 @@ public sealed class PodSettingsTests : KubeletOnFakeCri
     [InlineData("PodFeatureUnsupported", "containers: [{name: app, image: image, lifecycle: {stopSignal: SIGUSR1}}]")]
     [InlineData("PodFeatureUnsupported", "volumes: [{name: v, secret: {secretName: s, items: [{key: k, path: p, user: 7}]}}]\n" + App)]
     [InlineData("NodeAffinity", "nodeSelector: {topology.kubernetes.io/zone: zone-2}\n" + App)]
-    [InlineData("FailedMount", "volumes: [{name: v, nfs: {server: nfs, path: /}}]\n" + App)]
+    [InlineData("FailedMount", "volumes: [{name: v, fc: {lun: 1}}]\n" + App)]
     [InlineData("FailedMount", "volumes: [{name: v, emptyDir: {medium: HugePages}}]\n" + App)]
     public async Task What_the_node_lacks_is_named_in_an_event(string reason, string spec)
     {

@@ -1,3 +1,4 @@
+using Ballast.Testing.ApiServer;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Ballast.Client;
@@ -137,6 +138,93 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         Assert.Equal(("default", ""), (Published.VolumeContext["csi.storage.k8s.io/pod.namespace"], Published.StagingTargetPath));
     }
 
+    [Theory]
+    [InlineData("ReadWriteMany", 1)]
+    [InlineData("ReadWriteOnce", 0)]
+    public async Task A_shared_volume_that_another_node_has_expanded_is_expanded_here_once(string mode, int expansions)
+    {
+        await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
+        await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
+        var claims = Client.Resources<V1PersistentVolumeClaim>();
+        await claims.MergePatchAsync("default", "data", new { spec = new { accessModes = new[] { mode } } }, Cancel);
+        await PodAsync("a", Claim);
+        await Until("default", "a", IsReady, "the pod");
+        Assert.Empty(Calls("NodeExpandVolume"));
+
+        await StopAsync();
+        await StatusAsync<V1PersistentVolumeClaim>("default", "data", """{"capacity":{"storage":"2Gi"}}""");
+        foreach (var restarts in new[] { 1, 2 })
+        {
+            // Volumes are set up before a container starts.
+            _cri.End(_cri.Containers.Values.MaxBy(c => c.Config.Metadata.Attempt).Status.Id, 1, "Error");
+            Run(_runtime);
+            await Until("default", "a", p => p!.Status.ContainerStatuses[0] is { Ready: true } app && app.RestartCount == restarts, "it");
+            await StopAsync();
+            Assert.Equal(expansions, Calls("NodeExpandVolume").Count);
+        }
+    }
+
+    [Fact]
+    public async Task The_driver_says_how_full_its_volume_is()
+    {
+        await StopAsync();
+        var port = TestApiServer.FreePort();
+        using var client = new KubeletClient(Folder["ca.crt"]);
+        Run(_runtime, o => o with { Port = port, ClientCAFile = Folder["ca.crt"] });
+        await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
+        await BindAsync("volumeMode: Block, csi: {driver: disks, volumeHandle: disk-1}");
+        await PodAsync("a", Claim, "volumeDevices: [{name: v, devicePath: /dev/disk}]");
+        await Until("default", "a", IsReady, "the pod");
+
+        var metrics = (await client.GetAsync(port, "/metrics")).Split('\n');
+
+        const string Labels = """{namespace="default",persistentvolumeclaim="data"}""";
+        Assert.Equal(
+            [$"capacity_bytes{Labels} 10", $"available_bytes{Labels} 7", $"used_bytes{Labels} 3"],
+            metrics.Where(line => line.StartsWith("kubelet_volume_stats_", StringComparison.Ordinal)).Select(line => line[21..])
+        );
+        Assert.Equal(Published.TargetPath, Wire.NodeGetVolumeStatsRequest.Parser.ParseFrom(Calls("NodeGetVolumeStats").Single()).VolumePath);
+    }
+
+    [Fact]
+    public async Task An_nfs_volume_is_mounted_with_its_options_and_its_files_outlast_the_pod()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting takes root");
+        // It stands in for mount.nfs, and serves a folder.
+        var (mounter, export) = (Folder["mounter"], Directory.CreateDirectory(Folder["export/data"]));
+        await File.WriteAllTextAsync(
+            mounter,
+            $"""
+            #!/bin/sh
+            case "$*" in *:/missing*) echo "mount.nfs: access denied" >&2; exit 32 ;; esac
+            echo "$*" >>{Folder["commands"]}
+            for target; do :; done
+            exec mount --bind {Folder["export"]} "$target"
+            """,
+            Cancel
+        );
+        File.SetUnixFileMode(mounter, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        await StopAsync();
+        Run(_runtime, o => o with { MounterPath = mounter });
+        await BindAsync("nfs: {server: '2001:db8::1', path: /export}, mountOptions: [nfsvers=4.1]");
+
+        var pod = await PodAsync("a", "persistentVolumeClaim: {claimName: data, readOnly: true}");
+        await PodAsync("b", "nfs: {server: files.example, path: /missing}");
+        await Until("default", "a", IsReady, "the pod");
+        await RefusedAsync("mount.nfs: access denied");
+        await StopAsync();
+        Run(_runtime, o => o with { MounterPath = mounter });
+        _cri.End(_cri.Containers.Keys.Single(), 1, "Error");
+        await Until("default", "a", p => p!.Status.ContainerStatuses[0].RestartCount == 1, "its restart");
+
+        var folder = Folder[$"pods/{pod.Uid()}/volumes/kubernetes.io~nfs/pv"];
+        Assert.Equal([$"mount -t nfs -o nfsvers=4.1,ro -- [2001:db8::1]:/export {folder}"], await File.ReadAllLinesAsync(Folder["commands"], Cancel));
+        Assert.Contains(_cri.Containers.Values.First().Config.Mounts, m => m.HostPath == folder && m.Readonly);
+        await Pods.DeleteAsync("default", "a", new() { GracePeriodSeconds = 0 }, Cancel);
+        await Eventually.TrueAsync(() => !Directory.Exists(folder), "its release");
+        Assert.True(Directory.Exists(export.FullName));
+    }
+
     [Fact]
     public async Task A_block_volume_becomes_a_device()
     {
@@ -230,7 +318,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
     private IMessage Answer(string method, byte[] request)
     {
         _calls.Enqueue((method, request));
-        Wire.Capability[] capabilities = [Wire.Capability.StageUnstageVolume, Wire.Capability.ExpandVolume];
+        Wire.Capability[] capabilities = [Wire.Capability.StageUnstageVolume, Wire.Capability.ExpandVolume, Wire.Capability.GetVolumeStats];
         return method switch
         {
             "GetInfo" => new PluginRegistration.V1.PluginInfo
@@ -247,6 +335,10 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
             "NodeGetCapabilities" => new Wire.NodeGetCapabilitiesResponse
             {
                 Capabilities = { capabilities.Select(c => new Wire.NodeServiceCapability { Rpc = new() { Type = c } }) },
+            },
+            "NodeGetVolumeStats" => new Wire.NodeGetVolumeStatsResponse
+            {
+                Usage = { new Wire.VolumeUsage { Unit = Wire.VolumeUsage.Types.Unit.Bytes, Total = 10, Used = 3, Available = 7 } },
             },
             "NodeUnpublishVolume" when _isStuck => throw new RpcException(new(StatusCode.Internal, "target is busy")),
             _ => new Wire.Nothing(),

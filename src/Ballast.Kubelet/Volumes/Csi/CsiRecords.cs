@@ -8,6 +8,9 @@ namespace Ballast.Kubelet.Volumes.Csi;
 /// <param name="StagingPath">Empty if the volume is not staged.</param>
 internal sealed record CsiRecord(string DriverName, string VolumeHandle, string StagingPath = "", bool Attachable = false)
 {
+    /// <summary>The bytes that this node has last seen it with; 0 if that is not known.</summary>
+    public long Size { get; init; }
+
     /// <summary>Its name in a Node's status.</summary>
     [JsonIgnore]
     public string UniqueName => $"kubernetes.io/csi/{DriverName}^{VolumeHandle}";

@@ -31,6 +31,16 @@ internal sealed record CsiVolume(V1Pod Pod, string Name, V1PersistentVolumeSpec 
             ["csi.storage.k8s.io/ephemeral"] = IsInline ? "true" : "false",
         };
 
+    /// <summary>The bytes that the driver's controller has given it.</summary>
+    public long Size => Pods.PodResources.Amount(Spec.Capacity, "storage") ?? 0;
+
+    /// <summary>The bytes that its claim reports, which follow once a node has expanded it.</summary>
+    public long ReportedSize => Pods.PodResources.Amount(Claim?.Status?.Capacity, "storage") ?? 0;
+
+    /// <summary>Whether every node that has it mounted must expand it.</summary>
+    public bool ExpandsOnEveryNode =>
+        Claim?.Spec.AccessModes?.Contains("ReadWriteMany") == true && Claim.GetAnnotation("volume.kubernetes.io/node-expansion-not-required") is null;
+
     private string AccessMode => Spec.AccessModes?.FirstOrDefault() ?? "ReadWriteOnce";
 
     public static CsiVolume Inline(V1Pod pod, V1Volume volume)

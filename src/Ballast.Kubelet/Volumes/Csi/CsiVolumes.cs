@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Stats;
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Ballast.Client;
@@ -37,7 +38,10 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             volume.Source.VolumeHandle,
             isStaged ? volume.StagingPath(environment.Folders.Root) : "",
             Attachable: !volume.IsInline && settings.AttachRequired != false
-        );
+        )
+        {
+            Size = records.Find(folder) is { Size: > 0 } known ? known.Size : volume.ReportedSize,
+        };
         var calls = new CsiCalls(volume, driver, record.StagingPath, TargetIn(folder), environment.HostPaths, environment.Objects);
         var expands = !volume.IsInline && driver.Capabilities.Contains(Wire.Capability.ExpandVolume);
 
@@ -54,12 +58,13 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         }
         else if (settings.RequiresRepublish == true)
             await calls.PublishAsync(await AttachmentAsync(volume, record, cancel), settings, cancel);
-        if (expands && !volume.ReadOnly && volume.Claim!.Status.Conditions?.Any(c => c.Type == ResizePending) == true)
-            await ExpandAsync(volume, calls, cancel);
+        if (expands && !volume.ReadOnly && NeedsExpansion(volume, record) && await TryExpandAsync(volume, calls, cancel))
+            records.Add(folder, record with { Size = volume.Size });
         return new(TargetIn(folder), volume.ReadOnly)
         {
             IsDevice = volume.IsBlock,
             Relabel = MountTable.HasLabels(TargetIn(folder)),
+            Measure = driver.Capabilities.Contains(Wire.Capability.GetVolumeStats) ? () => MeasureAsync(record, folder) : null,
             NeedsRefresh = expands || settings.RequiresRepublish == true,
         };
     }
@@ -129,8 +134,14 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             : throw new RuntimeException($"VolumeAttachment {attachment.Name()} is not attached, or is being deleted");
     }
 
+    private static bool IsResizePending(CsiVolume volume) => volume.Claim!.Status.Conditions?.Any(c => c.Type == ResizePending) == true;
+
+    /// <summary>The first node that expands a volume ends the claim's condition. The others can tell only by its size.</summary>
+    private static bool NeedsExpansion(CsiVolume volume, CsiRecord record) =>
+        IsResizePending(volume) || (volume.ExpandsOnEveryNode && record.Size < volume.Size && volume.Size <= volume.ReportedSize);
+
     /// <summary>Finishes what the driver's resizer began. A failure leaves the volume usable, and the next refresh tries again.</summary>
-    private async Task ExpandAsync(CsiVolume volume, CsiCalls calls, CancellationToken cancel)
+    private async Task<bool> TryExpandAsync(CsiVolume volume, CsiCalls calls, CancellationToken cancel)
     {
         var (claim, size) = (volume.Claim!, volume.Spec.Capacity["storage"]);
         var patch = new
@@ -139,23 +150,41 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             status = new
             {
                 capacity = new { storage = size },
-                conditions = claim.Status.Conditions.Where(c => c.Type is not (ResizePending or "Resizing" or "NodeResizeError")),
+                conditions = claim.Status.Conditions?.Where(c => c.Type is not (ResizePending or "Resizing" or "NodeResizeError")),
                 allocatedResourceStatuses = new JsonObject { ["storage"] = null },
             },
         };
         try
         {
             await calls.ExpandAsync(size.ToInt64(), cancel);
-            await api.Resources<V1PersistentVolumeClaim>().MergePatchAsync(claim.Namespace(), claim.Name(), patch, cancel, "status");
+            if (IsResizePending(volume))
+                await api.Resources<V1PersistentVolumeClaim>().MergePatchAsync(claim.Namespace(), claim.Name(), patch, cancel, "status");
             Tell(EventType.Normal, "FileSystemResizeSuccessful", $"succeeded for volume \"{claim.Spec.VolumeName}\" {node.Name}");
+            return true;
         }
         catch (Exception e) when (e is RuntimeException or HttpOperationException)
         {
             Tell(EventType.Warning, "VolumeResizeFailed", $"failed for volume \"{claim.Spec.VolumeName}\" : {e.ApiMessage}");
+            return false;
         }
 
         void Tell(string type, string reason, string outcome) =>
             environment.Events.Record(volume.Pod, null, type, reason, "MountVolume.NodeExpandVolume " + outcome);
+    }
+
+    private async Task<VolumeFigures> MeasureAsync(CsiRecord record, string folder)
+    {
+        var request = new Wire.NodeGetVolumeStatsRequest
+        {
+            VolumeId = record.VolumeHandle,
+            VolumePath = environment.HostPaths.ToNode(TargetIn(folder)),
+            StagingTargetPath = environment.HostPaths.ToNode(record.StagingPath),
+        };
+        var driver = drivers.Find(record.DriverName) ?? throw new RuntimeException($"the driver {record.DriverName} is not registered");
+        var usage = (await driver.CallAsync((plugin, options) => plugin.NodeGetVolumeStatsAsync(request, options), CancellationToken.None)).Usage;
+        var bytes = usage.FirstOrDefault(u => u.Unit == Wire.VolumeUsage.Types.Unit.Bytes);
+        var inodes = usage.FirstOrDefault(u => u.Unit == Wire.VolumeUsage.Types.Unit.Inodes);
+        return new(bytes?.Total, bytes?.Available, bytes?.Used, inodes?.Total, inodes?.Available, inodes?.Used);
     }
 
     private Task<CsiDriver> DriverAsync(string name, CancellationToken cancel) =>
