@@ -56,8 +56,8 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             own.OnChange(_node.Announce);
             environment = environment with { Node = own, Volumes = new VolumeManager(api!, own, runtimes, statuses, environment) };
         }
-        if (runtimes.Containers is not null)
-            environment = environment with { Resources = new(api, environment) };
+        if (runtimes.Containers is { } containers)
+            environment = environment with { Resources = new(api, containers, environment) };
         environment.Resources?.Devices.Plugins.Changed += _node.Announce;
         runtimes.Ordinary.ErrorChanged += _node.Announce;
         var workers = new PodWorkers(runtimes, prober, environment, statuses, supervisor.Stopping);

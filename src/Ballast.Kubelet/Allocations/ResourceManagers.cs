@@ -1,3 +1,5 @@
+using Ballast.Kubelet.Runtimes.Cri;
+using Ballast.Kubelet.CpuManager;
 using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.ComponentBase.Supervision;
@@ -21,17 +23,21 @@ internal sealed class ResourceManagers
     private readonly IResourceManager[] _all;
 
     /// <param name="api">Null without an API server.</param>
-    public ResourceManagers(ApiClient? api, PodEnvironment environment)
+    public ResourceManagers(ApiClient? api, CriRuntime runtime, PodEnvironment environment)
     {
         _environment = environment;
         Devices = new(environment);
         Claims = new(api, environment);
-        _all = [Devices, Claims];
+        Cpus = environment.Containers.StaticCpus is { } policy ? new(policy, runtime, environment) : null;
+        _all = Cpus is null ? [Devices, Claims] : [Cpus, Devices, Claims];
     }
 
     public DeviceManager Devices { get; }
 
     public DraManager Claims { get; }
+
+    /// <summary>Null if all containers share all CPUs.</summary>
+    public CpuAssignments? Cpus { get; }
 
     /// <summary>Raised with a pod's uid after what it held was released.</summary>
     public event Action<string>? Released;
@@ -81,6 +87,7 @@ internal sealed class ResourceManagers
                 ("plugin watcher", watcher.RunAsync),
                 ("device plugins", Devices.Plugins.RunAsync),
                 ("DRA drivers", Claims.Drivers.RunAsync),
+                ("CPU manager", token => Cpus?.RunAsync(token) ?? Task.CompletedTask),
                 ("pod resources API", new PodResourcesServer(this, statuses, _environment).RunAsync),
                 ("resource releases", RunReleasesAsync),
             ],

@@ -14,6 +14,9 @@ internal sealed record ContainerOptions
     /// <summary>False if CPU limits are not enforced.</summary>
     public bool CpuQuota { get; init; } = true;
 
+    /// <summary>Null if all containers share all CPUs.</summary>
+    public CpuManager.StaticCpuPolicy? StaticCpus { get; init; }
+
     /// <summary>With cgroup v2 too, the OOM killer ends one process, not the whole container.</summary>
     public bool SingleProcessOomKill { get; init; }
 

@@ -166,6 +166,7 @@ internal sealed class KubeletFlags(Settings settings)
     );
     private readonly ResourceFlags _resources = new(settings);
     private readonly ContainerFlags _containers = new(settings);
+    private readonly CpuFlags _cpus = new(settings);
     private readonly PullFlags _pulls = new(settings);
 
     public KubeletFlags(FlagSet flags)
@@ -224,6 +225,7 @@ internal sealed class KubeletFlags(Settings settings)
             endpoint => endpoint == "" || endpoint == _runtime.Value,
             "is not supported: images come from the pod runtime"
         );
+        var resources = _resources.Read();
         return new KubeletOptions(
             NodeName: (_hostname.Value.Length > 0 ? _hostname.Value : Dns.GetHostName()).Trim().ToLowerInvariant(),
             nodeIP,
@@ -246,8 +248,8 @@ internal sealed class KubeletFlags(Settings settings)
             podCidrs.FirstOrDefault()
         )
         {
-            Resources = _resources.Read(),
-            Containers = _containers.Read(),
+            Resources = resources,
+            Containers = _containers.Read() with { StaticCpus = _cpus.Read(_resources.ReservedCpus, resources.Reserved.GetValueOrDefault("cpu")) },
             Server = _server.Read(nodeIP),
             OomScoreAdj = _oomScore.Demand(score => score is >= -1000 and <= 1000, "must be from -1000 to 1000"),
             SecondaryPodCidr = podCidrs.ElementAtOrDefault(1),

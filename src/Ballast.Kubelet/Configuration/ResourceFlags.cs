@@ -1,4 +1,4 @@
-using System.Globalization;
+using Ballast.Kubelet.CpuManager;
 using System.Text.RegularExpressions;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
@@ -27,7 +27,7 @@ internal sealed partial class ResourceFlags(Settings settings)
         "reserved-cpus",
         "reservedSystemCPUs",
         "",
-        "Reserves as many cores as this lists, in place of the CPU of those two: 0-1,4."
+        "The CPUs to reserve, in place of the CPU of those two: 0-1,4."
     );
     private readonly Setting<IReadOnlyList<string>> _hard = settings.List(
         "eviction-hard",
@@ -108,6 +108,8 @@ internal sealed partial class ResourceFlags(Settings settings)
         zeroIsUnset: false
     );
 
+    public int[] ReservedCpus => field ??= _cpus.Parse(CpuSet.Parse) ?? [];
+
     public ResourceOptions Read()
     {
         if (_low.Value < 0 || _low.Value >= _high.Value || _high.Value > 100)
@@ -170,7 +172,7 @@ internal sealed partial class ResourceFlags(Settings settings)
             .GroupBy(r => r.Resource, r => r.Amount)
             .ToDictionary(g => g.Key, g => g.Sum());
         if (_cpus.Value.Length > 0)
-            reserved[PodResources.Cpu] = 1000L * _cpus.Parse(list => list.Split(',').SelectMany(Cores).Distinct().Count());
+            reserved[PodResources.Cpu] = 1000L * ReservedCpus.Length;
         return reserved;
     }
 
@@ -178,14 +180,6 @@ internal sealed partial class ResourceFlags(Settings settings)
         entry.Key is PodResources.Cpu or PodResources.Memory or PodResources.Storage or ResourceOptions.Pids
             ? (entry.Key, Amount(entry.Key, entry.Value))
             : throw new FormatException($"\"{entry.Key}\" cannot be reserved; choose cpu, memory, ephemeral-storage or pid");
-
-    private static IEnumerable<int> Cores(string range) =>
-        range.Split('-', 2) is var ends
-        && ushort.TryParse(ends[0], CultureInfo.InvariantCulture, out var first)
-        && ushort.TryParse(ends[^1], CultureInfo.InvariantCulture, out var last)
-        && first <= last
-            ? Enumerable.Range(first, last - first + 1)
-            : throw new FormatException($"\"{range}\" is not a core, or a range of cores like 0-1");
 
     [GeneratedRegex(@"^([0-9]{1,18}(\.[0-9]{1,9})?|\.[0-9]{1,9})([KMGT]i|[mkMGT]|[eE][0-9]{1,2})?$", RegexOptions.ExplicitCapture)]
     private static partial Regex Quantity();

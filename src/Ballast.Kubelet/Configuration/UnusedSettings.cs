@@ -11,7 +11,7 @@ internal static class UnusedSettings
 {
     private const string Authenticated = "the kubelet answers authenticated requests only";
     private const string NotThrottled = "requests are not throttled";
-    private const string NoManagers = "there is no CPU, memory or topology manager";
+    private const string NoManagers = "there is no memory or topology manager";
     private const string OnlyPods = "the kubelet manages only the cgroups of pods";
     private const string NoRules = "the kubelet writes no firewall rules";
     private const string Reviews = "reviews are cached for as long as upstream's default";
@@ -34,7 +34,6 @@ internal static class UnusedSettings
         new("cgroupsPerQOS", "cgroups-per-qos", "pods always have cgroups", "true"),
         new("qosReserved", "qos-reserved", "no memory is reserved for a QoS class"),
         new("memoryReservationPolicy", null, "no memory is reserved for a container", "None"),
-        new("cpuManagerPolicy", "cpu-manager-policy", NoManagers, "none"),
         new("memoryManagerPolicy", "memory-manager-policy", NoManagers, "None"),
         new("topologyManagerPolicy", "topology-manager-policy", NoManagers, "none"),
         new("enableControllerAttachDetach", "enable-controller-attach-detach", "the controller manager attaches volumes", "true"),
@@ -89,8 +88,6 @@ internal static class UnusedSettings
             """["pods"]"""
         ),
         new("cpuCFSQuotaPeriod", "cpu-cfs-quota-period", "the period is 100ms", "100ms"),
-        new("cpuManagerPolicyOptions", "cpu-manager-policy-options", NoManagers),
-        new("cpuManagerReconcilePeriod", "cpu-manager-reconcile-period", NoManagers, "10s"),
         new("topologyManagerScope", "topology-manager-scope", NoManagers, "container"),
         new("topologyManagerPolicyOptions", "topology-manager-policy-options", NoManagers),
         new("reservedMemory", "reserved-memory", NoManagers),

@@ -38,7 +38,8 @@ internal sealed class PodResourcesServer(ResourceManagers managers, PodStatuses 
             : throw new RpcException(new(StatusCode.Unknown, $"pod {request.PodName} in namespace {request.PodNamespace} not found"));
 
     private Wire.AllocatableResourcesResponse Allocatable() =>
-        new() { Devices = { managers.Devices.Plugins.Resources.SelectMany(r => Describe(r.Key, DeviceAllocation.ByNumaNode(r.Value.Healthy))) } };
+        new() { CpuIds = { managers.Cpus?.Allocatable.Select(id => (long)id) ?? [] },
+Devices = { managers.Devices.Plugins.Resources.SelectMany(r => Describe(r.Key, DeviceAllocation.ByNumaNode(r.Value.Healthy))) } };
 
     /// <summary>As upstream, without the init containers that run to completion.</summary>
     private Wire.PodResources Describe(V1Pod pod) =>
@@ -56,6 +57,7 @@ internal sealed class PodResourcesServer(ResourceManagers managers, PodStatuses 
         {
             Name = container.Name,
             Devices = { managers.Devices.Of(pod, container.Name).SelectMany(a => Describe(a.ResourceName, a.DeviceIDs)) },
+            CpuIds = { managers.Cpus?.Of(pod.Uid(), container.Name).Order().Select(id => (long)id) ?? [] },
             DynamicResources = { claims.OfType<PreparedClaim>().Select(Describe) },
         };
     }

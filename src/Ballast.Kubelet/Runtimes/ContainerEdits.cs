@@ -12,6 +12,9 @@ internal sealed record ContainerEdits
 
     public IReadOnlyList<KeyValuePair<string, string>> Annotations { get; init; } = [];
 
+    /// <summary>The CPUs that it may run on, as the kernel lists them; empty for all.</summary>
+    public string Cpus { get; init; } = "";
+
     /// <summary>Names of the Container Device Interface, which the runtime looks up: <c>example.com/gpu=0</c>.</summary>
     public IReadOnlyList<string> CdiDevices { get; init; } = [];
 }

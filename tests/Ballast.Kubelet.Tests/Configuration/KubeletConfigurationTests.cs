@@ -171,7 +171,7 @@ public sealed class KubeletConfigurationTests
     public void All_mistakes_come_at_once()
     {
         var message = Refusal(
-            "cpuManagerPolicy: static\nmaxPod: 3\nkubeReserved: {memory: 1GB}",
+            "memoryManagerPolicy: Static\nmaxPod: 3\nkubeReserved: {memory: 1GB}",
             "--anonymous-auth",
             "--cloud-provider=aws"
         );
@@ -179,7 +179,7 @@ public sealed class KubeletConfigurationTests
         [
             "--anonymous-auth: true is not supported",
             "--cloud-provider: must be external",
-            "line 3: cpuManagerPolicy",
+            "line 3: memoryManagerPolicy",
             "line 4: maxPod: unknown field, did you mean maxPods?",
             "line 5: kubeReserved: \"1GB\" is not a quantity",
         ];
@@ -189,6 +189,10 @@ public sealed class KubeletConfigurationTests
     [Theory]
     [InlineData("authentication: {webhook: {enabled: false}}", "webhook.enabled: is not supported")]
     [InlineData("authorization: {mode: AlwaysAllow}", "use Webhook")]
+    [InlineData("cpuManagerPolicy: Static", "must be none or static")]
+    [InlineData("cpuManagerPolicy: static", "needs CPU for the system")]
+    [InlineData("cpuManagerPolicy: static\nreservedSystemCPUs: '60000'", "cannot reserve the CPUs 60000")]
+    [InlineData("cpuManagerPolicy: static\ncpuManagerPolicyOptions: {align-by-socket: 'true'}", "align-by-socket is not supported")]
     [InlineData("readOnlyPort: 10255", "readOnlyPort: is not supported")]
     [InlineData("authentication: {anonymous: {enabled: true}}", "authentication.anonymous.enabled: is not supported")]
     [InlineData("evictionHard: {memory.free: 1Gi}", "the signals are memory.available")]

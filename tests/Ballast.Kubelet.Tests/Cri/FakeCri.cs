@@ -163,7 +163,11 @@ internal sealed class FakeCri : IAsyncDisposable
 
     private Wire.Nothing Resize(Wire.UpdateContainerResourcesRequest request)
     {
-        Find(Containers, request.ContainerId).Config.Linux.Resources = request.Linux;
+        var linux = Find(Containers, request.ContainerId).Config.Linux;
+        if (request.Linux.CpusetCpus.Length > 0)
+            linux.Resources.CpusetCpus = request.Linux.CpusetCpus;
+        else
+            linux.Resources = new(request.Linux) { CpusetCpus = linux.Resources.CpusetCpus };
         return new();
     }
 

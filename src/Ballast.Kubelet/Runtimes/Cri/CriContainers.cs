@@ -1,3 +1,4 @@
+using Ballast.Kubelet.CpuManager;
 using Ballast.Kubelet.Nodes;
 using System.Globalization;
 using Ballast.ComponentBase.Linux;
@@ -47,6 +48,7 @@ internal sealed class CriContainers(CriSettings settings)
         };
         if (target is not null && result.Linux.SecurityContext.NamespaceOptions is { Pid: Wire.NamespaceMode.Container } namespaces)
             (namespaces.Pid, namespaces.TargetId) = (Wire.NamespaceMode.Target, target);
+        result.Linux.Resources.CpusetCpus = config.Source.Edits.Cpus;
         result.Command.AddRange(config.Command.Take(words));
         result.Args.AddRange(config.Command.Skip(words));
         result.Envs.AddRange(config.Environment.Select(e => new Wire.KeyValue { Key = e.Key, Value = e.Value }));
@@ -97,10 +99,12 @@ internal sealed class CriContainers(CriSettings settings)
     {
         // A program that sizes itself by its cgroup must see the pod's limit, if it has none of its own.
         var (own, shared) = (PodResources.Cgroup(spec.Resources), PodResources.Cgroup(pod.Spec.Resources));
+        // A quota would only throttle a container that cannot leave its own CPUs.
+        var hasOwnCpus = settings.Containers.StaticCpus is not null && StaticCpuPolicy.CountFor(pod, spec) > 0;
         var resources = Resources(
             own with
             {
-                CpuLimit = settings.Containers.CpuQuota ? own.CpuLimit ?? shared.CpuLimit : null,
+                CpuLimit = settings.Containers.CpuQuota && !hasOwnCpus ? own.CpuLimit ?? shared.CpuLimit : null,
                 Memory = own.Memory ?? shared.Memory,
             }
         );

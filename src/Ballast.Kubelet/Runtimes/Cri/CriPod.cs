@@ -40,7 +40,7 @@ internal sealed class CriPod : IRuntimePod
     public bool IsLost(V1Pod pod) =>
         pod is { Spec.RestartPolicy: RestartPolicy.Never, Status.Phase: PodPhase.Running } && _runtime.ListContainers(pod.Uid()).Count == 0;
 
-    public WaitingReason? Reserve(V1Pod pod) => _environment.Admission?.Resize(pod);
+    public WaitingReason? Reserve(V1Pod pod) => Resources.Cpus?.RefuseResize(pod) ?? _environment.Admission?.Resize(pod);
 
     public Task<PodFailure?> RefusalAsync(V1Pod pod, CancellationToken cancel) =>
         PodSupport.RefusalAsync(pod, _runtime, _environment.Node, cancel);

@@ -179,6 +179,13 @@ internal sealed class CriRuntime : IRuntime
     public Task ResizeAsync(V1Pod pod, IReadOnlyList<(string Id, V1Container Spec)> containers, CancellationToken cancel) =>
         new CriResizer(_connection, _describeContainer, _settings.Cgroups).ResizeAsync(pod, containers, cancel);
 
+    /// <summary>Moves a running container to these CPUs, and leaves its other resources alone.</summary>
+    public async Task PinAsync(string containerId, string cpus, CancellationToken cancel)
+    {
+        var request = new Wire.UpdateContainerResourcesRequest { ContainerId = containerId, Linux = new() { CpusetCpus = cpus } };
+        await IgnoreGoneAsync(_connection.Runtime.UpdateContainerResourcesAsync(request, cancellationToken: cancel).Answer(cancel));
+    }
+
     public void ForgetPod(string podUid, string logDirectory)
     {
         _settings.LogLinks?.Remove(logDirectory);

@@ -1,3 +1,4 @@
+using Ballast.Kubelet.CpuManager;
 using System.Collections.Concurrent;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Configuration;
@@ -26,12 +27,16 @@ internal sealed class PodCgroups(Cgroup root, CgroupLimits? allPods = null)
     /// <summary>False if CPU limits are not enforced.</summary>
     public bool CpuQuota { get; init; } = true;
 
+    /// <summary>Containers may get CPUs for themselves. Their pods then have no CPU limit either.</summary>
+    public bool HasStaticCpus { get; init; }
+
     public Cgroup All => Driver.Child(root, "kubepods");
 
     public static PodCgroups For(KubeletOptions options) =>
         new(new(options.CgroupRoot), new NodeResources(options).AllPods)
         {
             CpuQuota = options.Containers.CpuQuota,
+            HasStaticCpus = options.Containers.StaticCpus is not null,
             PodPids = options.Resources.PodPidsLimit,
         };
 
@@ -52,7 +57,8 @@ internal sealed class PodCgroups(Cgroup root, CgroupLimits? allPods = null)
         {
             Driver.Limit(All, allPods);
             WeighClasses();
-            Driver.Limit(Of(pod), limits with { Pids = PodPids, CpuLimit = CpuQuota ? limits.CpuLimit : null });
+            var hasOwnCpus = HasStaticCpus && pod.PermanentContainers.Any(c => StaticCpuPolicy.CountFor(pod, c) > 0);
+            Driver.Limit(Of(pod), limits with { Pids = PodPids, CpuLimit = CpuQuota && !hasOwnCpus ? limits.CpuLimit : null });
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
