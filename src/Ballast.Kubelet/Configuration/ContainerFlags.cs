@@ -1,3 +1,5 @@
+using Ballast.ComponentBase.Linux;
+
 namespace Ballast.Kubelet.Configuration;
 
 /// <summary>What holds for every container of the node.</summary>
@@ -16,6 +18,12 @@ internal sealed record ContainerOptions
 
     /// <summary>Null if all containers share all CPUs.</summary>
     public CpuManager.StaticCpuPolicy? StaticCpus { get; init; }
+
+    /// <summary>With cgroup v2, the containers of Burstable pods may swap.</summary>
+    public bool LimitedSwap { get; init; }
+
+    /// <summary>How many users and groups a pod with <c>hostUsers: false</c> has.</summary>
+    public int IdsPerPod { get; init; } = 65536;
 
     /// <summary>With cgroup v2 too, the OOM killer ends one process, not the whole container.</summary>
     public bool SingleProcessOomKill { get; init; }
@@ -48,6 +56,8 @@ internal sealed class ContainerFlags(Settings settings)
         "Give the runtime's seccomp profile to containers that name none."
     );
     private readonly Setting<bool> _quota = settings.Bool("cpu-cfs-quota", "cpuCFSQuota", true, "Enforce CPU limits.");
+    private readonly Setting<string> _swap = settings.String(null, "memorySwap.swapBehavior", "NoSwap");
+    private readonly Setting<int> _ids = settings.Int(null, "userNamespaces.idsPerPod", Defaults.IdsPerPod);
     private readonly Setting<bool> _singleKill = settings.Bool(null, "singleProcessOOMKill", false);
     private readonly Setting<TimeSpan> _restart = settings.Duration(
         null,
@@ -64,7 +74,17 @@ internal sealed class ContainerFlags(Settings settings)
             LogMaxFiles = _logFiles.Demand(count => count >= 2, "must be 2 or more"),
             SeccompDefault = _seccomp.Value,
             CpuQuota = _quota.Value,
+            LimitedSwap = IsSwapLimited(),
+            IdsPerPod = _ids.OrDefault(ids => ids > 0 && ids % 65536 == 0, "is not a multiple of 65536"),
             SingleProcessOomKill = _singleKill.Value,
             MaxRestartPeriod = _restart.Demand(period => period.TotalSeconds is >= 1 and <= 300, "must be from 1s to 5m"),
         };
+
+    private bool IsSwapLimited()
+    {
+        var isLimited = _swap.OrDefault(name => name is "NoSwap" or "LimitedSwap", "is neither NoSwap nor LimitedSwap") == "LimitedSwap";
+        if (isLimited && !new Cgroup("/").IsV2)
+            _swap.Warn("has no effect: it needs cgroup v2");
+        return isLimited;
+    }
 }

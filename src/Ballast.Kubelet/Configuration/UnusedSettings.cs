@@ -95,7 +95,6 @@ internal static class UnusedSettings
         new("kernelMemcgNotification", "kernel-memcg-notification", "memory is checked every 2 s", "false"),
         new("evictionMinimumReclaim", "eviction-minimum-reclaim", "eviction stops at the threshold"),
         new("failSwapOn", "fail-swap-on", "the kubelet runs with swap", "true", "false"),
-        new("memorySwap.swapBehavior", null, "containers do not swap", "NoSwap"),
         new("failCgroupV1", "fail-cgroupv1", "the kubelet runs with cgroup v1", "true", "false"),
         new("protectKernelDefaults", "protect-kernel-defaults", "the kubelet neither changes nor checks kernel settings", "false"),
         new("maxOpenFiles", "max-open-files", "the kubelet's unit sets the limit", "1000000", "0"),
@@ -104,7 +103,6 @@ internal static class UnusedSettings
         new("iptablesMasqueradeBit", null, NoRules, "14"),
         new("iptablesDropBit", null, NoRules, "15"),
         new("volumePluginDir", "volume-plugin-dir", "there are no FlexVolumes", "/usr/libexec/kubernetes/kubelet-plugins/volume/exec/"),
-        new("userNamespaces", null, "pods with hostUsers: false are rejected"),
         new(
             "featureGates",
             "feature-gates",

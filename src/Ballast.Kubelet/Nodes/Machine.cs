@@ -62,6 +62,7 @@ internal static class Machine
             OperatingSystem = "linux",
             OsImage = OsRelease("PRETTY_NAME") ?? "Linux",
             SystemUUID = ReadLine("/sys/class/dmi/id/product_uuid"),
+            Swap = Memory("SwapTotal") is > 0 and var swap ? new() { Capacity = swap } : null,
         };
 
     /// <summary>In bytes.</summary>

@@ -160,6 +160,7 @@ internal sealed class NodeReporter(
         patch["status"]!["runtimeHandlers"] ??= null;
         patch["status"]!["features"] ??= null;
         patch["status"]!["images"] ??= null;
+        patch["status"]!["nodeInfo"]!["swap"] ??= null;
         foreach (var gone in _node.Status?.Allocatable?.Keys.Except(status.Allocatable.Keys) ?? [])
             patch["status"]!["allocatable"]![gone] = null;
         _node = await _nodes.StrategicMergePatchAsync(null, options.NodeName, patch.ToJsonString(), cancel, subresource: "status");

@@ -117,12 +117,11 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
         ];
     }
 
-    /// <summary>The kubelet has no user namespaces, whatever the runtime has.</summary>
     private static V1NodeRuntimeHandler Published(RuntimeHandler handler) =>
         new()
         {
             Name = handler.Name,
-            Features = new() { RecursiveReadOnlyMounts = handler.RecursiveReadOnlyMounts, UserNamespaces = false },
+            Features = new() { RecursiveReadOnlyMounts = handler.RecursiveReadOnlyMounts, UserNamespaces = handler.UserNamespaces },
         };
 
     private List<V1NodeCondition> Conditions(V1NodeStatus? previous) =>

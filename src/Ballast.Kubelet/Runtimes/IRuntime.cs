@@ -1,3 +1,4 @@
+using Ballast.Kubelet.UserNamespaces;
 using System.Text.Json.Serialization;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Probes;
@@ -132,6 +133,10 @@ internal sealed record PodSandboxConfig(
     [JsonIgnore]
     public string RuntimeHandler { get; init; } = "";
 
+    /// <summary>Null if the pod uses the machine's users.</summary>
+    [JsonIgnore]
+    public IdMapping? Users { get; init; }
+
     /// <summary>0 for a pod's first sandbox. A runtime that counts them sets it.</summary>
     [JsonIgnore]
     public int Attempt { get; init; }
@@ -180,6 +185,9 @@ internal sealed record ContainerConfig(
 internal sealed record ContainerSource(V1Pod Pod, V1Container Spec, Image Image, string? TargetId = null)
 {
     public ContainerEdits Edits { get; init; } = ContainerEdits.None;
+
+    /// <inheritdoc cref="PodSandboxConfig.Users"/>
+    public IdMapping? Users { get; init; }
 }
 
 /// <param name="Propagation">As the API names it; null for none.</param>

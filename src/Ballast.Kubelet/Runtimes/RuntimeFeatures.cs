@@ -4,7 +4,9 @@ namespace Ballast.Kubelet.Runtimes;
 internal sealed record RuntimeFeatures(IReadOnlyList<RuntimeHandler> Handlers, bool SupplementalGroupsPolicy)
 {
     public bool HasRecursiveReadOnlyMounts(string handler) => Handlers.Any(h => h.Name == handler && h.RecursiveReadOnlyMounts);
+
+    public bool HasUserNamespaces(string handler) => Handlers.Any(h => h.Name == handler && h.UserNamespaces);
 }
 
 /// <param name="Name">Empty for the default.</param>
-internal sealed record RuntimeHandler(string Name, bool RecursiveReadOnlyMounts);
+internal sealed record RuntimeHandler(string Name, bool RecursiveReadOnlyMounts, bool UserNamespaces);

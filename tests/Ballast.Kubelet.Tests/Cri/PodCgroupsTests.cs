@@ -74,6 +74,29 @@ public sealed class PodCgroupsTests
     }
 
     [Theory]
+    [InlineData("{requests: {memory: 250}}", true, "100")]
+    [InlineData("{requests: {memory: 250}}", false, "0")]
+    [InlineData("{limits: {memory: 250}}", true, "0")]
+    [InlineData("{requests: {cpu: 1}}", true, "0")]
+    public void A_Burstable_container_gets_its_share_of_the_swap(string resources, bool isLimited, string bytes)
+    {
+        using var mount = new TempFolder();
+        Directory.CreateDirectory(mount["kubepods"]);
+        File.WriteAllText(mount["cgroup.controllers"], "");
+        File.WriteAllText(mount["kubepods/memory.swap.max"], "");
+        var settings = new CriSettings("", "", "", new([], ""))
+        {
+            Cgroups = new(new("/", mount.Path)),
+            Containers = new() { LimitedSwap = isLimited },
+            Memory = 1000,
+            Swap = 400,
+        };
+        var app = k8s.KubernetesYaml.Deserialize<k8s.Models.V1Container>($"resources: {resources}");
+
+        Assert.Equal(bytes, new CriContainers(settings).Resources(Build.Pod(isStatic: false, containers: app), app).Unified["memory.swap.max"]);
+    }
+
+    [Theory]
     [InlineData("memory.oom.group=1", "memory.swap.max=0")]
     [InlineData("memory.oom.group=1")]
     public void A_container_gets_the_v2_settings_that_the_kernel_has(params string[] wanted)

@@ -53,6 +53,8 @@ internal sealed class CriContainers(CriSettings settings)
         result.Args.AddRange(config.Command.Skip(words));
         result.Envs.AddRange(config.Environment.Select(e => new Wire.KeyValue { Key = e.Key, Value = e.Value }));
         result.Mounts.AddRange(config.Mounts.Where(m => !m.IsDevice).Select(Mount));
+        if (CriSandboxes.UserNamespace(config.Source.Users) is { } users)
+            Enter(users, result);
         result.Devices.AddRange(config.Mounts.Where(m => m.IsDevice).Select(Device));
         result.CDIDevices.AddRange(config.Source.Edits.CdiDevices.Select(name => new Wire.CDIDevice { Name = name }));
         // Before the kubelet's own, which must win.
@@ -70,6 +72,17 @@ internal sealed class CriContainers(CriSettings settings)
 
     /// <summary>Below the pod's folder of logs.</summary>
     public static string LogPath(string container, int attempt) => $"{container}/{attempt}.log";
+
+    /// <summary>Its mounts are mapped too, so that files have the same owners whichever range the pod gets.</summary>
+    private static void Enter(Wire.UserNamespace users, Wire.ContainerConfig container)
+    {
+        container.Linux.SecurityContext.NamespaceOptions.UsernsOptions = users;
+        foreach (var mount in container.Mounts)
+        {
+            mount.UidMappings.Add(users.Uids);
+            mount.GidMappings.Add(users.Gids);
+        }
+    }
 
     private static Wire.Device Device(VolumeMount device) =>
         new()
@@ -110,7 +123,7 @@ internal sealed class CriContainers(CriSettings settings)
         );
         resources.OomScoreAdj = OomScores.Of(pod, spec, settings.Memory);
         resources.HugepageLimits.AddRange(HugePageLimits(pod, spec));
-        resources.Unified.Add(Unified(settings.Cgroups.All));
+        resources.Unified.Add(Unified(settings.Cgroups.All, SwapLimit(pod, spec)));
         return resources;
     }
 
@@ -129,13 +142,24 @@ internal sealed class CriContainers(CriSettings settings)
         let limit = PodResources.Limit(spec.Resources, resource) ?? PodResources.Limit(pod.Spec.Resources, resource) ?? 0
         select new Wire.HugepageLimit { PageSize = HugePages.CgroupSize(resource), Limit = (ulong)limit };
 
-    /// <summary>As upstream on cgroup v2: an OOM kill ends all processes of the container, and none of them swaps (KEP-2400).</summary>
+    /// <summary>KEP-2400: a container that may use more memory than it requests gets the same share of the swap as it requests.</summary>
+    private long SwapLimit(V1Pod pod, V1Container spec) =>
+        settings.Containers.LimitedSwap
+        && !pod.IsCritical
+        && QualityOfService.ClassOf(pod) == "Burstable"
+        && PodResources.Request(spec.Resources, PodResources.Memory) is { } request
+        && request != PodResources.Limit(spec.Resources, PodResources.Memory)
+        && request <= settings.Memory
+            ? (long)((double)request / settings.Memory * settings.Swap)
+            : 0;
+
+    /// <summary>As upstream on cgroup v2: an OOM kill ends all processes of the container, and its swap is limited.</summary>
     /// <remarks>runc refuses a setting whose file the kernel does not have.</remarks>
-    private Dictionary<string, string> Unified(Cgroup pods) =>
+    private Dictionary<string, string> Unified(Cgroup pods, long swap) =>
         new[]
         {
             (File: "memory.oom.group", Value: settings.Containers.SingleProcessOomKill ? "0" : "1"),
-            (File: "memory.swap.max", Value: "0"),
+            (File: "memory.swap.max", Value: swap.ToString(CultureInfo.InvariantCulture)),
         }
             .Where(setting => File.Exists(Path.Combine(pods.FolderOf("memory"), setting.File)))
             .ToDictionary();

@@ -55,7 +55,10 @@ internal sealed class CriPod : IRuntimePod
             await network.PassAsync(pod, _environment.Events, cancel);
         _gate?.AskAhead(pod, cancel);
         var handler = pod.Spec.RuntimeClassName is { Length: > 0 } name ? await _environment.Objects.RuntimeHandlerAsync(name, cancel) : "";
-        return sandbox with { Pod = pod, RuntimeHandler = handler };
+        // A handler that has none would run the pod as the machine's users.
+        if (pod.Spec.HostUsers == false && _runtime.Features?.HasUserNamespaces(handler) != true)
+            throw new RuntimeException($"can't set `spec.hostUsers: false`, runtime handler \"{handler}\" does not support user namespaces");
+        return sandbox with { Pod = pod, RuntimeHandler = handler, Users = _environment.Users!.For(pod) };
     }
 
     public Task<(Image? Image, WaitingReason? Missing)> GetImageAsync(V1Pod pod, V1Container spec, CancellationToken cancel) =>
@@ -76,7 +79,7 @@ internal sealed class CriPod : IRuntimePod
         return config with
         {
             Mounts = [.. edits.Mounts, .. mounts, .. files.Write(pod, spec, config.Attempt, addresses.PodIPs)],
-            Source = new(pod, spec, image!, TargetOf(spec, state)) { Edits = edits },
+            Source = new(pod, spec, image!, TargetOf(spec, state)) { Edits = edits, Users = _environment.Users!.For(pod) },
         };
     }
 

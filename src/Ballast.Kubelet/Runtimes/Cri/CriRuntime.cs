@@ -104,7 +104,7 @@ internal sealed class CriRuntime : IRuntime
         using var start = new LateCancellation(_time, cancel);
         var answer = await _connection
             .Runtime.RunPodSandboxAsync(
-                new() { Config = _describeSandbox.Describe(config.Pod!, attempt), RuntimeHandler = config.RuntimeHandler },
+                new() { Config = _describeSandbox.Describe(config.Pod!, attempt, config.Users), RuntimeHandler = config.RuntimeHandler },
                 cancellationToken: start.Token
             )
             .Answer(start.Token);
@@ -145,7 +145,7 @@ internal sealed class CriRuntime : IRuntime
         {
             PodSandboxId = sandboxId,
             Config = _describeContainer.Describe(config),
-            SandboxConfig = _describeSandbox.Describe(config.Source.Pod, attempt),
+            SandboxConfig = _describeSandbox.Describe(config.Source.Pod, attempt, config.Source.Users),
         };
         var answer = await _connection.Runtime.CreateContainerAsync(request, cancellationToken: cancel).Answer(cancel);
         await ReadContainerAsync(answer.ContainerId, sandboxId, cancel);
@@ -313,7 +313,7 @@ internal sealed class CriRuntime : IRuntime
             [
                 .. status
                     .RuntimeHandlers.OrderBy(h => h.Name, StringComparer.Ordinal)
-                    .Select(h => new RuntimeHandler(h.Name, h.Features?.RecursiveReadOnlyMounts == true)),
+                    .Select(h => new RuntimeHandler(h.Name, h.Features?.RecursiveReadOnlyMounts == true, h.Features?.UserNamespaces == true)),
             ],
             status.Features?.SupplementalGroupsPolicy == true
         );

@@ -1,3 +1,4 @@
+using Ballast.Kubelet.UserNamespaces;
 using System.Globalization;
 using System.Text;
 using Ballast.Kubelet.Pods;
@@ -10,7 +11,7 @@ namespace Ballast.Kubelet.Runtimes.Cri;
 /// <param name="settings">The node's settings.</param>
 internal sealed class CriSandboxes(CriSettings settings)
 {
-    public Wire.PodSandboxConfig Describe(V1Pod pod, int attempt)
+    public Wire.PodSandboxConfig Describe(V1Pod pod, int attempt, IdMapping? users = null)
     {
         var spec = pod.Spec;
         var config = new Wire.PodSandboxConfig
@@ -40,6 +41,7 @@ internal sealed class CriSandboxes(CriSettings settings)
                     : CriContainers.Resources(PodResources.Cgroup(new V1ResourceRequirements { Limits = spec.Overhead })),
             },
         };
+        config.Linux.SecurityContext.NamespaceOptions.UsernsOptions = UserNamespace(users);
         foreach (var (key, value) in Smallest(pod.Metadata.Labels))
             config.Labels[key] = value;
         config.Labels[CriLabels.PodName] = pod.Metadata.Name;
@@ -66,6 +68,14 @@ internal sealed class CriSandboxes(CriSettings settings)
                 : pod.Spec.ShareProcessNamespace == true ? Wire.NamespaceMode.Pod
                 : Wire.NamespaceMode.Container,
         };
+
+    public static Wire.UserNamespace? UserNamespace(IdMapping? users)
+    {
+        if (users is null)
+            return null;
+        var ids = new Wire.IDMapping { HostId = (uint)users.HostId, Length = (uint)users.Length };
+        return new() { Mode = Wire.NamespaceMode.Pod, Uids = { ids }, Gids = { ids } };
+    }
 
     /// <summary>The groups that every process of the pod is in.</summary>
     public static IEnumerable<long> Groups(V1Pod pod) =>
