@@ -1,3 +1,4 @@
+using Ballast.Kubelet.CpuManager;
 using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
@@ -111,6 +112,43 @@ public sealed class ContainerdTests(ContainerdHost host) : WholeKubelet, IAsyncL
         {
             Content = new StringContent(KubernetesJson.Serialize(asked), Encoding.UTF8, "application/json"),
         };
+    }
+
+    [Fact]
+    public async Task A_running_container_makes_room_for_one_with_a_CPU_of_its_own()
+    {
+        var topology = CpuTopology.Read();
+        Assert.SkipWhen(topology.Ids.Count() < 2 || topology.Ids.Count() > Environment.ProcessorCount, "it takes all of two or more CPUs");
+        await StopAsync();
+        var own = topology.Ids.Last();
+        Run(_runtime, o => o with { Containers = new() { StaticCpus = new(topology, [.. topology.Ids.SkipLast(1)]) } });
+
+        var shared = await RunAsync("shared", "100m");
+        Assert.Equal(CpuSet.Format(topology.Ids), await CpusAsync(shared));
+        var guaranteed = await RunAsync("guaranteed", "1");
+
+        Assert.Equal(($"{own}", CpuSet.Format(topology.Ids.SkipLast(1))), (await CpusAsync(guaranteed), await CpusAsync(shared)));
+
+        async Task<V1Pod> RunAsync(string name, string cpu)
+        {
+            var pod = await CreateAsync(
+                $$"""
+                metadata: {name: {{name}}, namespace: default}
+                spec:
+                  nodeName: node-1
+                  hostNetwork: true
+                  containers: [{name: app, image: IMAGE, command: [sleep, "1000"], resources: {limits: {cpu: {{cpu}}, memory: 50Mi} } }]
+                """
+            );
+            _started.Add(pod.Uid());
+            return await UntilPod(name, IsReady);
+        }
+
+        async Task<string> CpusAsync(V1Pod pod)
+        {
+            var status = await _runtime.ExecAsync(_runtime.ListContainers(pod.Uid()).Single().Id, ["cat", "/proc/1/status"], Timeout, Cancel);
+            return status.Output.Split("Cpus_allowed_list:")[1].Split('\n')[0].Trim();
+        }
     }
 
     [Fact]
