@@ -150,7 +150,7 @@ internal sealed class NodeReporter(
         if (
             _reported != 0
             && time.GetElapsedTime(_reported) < options.Node.StatusReportFrequency
-            && SameButForHeartbeats(_node.Status, status)
+            && SameButForHeartbeats(_node.Status!, status)
         )
             return;
         var patch = new JsonObject { ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)) };
