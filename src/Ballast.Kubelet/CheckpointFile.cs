@@ -5,7 +5,11 @@ namespace Ballast.Kubelet;
 /// <summary>What the kubelet must still know after a restart, as JSON. A file is replaced whole, or not at all.</summary>
 internal static class CheckpointFile
 {
-    private static readonly JsonSerializerOptions Strict = new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+    private static readonly JsonSerializerOptions Strict = new()
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
 
     public static void Write<T>(string path, T content, JsonSerializerOptions? options = null)
     {
@@ -29,7 +33,11 @@ internal static class CheckpointFile
         }
         catch (Exception e) when (e is JsonException or IOException or InvalidDataException or FormatException)
         {
-            logger.LogError("Ignoring the damaged checkpoint {File}; drain the node, or pods may share what is theirs: {Error}", path, e.Message);
+            logger.LogError(
+                "Ignoring the damaged checkpoint {File}; drain the node, or pods may share what is theirs: {Error}",
+                path,
+                e.Message
+            );
             return null;
         }
     }

@@ -57,7 +57,11 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             environment = environment with { Node = own, Volumes = new VolumeManager(api!, own, runtimes, statuses, environment) };
         }
         if (runtimes.Containers is { } containers)
-            environment = environment with { Resources = new(api, containers, environment), Users = new(environment.Folders, statuses, options.Containers.IdsPerPod) };
+            environment = environment with
+            {
+                Resources = new(api, containers, environment),
+                Users = new(environment.Folders, statuses, options.Containers.IdsPerPod),
+            };
         environment.Resources?.Devices.Plugins.Changed += _node.Announce;
         runtimes.Ordinary.ErrorChanged += _node.Announce;
         var workers = new PodWorkers(runtimes, prober, environment, statuses, supervisor.Stopping);

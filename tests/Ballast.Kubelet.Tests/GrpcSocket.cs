@@ -36,13 +36,13 @@ internal static class GrpcSocket
         {
             // A message comes behind a byte that says whether it is compressed, and four with its length.
             await foreach (var message in respond(http.Request.Path.Value!, body.ToArray()[5..]).WithCancellation(http.RequestAborted))
-{
-var answer = message.ToByteArray();
-            var frame = new byte[5 + answer.Length];
-            BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), answer.Length);
-            answer.CopyTo(frame, 5);
-            await http.Response.Body.WriteAsync(frame);
-}
+            {
+                var answer = message.ToByteArray();
+                var frame = new byte[5 + answer.Length];
+                BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), answer.Length);
+                answer.CopyTo(frame, 5);
+                await http.Response.Body.WriteAsync(frame);
+            }
         }
         catch (RpcException e)
         {

@@ -26,7 +26,11 @@ internal sealed class KubeletClient : IDisposable
             new SocketsHttpHandler
             {
                 UseProxy = false,
-                SslOptions = { ClientCertificates = [_certificate], RemoteCertificateValidationCallback = (_, server, _, _) => server is not null },
+                SslOptions =
+                {
+                    ClientCertificates = [_certificate],
+                    RemoteCertificateValidationCallback = (_, server, _, _) => server is not null,
+                },
             }
         );
     }

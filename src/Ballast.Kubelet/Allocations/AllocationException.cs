@@ -6,5 +6,6 @@ namespace Ballast.Kubelet.Allocations;
 internal sealed class AllocationException(string message, string? reason = null) : Exception(message)
 {
     /// <summary>In upstream's words.</summary>
-    public PodFailure Failure => reason is null ? new("UnexpectedAdmissionError", $"Allocate failed due to {Message}, which is unexpected") : new(reason, Message);
+    public PodFailure Failure =>
+        reason is null ? new("UnexpectedAdmissionError", $"Allocate failed due to {Message}, which is unexpected") : new(reason, Message);
 }

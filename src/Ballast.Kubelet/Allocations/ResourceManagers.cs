@@ -1,14 +1,14 @@
-using Ballast.Kubelet.Runtimes.Cri;
-using Ballast.Kubelet.CpuManager;
 using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.ComponentBase.Supervision;
+using Ballast.Kubelet.CpuManager;
 using Ballast.Kubelet.DevicePlugins;
 using Ballast.Kubelet.DynamicResources;
 using Ballast.Kubelet.Plugins;
 using Ballast.Kubelet.PodResourcesApi;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Runtimes.Cri;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Allocations;
@@ -66,7 +66,12 @@ internal sealed class ResourceManagers
     public async Task RunAsync(PodWorkers workers, PodStatuses statuses, Task podsKnown, CancellationToken cancel)
     {
         var logger = _environment.Logs.CreateLogger<ResourceManagers>();
-        IPluginHandler[] handlers = [Devices.Plugins, Claims.Drivers, .. _environment.Volumes is { } volumes ? [volumes.Drivers] : Array.Empty<IPluginHandler>()];
+        IPluginHandler[] handlers =
+        [
+            Devices.Plugins,
+            Claims.Drivers,
+            .. _environment.Volumes is { } volumes ? [volumes.Drivers] : Array.Empty<IPluginHandler>(),
+        ];
         var watcher = new PluginWatcher(_environment.Folders.Root, _environment.HostPaths, handlers, _environment.Time, logger);
         using var releases = new ControllerLoop<string>("resource_releases", ReleaseAsync, _environment.Time, logger);
         statuses.Changed += uid =>

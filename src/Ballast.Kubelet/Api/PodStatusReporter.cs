@@ -1,10 +1,10 @@
-using Ballast.Kubelet.DynamicResources;
-using Ballast.Kubelet.Allocations;
 using System.Collections.Concurrent;
 using System.Globalization;
 using Ballast.Client;
 using Ballast.Client.Informers;
 using Ballast.Client.Queues;
+using Ballast.Kubelet.Allocations;
+using Ballast.Kubelet.DynamicResources;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Volumes;
 using k8s.Autorest;
@@ -106,7 +106,10 @@ internal sealed class PodStatusReporter : IDisposable
         var hasClaims = _claims?.Pods.Contains(uid) == true;
         var status =
             hasClaims && entry.Status.Phase is PodPhase.Succeeded or PodPhase.Failed
-                ? entry.Status with { Phase = seen.Status?.Phase }
+                ? entry.Status with
+                {
+                    Phase = seen.Status?.Phase,
+                }
                 : entry.Status;
         if (PodStatusPatch.Between(seen, seen.WithFinalPhase(status)) is { } patch)
         {
@@ -120,7 +123,13 @@ internal sealed class PodStatusReporter : IDisposable
             _written[uid] = seen;
         }
         // Once the pod is gone, its successor may mount the same volume, and its claim may be deleted.
-        if (entry.Terminated && !entry.Pod.IsStatic && seen.Metadata.DeletionTimestamp is not null && !hasClaims && _volumes?.IsPublished(uid) != true)
+        if (
+            entry.Terminated
+            && !entry.Pod.IsStatic
+            && seen.Metadata.DeletionTimestamp is not null
+            && !hasClaims
+            && _volumes?.IsPublished(uid) != true
+        )
             await ConfirmDeletionAsync(seen, cancel);
     }
 

@@ -1,12 +1,12 @@
-using Ballast.Kubelet.Eviction;
-using k8s;
-using System.Text.Json.Nodes;
-using System.Text.Json;
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
+using Ballast.Kubelet.Eviction;
+using k8s;
 
 namespace Ballast.Kubelet.Configuration;
 
@@ -249,7 +249,10 @@ internal sealed class KubeletFlags(Settings settings)
         )
         {
             Resources = resources,
-            Containers = _containers.Read() with { StaticCpus = _cpus.Read(_resources.ReservedCpus, resources.Reserved.GetValueOrDefault("cpu")) },
+            Containers = _containers.Read() with
+            {
+                StaticCpus = _cpus.Read(_resources.ReservedCpus, resources.Reserved.GetValueOrDefault("cpu")),
+            },
             Server = _server.Read(nodeIP),
             OomScoreAdj = _oomScore.Demand(score => score is >= -1000 and <= 1000, "must be from -1000 to 1000"),
             SecondaryPodCidr = podCidrs.ElementAtOrDefault(1),

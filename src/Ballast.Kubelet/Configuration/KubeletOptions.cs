@@ -1,5 +1,5 @@
-using System.Text.Json.Nodes;
 using System.Net;
+using System.Text.Json.Nodes;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Configuration;

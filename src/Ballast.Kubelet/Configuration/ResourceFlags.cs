@@ -1,7 +1,7 @@
-using Ballast.Kubelet.CpuManager;
 using System.Text.RegularExpressions;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
+using Ballast.Kubelet.CpuManager;
 using Ballast.Kubelet.Eviction;
 using Ballast.Kubelet.Pods;
 using k8s.Models;

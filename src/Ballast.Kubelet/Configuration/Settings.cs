@@ -1,5 +1,5 @@
-using System.Text.Json.Nodes;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;

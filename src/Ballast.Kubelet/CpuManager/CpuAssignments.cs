@@ -37,7 +37,8 @@ internal sealed class CpuAssignments : IResourceManager
         (_policy, _runtime, _environment) = (policy, runtime, environment);
         _logger = environment.Logs.CreateLogger<CpuAssignments>();
         _path = Path.Combine(environment.Folders.Root, "cpu_manager_state");
-        _assigned = CheckpointFile.Read(_path, (Checkpoint file) => StillValid(file), _logger) ?? ImmutableDictionary<(string, string), int[]>.Empty;
+        _assigned = CheckpointFile.Read(_path, (Checkpoint file) => StillValid(file), _logger)
+            ?? ImmutableDictionary<(string, string), int[]>.Empty;
     }
 
     public IReadOnlyCollection<string> Pods => [.. _assigned.Keys.Select(key => key.Pod).Distinct()];
@@ -116,7 +117,10 @@ internal sealed class CpuAssignments : IResourceManager
             foreach (var container in pod.PermanentContainers.Where(c => StaticCpuPolicy.CountFor(pod, c) > 0))
             {
                 if (!assigned.TryGetValue((pod.Uid(), container.Name), out var cpus))
-                    assigned = assigned.Add((pod.Uid(), container.Name), cpus = Take(StaticCpuPolicy.CountFor(pod, container), reusable, assigned));
+                    assigned = assigned.Add(
+                        (pod.Uid(), container.Name),
+                        cpus = Take(StaticCpuPolicy.CountFor(pod, container), reusable, assigned)
+                    );
                 if (pod.IsInit(container) && !container.IsSidecar)
                     reusable.UnionWith(cpus);
                 else
@@ -132,7 +136,10 @@ internal sealed class CpuAssignments : IResourceManager
     private int[] Take(int count, HashSet<int> reusable, ImmutableDictionary<(string Pod, string Container), int[]> assigned)
     {
         if (_policy.WholeCoresOnly && _policy.Topology.ThreadsPerCore is var threads && count % threads != 0)
-            throw new AllocationException($"SMT Alignment Error: requested {count} cpus not multiple cpus per core = {threads}", "SMTAlignmentError");
+            throw new AllocationException(
+                $"SMT Alignment Error: requested {count} cpus not multiple cpus per core = {threads}",
+                "SMTAlignmentError"
+            );
         var reused = _policy.Topology.Take(reusable, Math.Min(count, reusable.Count));
         var needed = count - reused.Count;
         if (Free(assigned.Values) is var free && free.Count >= needed)
@@ -152,7 +159,8 @@ internal sealed class CpuAssignments : IResourceManager
 
     /// <summary>With a strict reservation none may be left. An empty list would mean all CPUs, so the reserved ones are used then.</summary>
     private string Shared(IEnumerable<int[]> held) =>
-        (_policy.IsReservationStrict ? Allocatable : _policy.Topology.Ids).Except(held.SelectMany(cpus => cpus)).ToList() is { Count: > 0 } left
+        (_policy.IsReservationStrict ? Allocatable : _policy.Topology.Ids).Except(held.SelectMany(cpus => cpus)).ToList()
+            is { Count: > 0 } left
             ? CpuSet.Format(left)
             : CpuSet.Format(_policy.Reserved);
 
@@ -193,7 +201,9 @@ internal sealed class CpuAssignments : IResourceManager
 
     private void Save(ImmutableDictionary<(string Pod, string Container), int[]> assigned)
     {
-        var entries = assigned.GroupBy(a => a.Key.Pod).ToDictionary(pod => pod.Key, pod => pod.ToDictionary(a => a.Key.Container, a => CpuSet.Format(a.Value)));
+        var entries = assigned
+            .GroupBy(a => a.Key.Pod)
+            .ToDictionary(pod => pod.Key, pod => pod.ToDictionary(a => a.Key.Container, a => CpuSet.Format(a.Value)));
         CheckpointFile.Write(_path, new Checkpoint("static", Shared(assigned.Values), entries));
         _assigned = assigned;
     }

@@ -6,7 +6,8 @@ namespace Ballast.Kubelet.CpuManager;
 internal static class CpuSet
 {
     /// <exception cref="FormatException">It is something else.</exception>
-    public static int[] Parse(string list) => list.Trim() is { Length: > 0 } text ? [.. text.Split(',').SelectMany(Range).Distinct().Order()] : [];
+    public static int[] Parse(string list) =>
+        list.Trim() is { Length: > 0 } text ? [.. text.Split(',').SelectMany(Range).Distinct().Order()] : [];
 
     public static string Format(IEnumerable<int> cpus) =>
         string.Join(

@@ -135,7 +135,9 @@ internal sealed class DeviceManager : IResourceManager
         {
             var ids = (Find(pod, container, name) ?? await AllocateAsync(pod, container, name, resource, reusable, cancel)).Ids.ToList();
             if (ids.Except(resource.Healthy.Select(d => d.Id)).Any())
-                throw new AllocationException($"previously allocated devices are no longer healthy; cannot allocate unhealthy devices {name}");
+                throw new AllocationException(
+                    $"previously allocated devices are no longer healthy; cannot allocate unhealthy devices {name}"
+                );
             if (pod.IsInit(container) && !container.IsSidecar)
                 reusable.UnionWith(ids);
             else
@@ -169,7 +171,8 @@ internal sealed class DeviceManager : IResourceManager
             Change(all => all.Add(allocation));
             return allocation;
         }
-        catch (RuntimeException e) when (e.InnerException is RpcException { StatusCode: not (StatusCode.Unavailable or StatusCode.DeadlineExceeded) })
+        catch (RuntimeException e)
+            when (e.InnerException is RpcException { StatusCode: not (StatusCode.Unavailable or StatusCode.DeadlineExceeded) })
         {
             throw new AllocationException(e.Message);
         }
@@ -194,7 +197,10 @@ internal sealed class DeviceManager : IResourceManager
     {
         var (answer, paths) = (allocation.Response, _environment.HostPaths);
         var mounts = answer.Mounts.Select(m => new VolumeMount(paths.ToMachine(m.HostPath), m.ContainerPath, m.ReadOnly));
-        var devices = answer.Devices.Select(d => new VolumeMount(d.HostPath, d.ContainerPath, IsDevice: true) { Permissions = d.Permissions });
+        var devices = answer.Devices.Select(d => new VolumeMount(d.HostPath, d.ContainerPath, IsDevice: true)
+        {
+            Permissions = d.Permissions,
+        });
         return edits with
         {
             Environment = [.. edits.Environment.UnionBy(answer.Envs, e => e.Key)],
@@ -210,7 +216,9 @@ internal sealed class DeviceManager : IResourceManager
         {
             var changed = change(_allocations);
             var registered = Plugins.Resources.Where(r => !Plugins.IsGone(r.Value));
-            new DeviceCheckpoint(changed, registered.ToDictionary(r => r.Key, r => r.Value.Healthy.Select(d => d.Id).ToArray())).Write(_folder);
+            new DeviceCheckpoint(changed, registered.ToDictionary(r => r.Key, r => r.Value.Healthy.Select(d => d.Id).ToArray())).Write(
+                _folder
+            );
             _allocations = changed;
         }
     }

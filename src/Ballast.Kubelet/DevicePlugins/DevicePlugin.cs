@@ -46,7 +46,10 @@ internal sealed record DevicePlugin(string Name, string Socket) : IPlugin
             MustIncludeDeviceIds = { taken },
             AllocationSize = count,
         };
-        var answer = await CallAsync((plugin, options) => plugin.GetPreferredAllocationAsync(new() { ContainerRequests = { wanted } }, options), cancel);
+        var answer = await CallAsync(
+            (plugin, options) => plugin.GetPreferredAllocationAsync(new() { ContainerRequests = { wanted } }, options),
+            cancel
+        );
         return answer.ContainerResponses.FirstOrDefault()?.Ids ?? [];
     }
 
@@ -63,6 +66,8 @@ internal sealed record DevicePlugin(string Name, string Socket) : IPlugin
             ? CallAsync((plugin, options) => plugin.PreStartContainerAsync(new() { Ids = { ids } }, options), cancel)
             : Task.CompletedTask;
 
-    private Task<T> CallAsync<T>(Func<Wire.DevicePlugin.DevicePluginClient, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel) =>
-        PluginConnection.CallAsync(Socket, Timeout, (channel, options) => call(new(channel), options), cancel);
+    private Task<T> CallAsync<T>(
+        Func<Wire.DevicePlugin.DevicePluginClient, CallOptions, AsyncUnaryCall<T>> call,
+        CancellationToken cancel
+    ) => PluginConnection.CallAsync(Socket, Timeout, (channel, options) => call(new(channel), options), cancel);
 }

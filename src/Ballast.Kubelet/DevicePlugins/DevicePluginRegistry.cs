@@ -167,6 +167,8 @@ internal sealed partial class DevicePluginRegistry(string folder, IEnumerable<st
             _ = watch.CancelAsync(); // Its callbacks must not run under the lock.
     }
 
-    [GeneratedRegex(@"^(?!requests\.|([^/]*\.)?kubernetes\.io/)[a-z0-9]([-a-z0-9.]{0,242}[a-z0-9])?/[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?\z")]
+    [GeneratedRegex(
+        @"^(?!requests\.|([^/]*\.)?kubernetes\.io/)[a-z0-9]([-a-z0-9.]{0,242}[a-z0-9])?/[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?\z"
+    )]
     private static partial Regex ExtendedResourceName();
 }

@@ -57,7 +57,12 @@ internal sealed record DraDriver(string Name, string Socket, string Service) : I
             Marshallers.Create(request => request.ToByteArray(), Wire.ClaimsRequest.Parser.ParseFrom),
             Marshallers.Create(answer => answer.ToByteArray(), parser.ParseFrom)
         );
-        var wanted = new Wire.Claim { Namespace = claim.Namespace, Name = claim.ClaimName, Uid = claim.ClaimUID };
+        var wanted = new Wire.Claim
+        {
+            Namespace = claim.Namespace,
+            Name = claim.ClaimName,
+            Uid = claim.ClaimUID,
+        };
         return PluginConnection.CallAsync(
             Socket,
             Timeout,

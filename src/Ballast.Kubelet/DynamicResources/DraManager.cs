@@ -95,9 +95,14 @@ internal sealed class DraManager : IResourceManager
         var drivers = (allocated.Status.Allocation.Devices?.Results ?? []).Select(r => r.Driver).Distinct().Select(Drivers.Get).ToList();
         var key = Key(pod.Namespace(), name);
         using var locked = await _claimLocks.EnterAsync(key, cancel);
-        var claim =
-            _claims.GetValueOrDefault(key)
-            ?? new(allocated.Uid(), name, pod.Namespace(), new Dictionary<string, object>(), drivers.ToDictionary(d => d.Name, _ => new DriverState(null)));
+        var claim = _claims.GetValueOrDefault(key)
+            ?? new(
+                allocated.Uid(),
+                name,
+                pod.Namespace(),
+                new Dictionary<string, object>(),
+                drivers.ToDictionary(d => d.Name, _ => new DriverState(null))
+            );
         // A claim that is given to another pod may get other devices, so the last pod's must be unprepared first.
         if (claim.ClaimUID != allocated.Uid() || claim.PodUIDs.Count > 0 && !claim.PodUIDs.Keys.Any(uid => IsReservedFor(allocated, uid)))
             throw new RuntimeException($"ResourceClaim {name} is still prepared for a pod that is ending");

@@ -1,8 +1,8 @@
-using k8s.Models;
 using System.Globalization;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Pods;
+using k8s.Models;
 
 namespace Ballast.Kubelet.Eviction;
 
@@ -49,7 +49,9 @@ internal sealed record Threshold(string Signal, long Amount = 0, double Percent 
 
     /// <summary>As a KubeletConfiguration has it: <c>100Mi</c>, <c>10%</c>.</summary>
     public string Value =>
-        Amount > 0 ? new ResourceQuantity(Amount, 0, ResourceQuantity.SuffixFormat.BinarySI).ToString() : FormattableString.Invariant($"{Percent}%");
+        Amount > 0
+            ? new ResourceQuantity(Amount, 0, ResourceQuantity.SuffixFormat.BinarySI).ToString()
+            : FormattableString.Invariant($"{Percent}%");
 
     public long Of(long capacity) => Amount + (long)(capacity * Percent / 100);
 

@@ -43,7 +43,9 @@ internal static class HugePages
         Of(pod).Where(name => medium == "HugePages" || name.Equals(medium, StringComparison.OrdinalIgnoreCase)).ToList() switch
         {
             [var only] => new ResourceQuantity(only[Prefix.Length..]).ToInt64(),
-            [] => throw new RuntimeException($"medium {medium}: hugePages storage requested, but there is no resource request for huge pages"),
+            [] => throw new RuntimeException(
+                $"medium {medium}: hugePages storage requested, but there is no resource request for huge pages"
+            ),
             _ => throw new RuntimeException($"medium: {medium} can't be used if container requests multiple huge page sizes"),
         };
 

@@ -1,13 +1,19 @@
-using Ballast.Kubelet.DevicePlugins;
 using System.Net;
 using Ballast.Kubelet.Configuration;
+using Ballast.Kubelet.DevicePlugins;
 using Ballast.Kubelet.Runtimes;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Nodes;
 
 /// <summary>Makes the Node and its status from what the machine and the options say.</summary>
-internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime, NodeState state, DeviceManager? devices, TimeProvider time)
+internal sealed class NodeStatusBuilder(
+    KubeletOptions options,
+    IRuntime runtime,
+    NodeState state,
+    DeviceManager? devices,
+    TimeProvider time
+)
 {
     /// <summary>Tells a cloud controller manager which of the machine's addresses to prefer.</summary>
     public const string ProvidedIPAnnotation = "alpha.kubernetes.io/provided-node-ip";

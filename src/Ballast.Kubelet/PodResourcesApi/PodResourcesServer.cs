@@ -38,8 +38,11 @@ internal sealed class PodResourcesServer(ResourceManagers managers, PodStatuses 
             : throw new RpcException(new(StatusCode.Unknown, $"pod {request.PodName} in namespace {request.PodNamespace} not found"));
 
     private Wire.AllocatableResourcesResponse Allocatable() =>
-        new() { CpuIds = { managers.Cpus?.Allocatable.Select(id => (long)id) ?? [] },
-Devices = { managers.Devices.Plugins.Resources.SelectMany(r => Describe(r.Key, DeviceAllocation.ByNumaNode(r.Value.Healthy))) } };
+        new()
+        {
+            CpuIds = { managers.Cpus?.Allocatable.Select(id => (long)id) ?? [] },
+            Devices = { managers.Devices.Plugins.Resources.SelectMany(r => Describe(r.Key, DeviceAllocation.ByNumaNode(r.Value.Healthy))) },
+        };
 
     /// <summary>As upstream, without the init containers that run to completion.</summary>
     private Wire.PodResources Describe(V1Pod pod) =>

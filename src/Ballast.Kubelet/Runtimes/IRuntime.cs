@@ -1,7 +1,7 @@
-using Ballast.Kubelet.UserNamespaces;
 using System.Text.Json.Serialization;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Probes;
+using Ballast.Kubelet.UserNamespaces;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Runtimes;

@@ -1,7 +1,7 @@
-using Ballast.Kubelet.Pods;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ballast.ComponentBase.Metrics;
+using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Stats;
 using Microsoft.AspNetCore.Http;
 
@@ -19,7 +19,11 @@ internal sealed class StatsEndpoints(StatsProvider stats, PodWorkers workers, Vo
     {
         var (full, cancel) = (http.Request.Query["only_cpu_and_memory"] != "true", http.RequestAborted);
         var summary = await stats.SummaryAsync(withStorage: full, cancel);
-        await http.Response.WriteAsJsonAsync(full ? await WithVolumesAsync(await stats.WithNetworkAsync(summary, cancel)) : summary, Json, cancel);
+        await http.Response.WriteAsJsonAsync(
+            full ? await WithVolumesAsync(await stats.WithNetworkAsync(summary, cancel)) : summary,
+            Json,
+            cancel
+        );
     }
 
     public async Task ResourceAsync(HttpContext http) =>
@@ -35,7 +39,12 @@ internal sealed class StatsEndpoints(StatsProvider stats, PodWorkers workers, Vo
     {
         var active = workers.Active.ToDictionary(worker => worker.Pod.Metadata.Uid);
         var pods = summary.Pods.Select(async pod =>
-            active.TryGetValue(pod.PodRef.Uid, out var worker) ? pod with { Volume = [.. pod.Volume ?? [], .. await volumes.OfAsync(worker)] } : pod
+            active.TryGetValue(pod.PodRef.Uid, out var worker)
+                ? pod with
+                {
+                    Volume = [.. pod.Volume ?? [], .. await volumes.OfAsync(worker)],
+                }
+                : pod
         );
         return summary with { Pods = await Task.WhenAll(pods) };
     }

@@ -29,7 +29,10 @@ internal sealed class VolumeUsage(TimeProvider time, ILogger logger)
     public async Task<IReadOnlyList<VolumeStats>> OfAsync(PodWorker pod)
     {
         var all = pod.Volumes.Where(v => v.Value.Measure is not null).OrderBy(v => v.Key, StringComparer.Ordinal);
-        return [.. (await Task.WhenAll(all.Select(v => OfAsync(pod.Pod.Metadata.NamespaceProperty, v.Key, v.Value)))).OfType<VolumeStats>()];
+        return
+        [
+            .. (await Task.WhenAll(all.Select(v => OfAsync(pod.Pod.Metadata.NamespaceProperty, v.Key, v.Value)))).OfType<VolumeStats>(),
+        ];
     }
 
     private async Task<VolumeStats?> OfAsync(string ns, string name, MountedVolume volume)
@@ -40,7 +43,11 @@ internal sealed class VolumeUsage(TimeProvider time, ILogger logger)
             _measuring.TryRemove(volume.Path, out _);
         if (usage.IsCompletedSuccessfully)
             return new(name, time.GetUtcNow().UtcDateTime, await usage) { PvcRef = volume.Claim is { } claim ? new(claim.Name, ns) : null };
-        logger.LogWarning("Cannot measure the volume {Path}: {Error}", volume.Path, usage.Exception?.InnerException?.Message ?? "no answer");
+        logger.LogWarning(
+            "Cannot measure the volume {Path}: {Error}",
+            volume.Path,
+            usage.Exception?.InnerException?.Message ?? "no answer"
+        );
         return null;
     }
 }

@@ -68,7 +68,9 @@ internal sealed class UserNamespaceManager(PodFolders folders, PodStatuses statu
     {
         try
         {
-            return JsonSerializer.Deserialize<Stored>(File.ReadAllBytes(FileOf(podUid)), JsonSerializerOptions.Web)?.UidMappings?.FirstOrDefault();
+            return JsonSerializer
+                .Deserialize<Stored>(File.ReadAllBytes(FileOf(podUid)), JsonSerializerOptions.Web)
+                ?.UidMappings?.FirstOrDefault();
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -29,7 +29,16 @@ internal sealed class NfsVolumes(string? mounter = null)
         {
             Directory.CreateDirectory(folder);
             var all = string.Join(',', readOnly ? options.Append("ro") : options);
-            string[] command = ["mount", "-t", "nfs", .. all.Length > 0 ? ["-o", all] : Array.Empty<string>(), "--", Export(source), folder];
+            string[] command =
+            [
+                "mount",
+                "-t",
+                "nfs",
+                .. all.Length > 0 ? ["-o", all] : Array.Empty<string>(),
+                "--",
+                Export(source),
+                folder,
+            ];
             var result = await (mounter is null ? new ProcessSpec(command[0], command[1..]) : new(mounter, command)).RunAsync(cancel);
             if (result.ExitCode != 0)
                 throw new RuntimeException($"mount failed: {result.Error.ReplaceLineEndings(" ").Trim()}{Hint}");

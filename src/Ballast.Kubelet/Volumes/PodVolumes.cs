@@ -1,4 +1,3 @@
-using Ballast.Kubelet.Stats;
 using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.Client.Events;
@@ -6,6 +5,7 @@ using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Serving;
+using Ballast.Kubelet.Stats;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;

@@ -1,11 +1,11 @@
-using Ballast.Kubelet.Stats;
-using Ballast.Kubelet.Plugins;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.ComponentBase.Supervision;
+using Ballast.Kubelet.Plugins;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Stats;
 using Ballast.Kubelet.Volumes.Csi;
 using k8s.Models;
 

@@ -42,7 +42,13 @@ public sealed class DeviceTests(ContainerCluster fixture) : ApplicationTest(fixt
         var program = ProgramOf("DRA_TEST_DRIVER", "test/e2e/dra/test-driver");
         var runtime = await FieldAsync($"node/{Worker}", "{.status.nodeInfo.containerRuntimeVersion}");
         Assert.SkipWhen(runtime.StartsWith("containerd://1.6", StringComparison.Ordinal), "CDI needs containerd 1.7: set CONTAINERD");
-        await KubectlAsync("create", "clusterrolebinding", Namespace, "--clusterrole=cluster-admin", $"--serviceaccount={Namespace}:default");
+        await KubectlAsync(
+            "create",
+            "clusterrolebinding",
+            Namespace,
+            "--clusterrole=cluster-admin",
+            $"--serviceaccount={Namespace}:default"
+        );
         await RunPluginAsync(
             program,
             $"kubelet-plugin --node-name {Worker}",

@@ -28,7 +28,11 @@ public sealed class NodeFeatureTests(ContainerCluster fixture) : ApplicationTest
         Assert.Equal("v app-v", $"{volume["name"]} {volume["pvcRef"]!["name"]}");
         Assert.InRange((long)volume["usedBytes"]!, 1, (long)volume["capacityBytes"]!);
         await Clusters.TestCluster.EventuallyAsync(
-            async () => (await FieldAsync($"node/{Worker}", "{.status.images[*].names}")).Contains(ContainerCluster.Image, StringComparison.Ordinal),
+            async () =>
+                (await FieldAsync($"node/{Worker}", "{.status.images[*].names}")).Contains(
+                    ContainerCluster.Image,
+                    StringComparison.Ordinal
+                ),
             Timeout,
             "the node lists the image"
         );
@@ -40,7 +44,13 @@ public sealed class NodeFeatureTests(ContainerCluster fixture) : ApplicationTest
         var handlers = await FieldAsync($"node/{Worker}", "{.status.runtimeHandlers[*].features.userNamespaces}");
         Assert.SkipUnless(handlers.Contains("true", StringComparison.Ordinal), "it takes containerd 2 (set CONTAINERD) and runc 1.2");
 
-        await CreatePodAsync("app", Worker, "sleep 1000", "volumeMounts: [{name: v, mountPath: /v}]", "hostUsers: false, volumes: [{name: v, emptyDir: {}}]");
+        await CreatePodAsync(
+            "app",
+            Worker,
+            "sleep 1000",
+            "volumeMounts: [{name: v, mountPath: /v}]",
+            "hostUsers: false, volumes: [{name: v, emptyDir: {}}]"
+        );
         await ReadyAsync("app");
 
         const string Script = "touch /v/file; echo $(id -u; cat /proc/self/uid_map; stat -Lc %u /v/file /var/run/secrets/*/*/token)";

@@ -1,6 +1,6 @@
-using System.Text.Json.Nodes;
 using System.Net;
 using System.Net.Security;
+using System.Text.Json.Nodes;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
 using Ballast.Kubelet.Configuration;
@@ -193,7 +193,10 @@ public sealed class KubeletConfigurationTests
     [InlineData("cpuManagerPolicy: Static", "must be none or static")]
     [InlineData("cpuManagerPolicy: static", "needs CPU for the system")]
     [InlineData("cpuManagerPolicy: static\nreservedSystemCPUs: '60000'", "cannot reserve the CPUs 60000")]
-    [InlineData("cpuManagerPolicyOptions: {align-by-socket: 'true'}\ncpuManagerPolicy: static\nkubeReserved: {cpu: 1}", "align-by-socket is not supported")]
+    [InlineData(
+        "cpuManagerPolicyOptions: {align-by-socket: 'true'}\ncpuManagerPolicy: static\nkubeReserved: {cpu: 1}",
+        "align-by-socket is not supported"
+    )]
     [InlineData("readOnlyPort: 10255", "readOnlyPort: is not supported")]
     [InlineData("authentication: {anonymous: {enabled: true}}", "authentication.anonymous.enabled: is not supported")]
     [InlineData("evictionHard: {memory.free: 1Gi}", "the signals are memory.available")]
@@ -256,7 +259,9 @@ public sealed class KubeletConfigurationTests
             $"{fields["authentication"]!["anonymous"]!.ToJsonString()} {fields["readOnlyPort"]} {fields["authorization"]!["mode"]}",
         ];
         Assert.Equal(["7 250m 1m30s a", "100Mi 10%", """{"enabled":false} 0 Webhook"""], values);
-        var again = Read(string.Concat(fields.Where(f => f.Key is not ("kind" or "apiVersion")).Select(f => $"{f.Key}: {f.Value!.ToJsonString()}\n")));
+        var again = Read(
+            string.Concat(fields.Where(f => f.Key is not ("kind" or "apiVersion")).Select(f => $"{f.Key}: {f.Value!.ToJsonString()}\n"))
+        );
         Assert.True(JsonNode.DeepEquals(fields, again.InEffect()), $"{fields}\n{again.InEffect()}");
         Assert.Empty(again.Warnings);
     }

@@ -1,4 +1,3 @@
-using Ballast.Kubelet.CpuManager;
 using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
@@ -10,6 +9,7 @@ using System.Text.Json;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Processes;
 using Ballast.Kubelet.Containerd;
+using Ballast.Kubelet.CpuManager;
 using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Cri;
@@ -146,7 +146,12 @@ public sealed class ContainerdTests(ContainerdHost host) : WholeKubelet, IAsyncL
 
         async Task<string> CpusAsync(V1Pod pod)
         {
-            var status = await _runtime.ExecAsync(_runtime.ListContainers(pod.Uid()).Single().Id, ["cat", "/proc/1/status"], Timeout, Cancel);
+            var status = await _runtime.ExecAsync(
+                _runtime.ListContainers(pod.Uid()).Single().Id,
+                ["cat", "/proc/1/status"],
+                Timeout,
+                Cancel
+            );
             return status.Output.Split("Cpus_allowed_list:")[1].Split('\n')[0].Trim();
         }
     }

@@ -23,7 +23,8 @@ public sealed class CpuManagerTests : KubeletOnFakeCri
         Assert.Equal(taken, CpuSet.Format(Topology.Take(CpuSet.Parse(free), count)));
 
     [Fact]
-    public void The_topology_of_this_machine_can_be_read() => Assert.InRange(CpuTopology.Read().Ids.Count(), Environment.ProcessorCount, 65_536);
+    public void The_topology_of_this_machine_can_be_read() =>
+        Assert.InRange(CpuTopology.Read().Ids.Count(), Environment.ProcessorCount, 65_536);
 
     [Fact]
     public async Task A_Guaranteed_container_has_its_CPUs_to_itself_until_it_is_gone()

@@ -1,6 +1,6 @@
-using Ballast.Testing;
 using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Tests.Api;
+using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -77,7 +77,8 @@ public abstract class KubeletOnFakeCri : WholeKubelet
         return id!;
 
         string? Find() =>
-            Fake.Containers.Values.Where(c => c.Config.Labels[CriLabels.PodName] == pod && c.Config.Metadata.Name == container)
+            Fake
+                .Containers.Values.Where(c => c.Config.Labels[CriLabels.PodName] == pod && c.Config.Metadata.Name == container)
                 .FirstOrDefault(c => c.Status.State == global::Cri.V1.ContainerState.ContainerRunning)
                 .Status?.Id;
     }

@@ -93,7 +93,10 @@ public sealed class PodCgroupsTests
         };
         var app = k8s.KubernetesYaml.Deserialize<k8s.Models.V1Container>($"resources: {resources}");
 
-        Assert.Equal(bytes, new CriContainers(settings).Resources(Build.Pod(isStatic: false, containers: app), app).Unified["memory.swap.max"]);
+        Assert.Equal(
+            bytes,
+            new CriContainers(settings).Resources(Build.Pod(isStatic: false, containers: app), app).Unified["memory.swap.max"]
+        );
     }
 
     [Theory]

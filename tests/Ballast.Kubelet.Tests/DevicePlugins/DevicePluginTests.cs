@@ -44,7 +44,15 @@ public sealed class DevicePluginTests : KubeletOnFakeCri
         var config = await ConfigAsync("pod");
         Assert.Equal(["Allocate c,b", "PreStart b,c"], _calls);
         Assert.Equal([("GPUS", "b,c"), ("OWN", "mine")], config.Envs.Select(e => (e.Key, e.Value)).Order());
-        Assert.Equal(new() { HostPath = "/dev/null", ContainerPath = "/dev/gpu", Permissions = "rw" }, config.Devices.Single());
+        Assert.Equal(
+            new()
+            {
+                HostPath = "/dev/null",
+                ContainerPath = "/dev/gpu",
+                Permissions = "rw",
+            },
+            config.Devices.Single()
+        );
         Assert.Contains(config.Mounts, m => m is { HostPath: "/usr/lib", ContainerPath: "/drivers", Readonly: true });
         Assert.Equal(("yes", "example.com/gpu=all"), (config.Annotations["example.com/gpus"], config.CDIDevices.Single().Name));
 
@@ -113,7 +121,7 @@ public sealed class DevicePluginTests : KubeletOnFakeCri
         await StartAsync();
 
         await CreatePodAsync(
-"pod",
+            "pod",
             $"initContainers: [{App(2, "init")}, {App(1, "sidecar", "restartPolicy: Always")}]\ncontainers: [{App(2)}]"
         );
         Assert.Equal("a,b", await DevicesAsync("pod", "init"));
@@ -142,7 +150,10 @@ public sealed class DevicePluginTests : KubeletOnFakeCri
         Assert.Single(Fake.Containers);
 
         Task UntilHealthAsync(string health) =>
-            UntilApp(app => app.AllocatedResourcesStatus is [{ Name: Gpu, Resources: [{ ResourceID: "a" } a] }] && a.Health == health, health);
+            UntilApp(
+                app => app.AllocatedResourcesStatus is [{ Name: Gpu, Resources: [{ ResourceID: "a" } a] }] && a.Health == health,
+                health
+            );
     }
 
     [Fact]
@@ -193,16 +204,39 @@ public sealed class DevicePluginTests : KubeletOnFakeCri
     public async Task The_authority_of_a_call_may_be_the_path_of_the_socket()
     {
         await StartAsync();
-        using var client = new Socket(
-            AddressFamily.Unix,
-            SocketType.Stream,
-            ProtocolType.Unspecified
-        );
+        using var client = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await client.ConnectAsync(new UnixDomainSocketEndPoint(Folder["device-plugins/kubelet.sock"]), Cancel);
         using var stream = new NetworkStream(client);
 
         // .NET's client cannot send this. HTTP/2's preface, empty settings, and the headers POST, http, / and the authority /a/b.
-        byte[] request = [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 9, 1, 5, 0, 0, 0, 1, 0x83, 0x86, 0x84, 1, 4, .. "/a/b"u8];
+        byte[] request =
+        [
+            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
+            0,
+            0,
+            0,
+            4,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            9,
+            1,
+            5,
+            0,
+            0,
+            0,
+            1,
+            0x83,
+            0x86,
+            0x84,
+            1,
+            4,
+            .. "/a/b"u8,
+        ];
         await stream.WriteAsync(request, Cancel);
         var frame = new byte[9];
         do
@@ -259,7 +293,14 @@ public sealed class DevicePluginTests : KubeletOnFakeCri
         var endpoint = $"gpu-{_servers.Count}.sock";
         await UntilListeningAsync();
         await ServeAsync(Folder["device-plugins/" + endpoint]);
-        await AskAsync(new() { Version = "v1beta1", ResourceName = Gpu, Endpoint = endpoint });
+        await AskAsync(
+            new()
+            {
+                Version = "v1beta1",
+                ResourceName = Gpu,
+                Endpoint = endpoint,
+            }
+        );
         await UntilCountsAsync(3, 3);
     }
 
@@ -302,11 +343,19 @@ public sealed class DevicePluginTests : KubeletOnFakeCri
         switch (method)
         {
             case "GetInfo":
-                return new PluginRegistration.V1.PluginInfo { Type = "DevicePlugin", Name = Gpu, SupportedVersions = { "v1beta1" } };
+                return new PluginRegistration.V1.PluginInfo
+                {
+                    Type = "DevicePlugin",
+                    Name = Gpu,
+                    SupportedVersions = { "v1beta1" },
+                };
             case "GetDevicePluginOptions":
                 return _options;
             case "GetPreferredAllocation":
-                return new Wire.PreferredAllocationResponse { ContainerResponses = { new Wire.DeviceIds { Ids = { "c", "unknown", "b" } } } };
+                return new Wire.PreferredAllocationResponse
+                {
+                    ContainerResponses = { new Wire.DeviceIds { Ids = { "c", "unknown", "b" } } },
+                };
             case "Allocate" when _refusal is not null:
                 throw new RpcException(new(StatusCode.Unknown, _refusal));
             case "Allocate":
@@ -324,8 +373,24 @@ public sealed class DevicePluginTests : KubeletOnFakeCri
         new()
         {
             Envs = { ["GPUS"] = string.Join(',', ids.Order(StringComparer.Ordinal)), ["OWN"] = "the plugin's" },
-            Devices = { new Wire.DeviceSpec { HostPath = "/dev/null", ContainerPath = "/dev/gpu", Permissions = "rw" } },
-            Mounts = { new Wire.Mount { HostPath = "/usr/lib", ContainerPath = "/drivers", ReadOnly = true } },
+            Devices =
+            {
+                new Wire.DeviceSpec
+                {
+                    HostPath = "/dev/null",
+                    ContainerPath = "/dev/gpu",
+                    Permissions = "rw",
+                },
+            },
+            Mounts =
+            {
+                new Wire.Mount
+                {
+                    HostPath = "/usr/lib",
+                    ContainerPath = "/drivers",
+                    ReadOnly = true,
+                },
+            },
             Annotations = { ["example.com/gpus"] = "yes" },
             CdiDevices = { new Wire.CdiDevice { Name = "example.com/gpu=all" } },
         };

@@ -137,7 +137,14 @@ public sealed class DraTests : KubeletOnFakeCri
     {
         var slices = Client.Resources<V1ResourceSlice>();
         foreach (var (name, node, driver) in new[] { ("old", "node-1", "old"), ("own", "node-1", Driver), ("other", "node-2", Driver) })
-            await slices.CreateAsync(new() { Metadata = new() { Name = name }, Spec = new() { NodeName = node, Driver = driver } }, Cancel);
+            await slices.CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = name },
+                    Spec = new() { NodeName = node, Driver = driver },
+                },
+                Cancel
+            );
         var time = new FakeTimeProvider();
         var drivers = new DraDrivers(Client, new("node-1", [], "", new NoPodEvents(), time, NullLoggerFactory.Instance));
         using var stop = new CancellationTokenSource();
@@ -185,7 +192,7 @@ public sealed class DraTests : KubeletOnFakeCri
 
     private Task<V1Pod> PodAsync(string name, string request = "") =>
         CreatePodAsync(
-name,
+            name,
             $$"""
             restartPolicy: Never
             resourceClaims: [{name: own, resourceClaimName: gpus}]
@@ -195,14 +202,29 @@ name,
 
     private async Task ClaimAsync(params V1Pod[] pods)
     {
-        await Claims.CreateAsync(new() { Metadata = new() { Name = "gpus", NamespaceProperty = "default" } }, Cancel);
+        await Claims.CreateAsync(
+            new()
+            {
+                Metadata = new() { Name = "gpus", NamespaceProperty = "default" },
+            },
+            Cancel
+        );
         await ReserveAsync(pods);
     }
 
     private Task ReserveAsync(params V1Pod[] pods)
     {
         var allocation = new { devices = new { results = new[] { new { driver = Driver } } } };
-        var status = new { allocation, reservedFor = pods.Select(p => new { resource = "pods", name = p.Name(), uid = p.Uid() }) };
+        var status = new
+        {
+            allocation,
+            reservedFor = pods.Select(p => new
+            {
+                resource = "pods",
+                name = p.Name(),
+                uid = p.Uid(),
+            }),
+        };
         return Claims.MergePatchAsync("default", "gpus", new { status }, Cancel, "status");
     }
 
@@ -215,7 +237,9 @@ name,
     private Task ServeAsync()
     {
         Directory.CreateDirectory(Folder["plugins_registry"]);
-        _driver = GrpcSocket.ServeStreams(Folder["plugins_registry/gpu.sock"], (path, request) => new[] { Answer(path, request) }.ToAsyncEnumerable());
+        _driver = GrpcSocket.ServeStreams(Folder["plugins_registry/gpu.sock"], (path, request) =>
+            new[] { Answer(path, request) }.ToAsyncEnumerable()
+        );
         return _driver.StartAsync(Cancel);
     }
 
@@ -223,15 +247,32 @@ name,
     {
         if (!path.StartsWith($"/k8s.io.kubelet.pkg.apis.dra.{_service}/", StringComparison.Ordinal))
             return path.EndsWith("/GetInfo", StringComparison.Ordinal)
-                ? new PluginRegistration.V1.PluginInfo { Type = "DRAPlugin", Name = Driver, SupportedVersions = { "v9.DRAPlugin", _service } }
+                ? new PluginRegistration.V1.PluginInfo
+                {
+                    Type = "DRAPlugin",
+                    Name = Driver,
+                    SupportedVersions = { "v9.DRAPlugin", _service },
+                }
                 : new PluginRegistration.V1.RegistrationStatusResponse();
         var uid = Wire.ClaimsRequest.Parser.ParseFrom(request).Claims.Single().Uid;
         var prepares = path.EndsWith("/NodePrepareResources", StringComparison.Ordinal);
         _calls.Enqueue(prepares ? "prepare" : "unprepare");
         return prepares
-            ? new Wire.NodePrepareResourcesResponse { Claims = { [uid] = new() { Error = _error, Devices = { Device("one"), Device("two") } } } }
+            ? new Wire.NodePrepareResourcesResponse
+            {
+                Claims =
+                {
+                    [uid] = new() { Error = _error, Devices = { Device("one"), Device("two") } },
+                },
+            }
             : new Wire.NodeUnprepareResourcesResponse { Claims = { [uid] = new() { Error = _error } } };
 
-        static Wire.Device Device(string name) => new() { DeviceName = name, RequestNames = { name }, CdiDeviceIds = { "gpu=" + name } };
+        static Wire.Device Device(string name) =>
+            new()
+            {
+                DeviceName = name,
+                RequestNames = { name },
+                CdiDeviceIds = { "gpu=" + name },
+            };
     }
 }

@@ -13,7 +13,10 @@ public sealed class HugePagesTests : KubeletOnFakeCri
     public void The_kernels_pools_are_resources()
     {
         foreach (var (pool, pages) in new[] { ("64kB", 0), ("2048kB", 4), ("1048576kB", 1) })
-            File.WriteAllText(Path.Combine(Directory.CreateDirectory(Folder["pools/hugepages-" + pool]).FullName, "nr_hugepages"), $"{pages}\n");
+            File.WriteAllText(
+                Path.Combine(Directory.CreateDirectory(Folder["pools/hugepages-" + pool]).FullName, "nr_hugepages"),
+                $"{pages}\n"
+            );
 
         Assert.Equal(
             [("hugepages-64Ki", "64KB", 0L), ("hugepages-2Mi", "2MB", 8 << 20), ("hugepages-1Gi", "1GB", 1 << 30)],
@@ -38,7 +41,10 @@ public sealed class HugePagesTests : KubeletOnFakeCri
     [Fact]
     public async Task An_emptyDir_has_pages_of_the_size_that_the_pod_asks_for()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess && HugePages.OfMachine.ContainsKey("hugepages-2Mi"), "it takes root and hugetlbfs");
+        Assert.SkipUnless(
+            Environment.IsPrivilegedProcess && HugePages.OfMachine.ContainsKey("hugepages-2Mi"),
+            "it takes root and hugetlbfs"
+        );
         await StartAsync();
         try
         {
@@ -55,7 +61,12 @@ public sealed class HugePagesTests : KubeletOnFakeCri
 
     private async Task StartAsync()
     {
-        var capacity = new Dictionary<string, string> { ["memory"] = "1Gi", ["hugepages-2Mi"] = "8Mi", ["hugepages-1Gi"] = "0" };
+        var capacity = new Dictionary<string, string>
+        {
+            ["memory"] = "1Gi",
+            ["hugepages-2Mi"] = "8Mi",
+            ["hugepages-1Gi"] = "0",
+        };
         await ReconnectAsync(settings => settings with { HugePages = new Dictionary<string, long> { ["hugepages-2Mi"] = 8 << 20 } });
         Run(Runtime, o => o with { Node = o.Node with { Capacity = capacity } });
     }

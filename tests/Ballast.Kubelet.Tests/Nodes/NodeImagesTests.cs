@@ -8,7 +8,13 @@ public sealed class NodeImagesTests : KubeletOnFakeCri
     public async Task The_node_lists_its_largest_images()
     {
         Fake.Images["small"] = new() { Id = "small", Size = 1 };
-        Fake.Images["large"] = new() { Id = "large", Size = 2000, RepoTags = { "a:1" }, RepoDigests = { "a@sha256:1" } };
+        Fake.Images["large"] = new()
+        {
+            Id = "large",
+            Size = 2000,
+            RepoTags = { "a:1" },
+            RepoDigests = { "a@sha256:1" },
+        };
 
         Run(Runtime, o => o with { Node = o.Node with { MaxImages = 2 } });
 

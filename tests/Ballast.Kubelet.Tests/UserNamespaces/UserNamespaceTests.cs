@@ -38,7 +38,16 @@ public sealed class UserNamespaceTests : KubeletOnFakeCri
     [Fact]
     public async Task A_handler_without_user_namespaces_gets_no_such_pod()
     {
-        await Client.Resources<V1RuntimeClass>().CreateAsync(new() { Metadata = new() { Name = "old" }, Handler = "old" }, Cancel);
+        await Client
+            .Resources<V1RuntimeClass>()
+            .CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = "old" },
+                    Handler = "old",
+                },
+                Cancel
+            );
         await StartAsync();
 
         await CreatePodAsync("pod", "runtimeClassName: old\n" + Spec);

@@ -1,4 +1,3 @@
-using Ballast.Testing.ApiServer;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Ballast.Client;
@@ -7,6 +6,7 @@ using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Tests.Api;
 using Ballast.Kubelet.Tests.Cri;
 using Ballast.Testing;
+using Ballast.Testing.ApiServer;
 using Google.Protobuf;
 using Grpc.Core;
 using k8s;
@@ -183,7 +183,10 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
             [$"capacity_bytes{Labels} 10", $"available_bytes{Labels} 7", $"used_bytes{Labels} 3"],
             metrics.Where(line => line.StartsWith("kubelet_volume_stats_", StringComparison.Ordinal)).Select(line => line[21..])
         );
-        Assert.Equal(Published.TargetPath, Wire.NodeGetVolumeStatsRequest.Parser.ParseFrom(Calls("NodeGetVolumeStats").Single()).VolumePath);
+        Assert.Equal(
+            Published.TargetPath,
+            Wire.NodeGetVolumeStatsRequest.Parser.ParseFrom(Calls("NodeGetVolumeStats").Single()).VolumePath
+        );
     }
 
     [Fact]
@@ -218,7 +221,10 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await Until("default", "a", p => p!.Status.ContainerStatuses[0].RestartCount == 1, "its restart");
 
         var folder = Folder[$"pods/{pod.Uid()}/volumes/kubernetes.io~nfs/pv"];
-        Assert.Equal([$"mount -t nfs -o nfsvers=4.1,ro -- [2001:db8::1]:/export {folder}"], await File.ReadAllLinesAsync(Folder["commands"], Cancel));
+        Assert.Equal(
+            [$"mount -t nfs -o nfsvers=4.1,ro -- [2001:db8::1]:/export {folder}"],
+            await File.ReadAllLinesAsync(Folder["commands"], Cancel)
+        );
         Assert.Contains(_cri.Containers.Values.First().Config.Mounts, m => m.HostPath == folder && m.Readonly);
         await Pods.DeleteAsync("default", "a", new() { GracePeriodSeconds = 0 }, Cancel);
         await Eventually.TrueAsync(() => !Directory.Exists(folder), "its release");
@@ -338,7 +344,16 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
             },
             "NodeGetVolumeStats" => new Wire.NodeGetVolumeStatsResponse
             {
-                Usage = { new Wire.VolumeUsage { Unit = Wire.VolumeUsage.Types.Unit.Bytes, Total = 10, Used = 3, Available = 7 } },
+                Usage =
+                {
+                    new Wire.VolumeUsage
+                    {
+                        Unit = Wire.VolumeUsage.Types.Unit.Bytes,
+                        Total = 10,
+                        Used = 3,
+                        Available = 7,
+                    },
+                },
             },
             "NodeUnpublishVolume" when _isStuck => throw new RpcException(new(StatusCode.Internal, "target is busy")),
             _ => new Wire.Nothing(),

@@ -1,7 +1,7 @@
-using Ballast.Kubelet.CpuManager;
-using Ballast.Kubelet.Nodes;
 using System.Globalization;
 using Ballast.ComponentBase.Linux;
+using Ballast.Kubelet.CpuManager;
+using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Pods;
 using k8s.Models;
 using Wire = global::Cri.V1;

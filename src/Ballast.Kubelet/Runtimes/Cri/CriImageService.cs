@@ -28,12 +28,7 @@ internal sealed class CriImageService(CriConnection connection, ImagePull? pull 
     {
         var all = await connection.Images.ListImagesAsync(new(), cancellationToken: cancel).Answer(cancel);
         var loaded = await LoadedAsync(cancel);
-        return
-        [
-            .. all
-                .Images.Where(i => !i.Pinned && !i.RepoTags.Intersect([PauseImage.Reference, .. loaded]).Any())
-                .Select(Stored),
-        ];
+        return [.. all.Images.Where(i => !i.Pinned && !i.RepoTags.Intersect([PauseImage.Reference, .. loaded]).Any()).Select(Stored)];
     }
 
     public Task RemoveAsync(string id, CancellationToken cancel) =>

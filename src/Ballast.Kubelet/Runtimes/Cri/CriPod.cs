@@ -57,7 +57,9 @@ internal sealed class CriPod : IRuntimePod
         var handler = pod.Spec.RuntimeClassName is { Length: > 0 } name ? await _environment.Objects.RuntimeHandlerAsync(name, cancel) : "";
         // A handler that has none would run the pod as the machine's users.
         if (pod.Spec.HostUsers == false && _runtime.Features?.HasUserNamespaces(handler) != true)
-            throw new RuntimeException($"can't set `spec.hostUsers: false`, runtime handler \"{handler}\" does not support user namespaces");
+            throw new RuntimeException(
+                $"can't set `spec.hostUsers: false`, runtime handler \"{handler}\" does not support user namespaces"
+            );
         return sandbox with { Pod = pod, RuntimeHandler = handler, Users = _environment.Users!.For(pod) };
     }
 
@@ -89,8 +91,8 @@ internal sealed class CriPod : IRuntimePod
     {
         // Once the pod has ended, its status keeps what its devices were like then.
         foreach (var container in status.ContainerStatuses ?? [])
-            container.AllocatedResourcesStatus =
-                Resources.Devices.HealthOf(pod, container.Name) ?? pod.ReportedStatus(container.Name)?.AllocatedResourcesStatus;
+            container.AllocatedResourcesStatus = Resources.Devices.HealthOf(pod, container.Name)
+                ?? pod.ReportedStatus(container.Name)?.AllocatedResourcesStatus;
     }
 
     public Task<TimeSpan?> RefreshAsync(V1Pod pod, CancellationToken cancel) => _volumes.RefreshAsync(pod, cancel);

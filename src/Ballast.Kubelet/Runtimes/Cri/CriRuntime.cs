@@ -182,7 +182,11 @@ internal sealed class CriRuntime : IRuntime
     /// <summary>Moves a running container to these CPUs, and leaves its other resources alone.</summary>
     public async Task PinAsync(string containerId, string cpus, CancellationToken cancel)
     {
-        var request = new Wire.UpdateContainerResourcesRequest { ContainerId = containerId, Linux = new() { CpusetCpus = cpus } };
+        var request = new Wire.UpdateContainerResourcesRequest
+        {
+            ContainerId = containerId,
+            Linux = new() { CpusetCpus = cpus },
+        };
         await IgnoreGoneAsync(_connection.Runtime.UpdateContainerResourcesAsync(request, cancellationToken: cancel).Answer(cancel));
     }
 
@@ -313,7 +317,11 @@ internal sealed class CriRuntime : IRuntime
             [
                 .. status
                     .RuntimeHandlers.OrderBy(h => h.Name, StringComparer.Ordinal)
-                    .Select(h => new RuntimeHandler(h.Name, h.Features?.RecursiveReadOnlyMounts == true, h.Features?.UserNamespaces == true)),
+                    .Select(h => new RuntimeHandler(
+                        h.Name,
+                        h.Features?.RecursiveReadOnlyMounts == true,
+                        h.Features?.UserNamespaces == true
+                    )),
             ],
             status.Features?.SupplementalGroupsPolicy == true
         );

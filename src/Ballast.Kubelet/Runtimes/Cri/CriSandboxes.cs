@@ -1,7 +1,7 @@
-using Ballast.Kubelet.UserNamespaces;
 using System.Globalization;
 using System.Text;
 using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.UserNamespaces;
 using k8s.Models;
 using Wire = global::Cri.V1;
 
@@ -74,7 +74,12 @@ internal sealed class CriSandboxes(CriSettings settings)
         if (users is null)
             return null;
         var ids = new Wire.IDMapping { HostId = (uint)users.HostId, Length = (uint)users.Length };
-        return new() { Mode = Wire.NamespaceMode.Pod, Uids = { ids }, Gids = { ids } };
+        return new()
+        {
+            Mode = Wire.NamespaceMode.Pod,
+            Uids = { ids },
+            Gids = { ids },
+        };
     }
 
     /// <summary>The groups that every process of the pod is in.</summary>

@@ -1,7 +1,7 @@
-using Ballast.Kubelet.CpuManager;
 using System.Collections.Concurrent;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Configuration;
+using Ballast.Kubelet.CpuManager;
 using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Pods;
 using k8s.Models;

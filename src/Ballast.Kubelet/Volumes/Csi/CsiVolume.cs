@@ -39,7 +39,8 @@ internal sealed record CsiVolume(V1Pod Pod, string Name, V1PersistentVolumeSpec 
 
     /// <summary>Whether every node that has it mounted must expand it.</summary>
     public bool ExpandsOnEveryNode =>
-        Claim?.Spec.AccessModes?.Contains("ReadWriteMany") == true && Claim.GetAnnotation("volume.kubernetes.io/node-expansion-not-required") is null;
+        Claim?.Spec.AccessModes?.Contains("ReadWriteMany") == true
+        && Claim.GetAnnotation("volume.kubernetes.io/node-expansion-not-required") is null;
 
     private string AccessMode => Spec.AccessModes?.FirstOrDefault() ?? "ReadWriteOnce";
 

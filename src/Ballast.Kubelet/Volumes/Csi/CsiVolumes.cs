@@ -1,4 +1,3 @@
-using Ballast.Kubelet.Stats;
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Ballast.Client;
@@ -8,6 +7,7 @@ using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Cri;
+using Ballast.Kubelet.Stats;
 using k8s.Autorest;
 using k8s.Models;
 using Wire = global::Csi.V1;
@@ -181,7 +181,9 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             StagingTargetPath = environment.HostPaths.ToNode(record.StagingPath),
         };
         var driver = drivers.Find(record.DriverName) ?? throw new RuntimeException($"the driver {record.DriverName} is not registered");
-        var usage = (await driver.CallAsync((plugin, options) => plugin.NodeGetVolumeStatsAsync(request, options), CancellationToken.None)).Usage;
+        var usage = (
+            await driver.CallAsync((plugin, options) => plugin.NodeGetVolumeStatsAsync(request, options), CancellationToken.None)
+        ).Usage;
         var bytes = usage.FirstOrDefault(u => u.Unit == Wire.VolumeUsage.Types.Unit.Bytes);
         var inodes = usage.FirstOrDefault(u => u.Unit == Wire.VolumeUsage.Types.Unit.Inodes);
         return new(bytes?.Total, bytes?.Available, bytes?.Used, inodes?.Total, inodes?.Available, inodes?.Used);
