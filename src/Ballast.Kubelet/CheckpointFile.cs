@@ -22,7 +22,7 @@ internal static class CheckpointFile
         File.Move(path + ".new", path, overwrite: true);
     }
 
-    /// <summary>Null if there is no such file. A damaged one is named in the log and passed over, because static pods must still run.</summary>
+    /// <summary>Null if there is no such file. A damaged one is logged and passed over: static pods must still run.</summary>
     /// <param name="use">Throws <see cref="InvalidDataException"/> or <see cref="FormatException"/> if the content makes no sense.</param>
     public static TResult? Read<T, TResult>(string path, Func<T, TResult> use, ILogger logger)
         where TResult : class

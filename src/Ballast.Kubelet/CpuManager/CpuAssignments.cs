@@ -157,7 +157,7 @@ internal sealed class CpuAssignments : IResourceManager
         return [.. _policy.WholeCoresOnly ? _policy.Topology.InWholeCores(free) : free];
     }
 
-    /// <summary>With a strict reservation none may be left. An empty list would mean all CPUs, so the reserved ones are used then.</summary>
+    /// <summary>With a strict reservation none may be left. That would read as all CPUs, so the reserved ones are used then.</summary>
     private string Shared(IEnumerable<int[]> held) =>
         (_policy.IsReservationStrict ? Allocatable : _policy.Topology.Ids).Except(held.SelectMany(cpus => cpus)).ToList()
             is { Count: > 0 } left

@@ -32,7 +32,7 @@ internal sealed record DeviceAllocation(
 }
 
 /// <summary>
-/// Upstream's <c>kubelet_internal_checkpoint</c>, so that either kubelet can follow the other under running pods. Multus and others read it.
+/// Upstream's <c>kubelet_internal_checkpoint</c>, so that either kubelet can follow the other under running pods.
 /// </summary>
 /// <param name="RegisteredDevices">The ids of the healthy devices, by resource.</param>
 internal sealed record DeviceCheckpoint(

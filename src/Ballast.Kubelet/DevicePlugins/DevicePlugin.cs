@@ -5,7 +5,7 @@ using Wire = global::DevicePlugins.V1beta1;
 
 namespace Ballast.Kubelet.DevicePlugins;
 
-/// <summary>The calls to one device plugin. Each throws a <see cref="RuntimeException"/> if the plugin refuses or does not answer.</summary>
+/// <summary>The calls to one device plugin. Each throws a <see cref="RuntimeException"/> if it fails.</summary>
 /// <param name="Name">That of its resource: <c>example.com/gpu</c>.</param>
 internal sealed record DevicePlugin(string Name, string Socket) : IPlugin
 {

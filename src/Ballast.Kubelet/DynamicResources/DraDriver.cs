@@ -6,7 +6,7 @@ using Wire = global::Dra.V1;
 
 namespace Ballast.Kubelet.DynamicResources;
 
-/// <summary>The calls to a DRA driver's kubelet plugin. Each can be repeated, and throws a <see cref="RuntimeException"/> if it fails.</summary>
+/// <summary>The calls to a DRA driver. Each can be repeated, and throws a <see cref="RuntimeException"/> if it fails.</summary>
 /// <param name="Service">One of <see cref="Services"/>.</param>
 internal sealed record DraDriver(string Name, string Socket, string Service) : IPlugin
 {

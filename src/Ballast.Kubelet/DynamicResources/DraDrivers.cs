@@ -32,7 +32,7 @@ internal sealed class DraDrivers(ApiClient? api, PodEnvironment environment) : I
     public string? Validate(string name, IReadOnlyList<string> versions) =>
         DraDriver.Services.Intersect(versions).Any()
             ? null
-            : $"none of the plugin's services ({string.Join(", ", versions)}) is one of the kubelet's ({string.Join(", ", DraDriver.Services)})";
+            : $"the plugin offers {string.Join(", ", versions)}, and the kubelet needs {string.Join(" or ", DraDriver.Services)}";
 
     public Task<IPlugin> RegisterAsync(string name, string socket, IReadOnlyList<string> versions, CancellationToken cancel) =>
         Task.FromResult<IPlugin>(new DraDriver(name, socket, DraDriver.Services.First(versions.Contains)));
