@@ -122,7 +122,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         )
         {
             Objects = objects ?? new NoClusterObjects(),
-            ApiPods = api?.Resources<V1Pod>(),
+            Api = api,
             Folders = new PodFolders(options.RootFolder),
             HostPaths = new HostPaths(options.HostRoot),
             Nfs = new(options.MounterPath),

@@ -71,8 +71,14 @@ internal sealed class ClusterObjects(ApiClient api, TimeProvider time, ILoggerFa
         return found?.Handler ?? throw new RuntimeException($"{what} not found");
     }
 
-    public async Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
-        [.. (await AskAsync("clustertrustbundles", api.Resources<V1beta1ClusterTrustBundle>().ListAsync(scope, cancel), cancel)).Items];
+    public async Task<IReadOnlyList<V1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel)
+    {
+        var list = BetaFallback.CallAsync(
+            async () => (await api.Resources<V1ClusterTrustBundle>().ListAsync(scope, cancel)).Items,
+            async () => (await api.Resources<V1beta1ClusterTrustBundle>().ListAsync(scope, cancel)).Items
+        );
+        return [.. await AskAsync("clustertrustbundles", list, cancel)];
+    }
 
     public async Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel)
     {

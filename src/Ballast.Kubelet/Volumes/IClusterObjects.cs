@@ -23,7 +23,7 @@ internal interface IClusterObjects
     /// <summary>The handler of a RuntimeClass, which must exist.</summary>
     Task<string> RuntimeHandlerAsync(string runtimeClass, CancellationToken cancel);
 
-    Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel);
+    Task<IReadOnlyList<V1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel);
 
     /// <summary>The Services that a pod of the namespace can name, and <c>kubernetes</c>.</summary>
     Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel);
@@ -47,7 +47,7 @@ internal sealed class NoClusterObjects : IClusterObjects
     public Task<string> RuntimeHandlerAsync(string runtimeClass, CancellationToken cancel) =>
         throw new RuntimeException($"RuntimeClass \"{runtimeClass}\" is not known: this kubelet has no API server");
 
-    public Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
+    public Task<IReadOnlyList<V1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
         throw new RuntimeException("there are no trust bundles: this kubelet has no API server");
 
     public Task<IReadOnlyList<V1Service>> ServicesAsync(string ns, CancellationToken cancel) =>

@@ -41,7 +41,10 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
     /// <summary>How long a change of a ConfigMap or a Secret may take to be seen; upstream's period.</summary>
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
-    private readonly VolumeContent _content = new(environment.Objects, environment.Time, environment.Admission?.Allocatable);
+    private readonly VolumeContent _content = new(environment.Objects, environment.Time, environment.Admission?.Allocatable)
+    {
+        NewCertificate = () => new(environment),
+    };
     private readonly ILogger _logger = environment.Logs.CreateLogger<PodWorker>();
     private readonly ConcurrentDictionary<string, MountedVolume> _mounted = [];
     private ImagePuller? _puller;

@@ -28,7 +28,8 @@ internal static class TrustBundles
         );
     }
 
-    private static IEnumerable<string> Certificates(string pem)
+    /// <summary>Each in PEM, without what stands between them.</summary>
+    public static IEnumerable<string> Certificates(string pem)
     {
         for (var rest = pem.AsMemory(); PemEncoding.TryFind(rest.Span, out var found); rest = rest[found.Location.End..])
             yield return PemEncoding.WriteString("CERTIFICATE", Convert.FromBase64String(rest[found.Base64Data].ToString())) + "\n";

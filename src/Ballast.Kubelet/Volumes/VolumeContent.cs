@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Volumes.PodCertificates;
 using System.Globalization;
 using System.Text;
 using Ballast.Kubelet.Pods;
@@ -27,6 +28,10 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
     private readonly Dictionary<string, Dictionary<string, byte[]>?> _maps = [];
     private readonly Dictionary<string, V1Secret?> _secrets = [];
     private readonly Dictionary<string, (string Token, DateTimeOffset RenewAt)> _tokens = [];
+    private readonly Dictionary<(string Volume, int Source), PodCertificate> _certificates = [];
+
+    /// <summary>Null if the pod can have no certificates.</summary>
+    public Func<PodCertificate>? NewCertificate { get; init; }
 
     /// <exception cref="RuntimeException">An object or a key that is not optional does not exist, or the files are too large.</exception>
     public async Task<IReadOnlyDictionary<string, VolumeFile>> ReadAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
@@ -41,13 +46,13 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
             AddFields(downward.Items, downward.DefaultMode);
         else
         {
-            foreach (var source in volume.Projected?.Sources ?? [])
-                await AddProjectedAsync(source, volume.Projected!.DefaultMode);
+            foreach (var (index, source) in (volume.Projected?.Sources ?? []).Index())
+                await AddProjectedAsync(source, index, volume.Projected!.DefaultMode);
         }
         _sizes[volume.Name] = (Math.Max(size, _sizes.GetValueOrDefault(volume.Name).Held), size);
         return files;
 
-        async Task AddProjectedAsync(V1VolumeProjection source, int? mode)
+        async Task AddProjectedAsync(V1VolumeProjection source, int index, int? mode)
         {
             if (source.ConfigMap is { } projected)
                 await AddAsync(projected.Name, projected.Items, projected.Optional, mode);
@@ -56,11 +61,23 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
             else if (source.DownwardAPI is { } fields)
                 AddFields(fields.Items, mode);
             else if (source.ServiceAccountToken is { } token)
-                AddToken(token.Path, await TokenAsync(pod, volume, token, cancel), mode);
+                AddPrivate(token.Path, await TokenAsync(pod, volume, token, cancel), mode);
             else if (source.ClusterTrustBundle is { } bundle)
                 Add(bundle.Path, await TrustBundles.ReadAsync(objects, bundle, cancel), mode);
-            else if (source.PodCertificate is not null)
-                throw new RuntimeException("podCertificate projections are not supported");
+            else if (source.PodCertificate is { } certificate)
+                AddCredentials(certificate, await CertificateOf(volume, index).GetAsync(pod, certificate, cancel), mode);
+        }
+
+        void AddCredentials(V1PodCertificateProjection paths, PodCredentials issued, int? mode)
+        {
+            (string? Path, string Text)[] all =
+            [
+                (paths.CredentialBundlePath, issued.Key + issued.Chain),
+                (paths.KeyPath, issued.Key),
+                (paths.CertificateChainPath, issued.Chain),
+            ];
+            foreach (var (path, text) in all.Where(file => !string.IsNullOrEmpty(file.Path)))
+                AddPrivate(path!, text, mode);
         }
 
         async Task AddAsync(string name, IList<V1KeyToPath>? items, bool? optional, int? mode)
@@ -109,10 +126,10 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
             }
         }
 
-        void AddToken(string path, string token, int? mode)
+        void AddPrivate(string path, string text, int? mode)
         {
             var owner = VolumeOwner.OnlyUserOf(pod);
-            Add(path, Encoding.UTF8.GetBytes(token), (owner ?? pod.Spec.SecurityContext?.FsGroup) is null ? mode : PrivateMode);
+            Add(path, Encoding.UTF8.GetBytes(text), (owner ?? pod.Spec.SecurityContext?.FsGroup) is null ? mode : PrivateMode);
             files[path] = files[path] with { Owner = owner };
         }
 
@@ -142,6 +159,10 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
         _maps.Clear();
         _secrets.Clear();
     }
+
+    private PodCertificate CertificateOf(V1Volume volume, int source) =>
+        _certificates.GetValueOrDefault((volume.Name, source))
+        ?? (_certificates[(volume.Name, source)] = NewCertificate?.Invoke() ?? throw new RuntimeException("there are no pod certificates here"));
 
     private async Task<string> TokenAsync(V1Pod pod, V1Volume volume, V1ServiceAccountTokenProjection projection, CancellationToken cancel)
     {

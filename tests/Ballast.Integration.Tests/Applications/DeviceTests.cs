@@ -53,7 +53,7 @@ public sealed class DeviceTests(ContainerCluster fixture) : ApplicationTest(fixt
             program,
             $"kubelet-plugin --node-name {Worker}",
             "/var/lib/kubelet/plugins_registry",
-            "/var/lib/kubelet/plugins",
+            "/var/lib/kubelet/plugins/test-driver.cdi.k8s.io",
             "/var/run/cdi"
         );
         await ApplyAsync(

@@ -53,7 +53,7 @@ public sealed class NodeFeatureTests(ContainerCluster fixture) : ApplicationTest
         );
         await ReadyAsync("app");
 
-        const string Script = "touch /v/file; echo $(id -u; cat /proc/self/uid_map; stat -Lc %u /v/file /var/run/secrets/*/*/token)";
+        const string Script = "touch /v/file; echo -n $(id -u; cat /proc/self/uid_map; stat -Lc %u /v/file /var/run/secrets/*/*/token)";
         Assert.Equal("0 0 65536 65536 0 0", await KubectlAsync("exec", "app", "--", "sh", "-c", Script));
     }
 

@@ -156,7 +156,7 @@ public sealed class RepeatedReferenceTests : KubeletOnFakeCri
 
         public Task<string> RuntimeHandlerAsync(string runtimeClass, CancellationToken cancel) => throw new NotSupportedException();
 
-        public Task<IReadOnlyList<V1beta1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
+        public Task<IReadOnlyList<V1ClusterTrustBundle>> TrustBundlesAsync(ListScope scope, CancellationToken cancel) =>
             throw new NotSupportedException();
     }
 }

@@ -22,7 +22,7 @@ internal sealed class CriPod : IRuntimePod
         _environment = environment with { Objects = new LastKnownObjects(environment.Objects, environment.Time, logger) };
         _volumes = new(environment, runtime);
         _images = new(_environment, runtime.Images!);
-        _gate = environment.ApiPods is { } pods ? new(pods, runtime, environment.Time, logger) : null;
+        _gate = environment.Api is { } api ? new(api.Resources<V1Pod>(), runtime, environment.Time, logger) : null;
         Probes = new PodProbes(prober, runtime, environment, changed);
         Hooks = new(prober, environment.Time);
     }
