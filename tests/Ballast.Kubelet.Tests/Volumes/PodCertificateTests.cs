@@ -113,7 +113,11 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
 
         await StartAsync();
 
-        Assert.Contains("certificates.k8s.io/v1beta1", await asked.Task.WaitAsync(TimeSpan.FromMinutes(1), Cancel), StringComparison.Ordinal);
+        Assert.Contains(
+            "certificates.k8s.io/v1beta1",
+            await asked.Task.WaitAsync(TimeSpan.FromMinutes(1), Cancel),
+            StringComparison.Ordinal
+        );
     }
 
     private static string Chain(byte serial) => PemEncoding.WriteString("CERTIFICATE", [serial]) + "\n";
@@ -121,7 +125,15 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
     private async Task<V1Pod> StartAsync()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a projected volume is mounted, which takes root");
-        await Client.Resources<V1ServiceAccount>().CreateAsync(new() { Metadata = new() { Name = "default", NamespaceProperty = "default" } }, Cancel);
+        await Client
+            .Resources<V1ServiceAccount>()
+            .CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = "default", NamespaceProperty = "default" },
+                },
+                Cancel
+            );
         Run(Runtime);
         return await CreateWithAsync(Spec);
     }
@@ -131,7 +143,11 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
         V1PodCertificateRequest? open = null;
         await Eventually.TrueAsync(
             async () =>
-                (open = (await Client.Resources<V1PodCertificateRequest>().ListAsync(new(), Cancel)).Items.SingleOrDefault(r => r.Status?.Conditions is null))
+                (
+                    open = (await Client.Resources<V1PodCertificateRequest>().ListAsync(new(), Cancel)).Items.SingleOrDefault(r =>
+                        r.Status?.Conditions is null
+                    )
+                )
                     is not null,
             "a request"
         );
@@ -142,7 +158,15 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
     {
         request.Status = new()
         {
-            Conditions = [new() { Type = type, Status = "True", Reason = "Because" }],
+            Conditions =
+            [
+                new()
+                {
+                    Type = type,
+                    Status = "True",
+                    Reason = "Because",
+                },
+            ],
             CertificateChain = "a comment\n" + Chain(serial),
             BeginRefreshAt = refreshAt,
             NotAfter = refreshAt.AddHours(1),

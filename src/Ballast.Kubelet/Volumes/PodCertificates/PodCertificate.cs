@@ -45,7 +45,13 @@ internal sealed class PodCertificate(PodEnvironment environment)
             if (Now > _current.NotAfter)
                 environment.Events.Record(pod, null, EventType.Warning, "CertificateExpired", $"PodCertificate expired: {e.ApiMessage}");
             else if (Now > _current.RefreshAt + Overdue)
-                environment.Events.Record(pod, null, EventType.Warning, "CertificateOverdueForRefresh", $"PodCertificate refresh overdue: {e.ApiMessage}");
+                environment.Events.Record(
+                    pod,
+                    null,
+                    EventType.Warning,
+                    "CertificateOverdueForRefresh",
+                    $"PodCertificate refresh overdue: {e.ApiMessage}"
+                );
             return _current;
         }
     }
@@ -83,8 +89,7 @@ internal sealed class PodCertificate(PodEnvironment environment)
     )
     {
         var accountName = pod.Spec.ServiceAccountName is { Length: > 0 } named ? named : "default";
-        var account =
-            await environment.Objects.FindServiceAccountAsync(pod.Namespace(), accountName, cancel)
+        var account = await environment.Objects.FindServiceAccountAsync(pod.Namespace(), accountName, cancel)
             ?? throw new RuntimeException($"service account \"{accountName}\" not found");
         var own = node.Current ?? await node.ReadAsync(cancel) ?? throw new RuntimeException($"the node {node.Name} is not registered yet");
         var key = PodKey.Generate(source.KeyType);
@@ -94,7 +99,16 @@ internal sealed class PodCertificate(PodEnvironment environment)
             {
                 NamespaceProperty = pod.Namespace(),
                 GenerateName = "req-",
-                OwnerReferences = [new() { ApiVersion = "v1", Kind = "Pod", Name = pod.Name(), Uid = pod.Uid() }],
+                OwnerReferences =
+                [
+                    new()
+                    {
+                        ApiVersion = "v1",
+                        Kind = "Pod",
+                        Name = pod.Name(),
+                        Uid = pod.Uid(),
+                    },
+                ],
             },
             Spec = new()
             {
@@ -144,7 +158,8 @@ internal sealed class PodCertificate(PodEnvironment environment)
         if (answer.Type == "Issued" && request.Status is { CertificateChain: { } chain, BeginRefreshAt: { } refresh, NotAfter: { } end })
             return new(key, string.Concat(TrustBundles.Certificates(chain)), refresh.ToUniversalTime(), end.ToUniversalTime());
         var verb = answer.Type == "Denied" ? "was denied" : "failed";
-        _refusal = $"PodCertificateRequest {pod.Namespace()}/{request.Name()} {verb}, reason=\"{answer.Reason}\", message=\"{answer.Message}\"";
+        _refusal =
+            $"PodCertificateRequest {pod.Namespace()}/{request.Name()} {verb}, reason=\"{answer.Reason}\", message=\"{answer.Message}\"";
         environment.Events.Record(pod, null, EventType.Warning, answer.Type, _refusal);
         throw new RuntimeException(_refusal);
     }
