@@ -1,8 +1,8 @@
-using Ballast.Kubelet.Volumes.PodCertificates;
 using System.Globalization;
 using System.Text;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Volumes.PodCertificates;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Volumes;
@@ -162,7 +162,10 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
 
     private PodCertificate CertificateOf(V1Volume volume, int source) =>
         _certificates.GetValueOrDefault((volume.Name, source))
-        ?? (_certificates[(volume.Name, source)] = NewCertificate?.Invoke() ?? throw new RuntimeException("there are no pod certificates here"));
+        ?? (
+            _certificates[(volume.Name, source)] = NewCertificate?.Invoke()
+                ?? throw new RuntimeException("there are no pod certificates here")
+        );
 
     private async Task<string> TokenAsync(V1Pod pod, V1Volume volume, V1ServiceAccountTokenProjection projection, CancellationToken cancel)
     {
