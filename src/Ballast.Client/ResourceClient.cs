@@ -221,7 +221,8 @@ public sealed class ResourceClient<T>
     public Task<JsonObject> ApplyAsync(string? ns, string name, JsonObject fields, string manager, bool dryRun, CancellationToken cancel) =>
         ReadAsync<JsonObject>(
             HttpMethod.Patch,
-            $"{Path(ns, name)}?fieldManager={Uri.EscapeDataString(manager)}&force=true&fieldValidation=Strict{(dryRun ? "&dryRun=All" : "")}",
+            $"{Path(ns, name)}?fieldManager={Uri.EscapeDataString(manager)}&force=true&fieldValidation=Strict"
+                + (dryRun ? "&dryRun=All" : ""),
             Json.Text(fields.ToJsonString(), Json.ApplyPatch),
             JsonAccept,
             cancel

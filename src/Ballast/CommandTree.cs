@@ -25,6 +25,7 @@ internal static class CommandTree
     {
         // A cluster on this machine.
         ["up"] = () => UpCommand.Create(),
+        ["config"] = () => ConfigCommand.Create(),
         ["down"] = () => DownCommand.Create(),
         ["status"] = () => StatusCommand.Create(),
         ["doctor"] = () => DoctorCommand.Create(),

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Ballast.Admin.ApplySets;
 
-/// <summary>Deletes the members of the set that are no longer in its manifests, in the reverse of the order that they are made in.</summary>
+/// <summary>Deletes the members of the set that have left its manifests, in the reverse order of their making.</summary>
 internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests, ISteps steps)
 {
     private static readonly string[] SystemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];

@@ -55,6 +55,10 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
             return [.. applied, .. pruned];
         });
 
+    /// <summary>Whether there is nothing to apply, and nothing that could be pruned.</summary>
+    public async Task<bool> IsEmptyAsync(CancellationToken cancel) =>
+        manifests.Objects.Count == 0 && (await ApplySetParent.ReadAsync(api, cancel)).Kinds.Count == 0;
+
     internal static int StageOf(string groupKind) =>
         Array.FindIndex(Stages, stage => stage.Contains(groupKind)) is >= 0 and var stage ? stage
         : groupKind.EndsWith(".admissionregistration.k8s.io", StringComparison.Ordinal) ? Stages.Length + 1
@@ -70,10 +74,9 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
             // Only the API's own groups have no dot. Another's kinds may come with a definition, or from an operator.
             if (!item.Kind.Group.Contains('.', StringComparison.Ordinal) && await _kinds.FindAsync(item.Kind, cancel) is null)
                 item.Source["kind"].Refuse(NotServed(item));
-            if (!seen.TryAdd((item.GroupKind, NamespaceOf(item, served), item.Name), item))
-                item.Source.Refuse(
-                    $"{item.Kind.Kind} {item.Name} is also in {seen[(item.GroupKind, NamespaceOf(item, served), item.Name)].Source.File.Name}"
-                );
+            var key = (item.GroupKind, NamespaceOf(item, served), item.Name);
+            if (!seen.TryAdd(key, item))
+                item.Source.Refuse($"{item.Kind.Kind} {item.Name} is also in {seen[key].Source.File.Name}");
         }
         manifests.Check(exitCode: 2);
         return new(seen.Keys.Select(key => key.Kind).ToHashSet(), seen.Keys.Select(key => key.Namespace).OfType<string>().ToHashSet());

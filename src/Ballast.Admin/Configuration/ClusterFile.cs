@@ -64,6 +64,9 @@ public sealed record ClusterFile
 
     internal HostDefaults OtherDefaults { get; init; } = new();
 
+    /// <summary>Those of <c>init</c>.</summary>
+    public IReadOnlyList<string> SkipPhases => ControlPlaneDefaults.SkipPhases;
+
     public IEnumerable<ClusterFileHost> ControlPlanes => Hosts.Where(host => host.Role == ClusterFileRole.ControlPlane);
 
     /// <summary>The hosts that have an etcd member.</summary>
@@ -85,6 +88,10 @@ public sealed record ClusterFile
 
     /// <summary>What kubeadm's documents and the host's own entry say of it, as <c>init</c> or <c>join</c> would read it.</summary>
     public HostConfiguration SettingsOf(ClusterFileHost host) => DefaultsOf(host).For(host);
+
+    /// <summary>The host, with the taints of kubeadm's documents if it has none of its own.</summary>
+    public ClusterFileHost WithDefaults(ClusterFileHost host) =>
+        host.IsNode ? host with { Taints = host.Taints ?? DefaultsOf(host).Taints } : host;
 
     internal HostDefaults DefaultsOf(ClusterFileHost host) =>
         host.Role == ClusterFileRole.ControlPlane ? ControlPlaneDefaults : OtherDefaults;

@@ -58,21 +58,16 @@ internal sealed class ClusterFileReader
     private static bool IsKubeadms(ConfigurationField document) =>
         document.Value is JsonObject fields && (fields.ContainsKey("kind") || fields.ContainsKey("apiVersion"));
 
+    /// <summary>Not by the fields' entries: that would make every key a known one.</summary>
     private HashSet<string> Given() =>
         [
-            .. _root.Entries().Where(entry => entry.Value.Value?.ToString() is { Length: > 0 }).Select(entry => entry.Key),
+            .. (_root.Value as JsonObject ?? []).Where(entry => entry.Value?.ToString() is { Length: > 0 }).Select(entry => entry.Key),
             .. _file.Documents.Where(IsKubeadms).Select(document => document["kind"].Text() ?? ""),
         ];
 
     private List<ClusterFileHost> Hosts(ClusterFile read)
     {
-        return
-        [
-            .. _root["hosts"]
-                .Items()
-                .Select(entry => ClusterFileHost.From(entry, read.Ssh, _folder))
-                .Select(host => host.IsNode ? host with { Taints = host.Taints ?? read.DefaultsOf(host).Taints } : host),
-        ];
+        return [.. _root["hosts"].Items().Select(entry => ClusterFileHost.From(entry, read.Ssh, _folder)).Select(read.WithDefaults)];
     }
 
     private LaboratorySettings Laboratory() =>
@@ -132,7 +127,7 @@ internal sealed class ClusterFileReader
         return own.Text() is null && kubeadms.IsSet ? kubeadms : own;
     }
 
-    /// <summary>What the file does not say of Services of type LoadBalancer stays unsaid, so a cluster that exists keeps its setting.</summary>
+    /// <summary>Without <c>loadBalancerServices</c> in the file, a cluster that exists keeps its setting.</summary>
     private ClusterConfiguration WithAddresses(ClusterConfiguration cluster, ClusterFile read)
     {
         foreach (var key in new[] { "virtualAddress", LoadBalancerServices.Field }.Where(key => _shared[key].IsSet))
@@ -151,8 +146,12 @@ internal sealed class ClusterFileReader
     {
         if (named.Parsed(text => ClusterConfiguration.WithPort(text, port)) is { } endpoint)
         {
-            if (read.VirtualAddress is not null)
-                named.Refuse("cannot be combined with virtualAddress, which is the endpoint; a name for it goes in apiServer.certSANs");
+            if (
+                read.VirtualAddress is not null
+                && IPEndPoint.TryParse(endpoint, out var other)
+                && !other.Address.Equals(read.VirtualAddress)
+            )
+                named.Refuse("cannot be combined with virtualAddress, unless it is a name for that address");
             return endpoint;
         }
         if ((read.VirtualAddress ?? (read.ControlPlanes.ToList() is [var only] ? only.Address : null)) is { } address)

@@ -48,7 +48,7 @@ internal sealed record HostDefaults
         };
     }
 
-    /// <summary>The kubelet's flags, with the zone but no other label: it would put one back at each start, after it has left the file.</summary>
+    /// <summary>With the zone but no other label: at each start, the kubelet would put back one that has left the file.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> KubeletArgumentsOf(ClusterFileHost host)
     {
         if (!host.IsNode)

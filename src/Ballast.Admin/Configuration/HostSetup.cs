@@ -14,7 +14,7 @@ public sealed record JoinTicket(string Endpoint, string Token, string CaCertHash
     public override string ToString() => Endpoint;
 }
 
-/// <summary>How one host of a <see cref="ClusterFile"/> is set up: write the files, then run <c>ballast ARGUMENTS --config FILE</c>.</summary>
+/// <summary>How one host of a file is set up: write the files, then run <c>ballast ARGUMENTS --config FILE</c>.</summary>
 /// <param name="Arguments">The command and its flags. They hold no secret.</param>
 /// <param name="Yaml">kubeadm's documents for <c>--config</c>. They hold secrets.</param>
 /// <param name="Files">Registries' settings and patches.</param>

@@ -42,7 +42,7 @@ public sealed partial class HostPatches
     internal static HostPatches? KeptOn(HostPaths host) =>
         Directory.Exists(host.Patches) ? Read(host.Patches, _ => { }, problem => throw new ClusterException(problem)) : null;
 
-    internal void KeepOn(HostPaths host)
+    public void KeepOn(HostPaths host)
     {
         AtomicFile.Folder(host.Patches);
         foreach (var file in _files)

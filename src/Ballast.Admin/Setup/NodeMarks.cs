@@ -16,7 +16,7 @@ public static class NodeMarks
     private const string LabelsAnnotation = "cluster-file.ballast.dev/labels";
     private const string TaintsAnnotation = "cluster-file.ballast.dev/taints";
 
-    /// <summary>What <see cref="ApplyAsync"/> would do, in kubectl's notation: <c>label disk=ssd</c>, <c>taint gpu:NoSchedule-</c>.</summary>
+    /// <summary>What <see cref="ApplyAsync"/> would do: <c>label disk=ssd</c>, <c>taint gpu:NoSchedule-</c>.</summary>
     public static IReadOnlyList<string> Changes(V1Node node, ClusterFileHost host)
     {
         var (have, want) = (node.Spec?.Taints ?? [], WantedTaints(node, host));

@@ -4,6 +4,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 using Ballast.Laboratory.Network;
+using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Laboratory.Clusters;
 
@@ -59,6 +60,9 @@ public sealed record ClusterOptions
 
     /// <summary>HOST:PORT of an external load balancer; null for any other.</summary>
     public string? ControlPlaneEndpoint { get; init; }
+
+    /// <summary>What a file says beyond these options; null for nothing.</summary>
+    public Rehearsal? Rehearsal { get; init; }
 
     /// <summary>Stacked: one on each control plane. External: three, whatever the number of control planes.</summary>
     public int EtcdMembers => Topology == Topology.Stacked ? ControlPlanes : 3;

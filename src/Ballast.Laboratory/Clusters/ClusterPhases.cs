@@ -43,7 +43,7 @@ public sealed class ClusterPhases : IDisposable
             {
                 IsControlPlane = host.Role == HostRole.ControlPlane,
                 HasEtcd = spec.EtcdHosts.Contains(host),
-                IsNode = host.Role != HostRole.Etcd,
+                IsNode = host.IsNode,
                 Neighbours = neighbours,
                 Timeout = timeout ?? TimeSpan.MaxValue,
                 Fence = fence,
@@ -78,24 +78,19 @@ public sealed class ClusterPhases : IDisposable
 
     /// <summary>Starts the kubelets and gives them their manifests.</summary>
     public Task StartAsync(CancellationToken cancel) =>
-        RunAsync(
-            _hosts,
-            phases => phases.SkipWhile(p => p is not KubeletStartPhase).TakeWhile(p => p is not WaitControlPlanePhase),
-            cancel
-        );
+        RunAsync(_hosts, phases => phases.SkipWhile(p => p is not KubeletStartPhase).TakeWhile(p => !Waits(p)), cancel);
 
     /// <summary>Waits until every control plane responds.</summary>
     public async Task ReadyAsync(CancellationToken cancel)
     {
-        var ready = RunAsync(_hosts, phases => phases.OfType<WaitControlPlanePhase>(), cancel);
+        var ready = RunAsync(_hosts, phases => phases.Where(Waits), cancel);
         while (!ready.IsCompleted && !await TryAllowProxiesAsync(cancel))
             await Task.Delay(TimeSpan.FromMilliseconds(200), _time, cancel);
         await ready;
     }
 
     /// <summary>Runs the phases that need the API.</summary>
-    public Task FinishAsync(CancellationToken cancel) =>
-        RunAsync(_hosts, phases => phases.SkipWhile(p => p is not WaitControlPlanePhase).Skip(1), cancel);
+    public Task FinishAsync(CancellationToken cancel) => RunAsync(_hosts, phases => phases.SkipWhile(p => !Waits(p)).Skip(1), cancel);
 
     public void Dispose()
     {
@@ -119,6 +114,8 @@ public sealed class ClusterPhases : IDisposable
         }
     }
 
+    private static bool Waits(IPhase phase) => phase is WaitControlPlanePhase or WaitEtcdPhase;
+
     private static bool IsFirst(PhaseContext context) => context.Paths == context.Neighbours!.First;
 
     /// <summary>All hosts share one machine, which has already been checked.</summary>
@@ -128,6 +125,7 @@ public sealed class ClusterPhases : IDisposable
                 host.Role switch
                 {
                     HostRole.Etcd => HostPhases.Etcd,
+                    HostRole.Witness => HostPhases.JoinWitness,
                     HostRole.Worker => HostPhases.JoinWorker,
                     _ => isFirst ? HostPhases.Init.SelectMany(WithEarlyProxy) : HostPhases.JoinControlPlane,
                 }

@@ -68,7 +68,7 @@ public sealed class ClusterReadiness : IDisposable
     /// <summary>Every host that is a node is registered and Ready.</summary>
     public async Task<string> NodesAsync(CancellationToken cancel)
     {
-        var wanted = Spec.Hosts.Where(h => h.Role is HostRole.ControlPlane or HostRole.Worker).Select(h => h.Name).ToArray();
+        var wanted = Spec.Hosts.Where(h => h.IsNode).Select(h => h.Name).ToArray();
         await PollAsync(
             async () =>
             {

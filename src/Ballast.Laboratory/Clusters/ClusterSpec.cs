@@ -7,6 +7,7 @@ using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Laboratory.Network;
+using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Laboratory.Clusters;
 
@@ -25,6 +26,7 @@ public enum HostRole
     LoadBalancer,
     Etcd,
     ControlPlane,
+    Witness,
     Worker,
 }
 
@@ -37,6 +39,9 @@ public sealed record ClusterHost(string Name, HostRole Role, string Address, str
 {
     [JsonIgnore]
     public IPAddress IPAddress => IPAddress.Parse(Address);
+
+    [JsonIgnore]
+    public bool IsNode => Role is HostRole.ControlPlane or HostRole.Worker;
 
     /// <summary>The last number of its address.</summary>
     internal byte Number => IPAddress.GetAddressBytes()[^1];
@@ -101,7 +106,9 @@ public sealed record ClusterSpec
     /// <summary>The subnets of all hosts.</summary>
     internal string IPv6Hosts => $"{IPv6Prefix}::/60";
 
-    internal string IPv6Services => $"{IPv6Prefix}:96::/112";
+    private string IPv6Services => $"{IPv6Prefix}:96::/112";
+
+    private string OwnPodSubnet => InEachFamily(ClusterConfiguration.DefaultPodSubnet, $"{IPv6Prefix}:100::/56");
 
     /// <summary>Unique local addresses (RFC 4193), which never leave the cluster's switch.</summary>
     private string IPv6Prefix => $"fd62:6c73:{Subnet}";
@@ -120,7 +127,8 @@ public sealed record ClusterSpec
             ServiceSubnet = runtime == PodRuntime.Containerd ? $"10.{96 + (Subnet - SubnetClaims.First) % 16}.0.0/16" : null,
         };
 
-    private string InEachFamily(string ipv4, string? ipv6) => DualStack ? $"{ipv4},{ipv6}" : ipv4;
+    private string InEachFamily(string ipv4, string? ipv6) =>
+        DualStack && !ipv4.Contains(',', StringComparison.Ordinal) ? $"{ipv4},{ipv6}" : ipv4;
 
     /// <summary>In the order they are started.</summary>
     public required IReadOnlyList<ClusterHost> Hosts { get; init; }
@@ -131,21 +139,36 @@ public sealed record ClusterSpec
     /// <summary>Hosts that are being added and are not complete yet, by name; null for none.</summary>
     public IReadOnlyList<string>? Joining { get; init; }
 
+    /// <summary>Hosts that have left the file, by name. Null if no file names the hosts, and they are counted.</summary>
+    public IReadOnlyList<string>? Leaving { get; init; }
+
+    /// <summary>Null if it has only what flags can say.</summary>
+    public FileSettings? FromFile { get; init; }
+
+    /// <summary>Whether the control planes hold the endpoint's address, with no load balancers in front.</summary>
+    public bool ControlPlanesHoldAddress { get; init; }
+
     /// <summary>
     /// A host's own configuration. Its pods get their addresses from a part of <see cref="ClusterConfiguration.DefaultPodSubnet"/> that
-    /// stays fixed as other hosts are added or removed.
+    /// stays fixed as other hosts are added or removed. A file's own range is divided by the controller manager.
     /// </summary>
-    public HostConfiguration SettingsOf(ClusterHost host) =>
-        new()
+    public HostConfiguration SettingsOf(ClusterHost host)
+    {
+        var named = FromFile?.Kubelets.GetValueOrDefault(host.Name) ?? new([], HasOwnTaints: false);
+        List<KeyValuePair<string, string>> own = [];
+        if (Configuration.PodSubnet == OwnPodSubnet)
+            own.Add(new("pod-cidr", InEachFamily($"10.244.{host.Number}.0/24", $"{IPv6Prefix}:1{host.Number:x2}::/64")));
+        if (host.Zone.Length > 0)
+            own.Add(new("node-labels", $"{ClusterFileHost.ZoneLabel}={host.Zone}"));
+        own.AddRange(RunsContainers ? ContainerArguments(host) : []);
+        own.RemoveAll(flag => flag.Key != "node-labels" && named.Arguments.Any(other => other.Key == flag.Key));
+        return new()
         {
-            Runtime = host.Role is HostRole.ControlPlane or HostRole.Worker ? Runtime : PodRuntime.Hollow,
-            KubeletArguments =
-            [
-                KeyValuePair.Create("pod-cidr", InEachFamily($"10.244.{host.Number}.0/24", $"{IPv6Prefix}:1{host.Number:x2}::/64")),
-                KeyValuePair.Create("node-labels", $"topology.kubernetes.io/zone={host.Zone}"),
-                .. RunsContainers ? ContainerArguments(host) : [],
-            ],
+            Runtime = host.IsNode ? Runtime : PodRuntime.Hollow,
+            KubeletArguments = [.. own, .. named.Arguments],
+            HasOwnTaints = named.HasOwnTaints,
         };
+    }
 
     private KeyValuePair<string, string>[] ContainerArguments(ClusterHost host) =>
         [
@@ -157,10 +180,12 @@ public sealed record ClusterSpec
             new("eviction-hard", "memory.available<100Mi,nodefs.available<1Gi"),
         ];
 
-    /// <summary>The hosts to remove: those numbered above the requested count.</summary>
+    /// <summary>The hosts to remove: those that have left the file, or are numbered above the requested count.</summary>
     [JsonIgnore]
     public IEnumerable<ClusterHost> LeavingHosts =>
-        ControlPlaneHosts.Skip(ControlPlanes).Concat(Hosts.Where(h => h.Role == HostRole.Worker).Skip(Workers)).Reverse();
+        Leaving is not null
+            ? Hosts.Where(h => Leaving.Contains(h.Name)).Reverse()
+            : ControlPlaneHosts.Skip(ControlPlanes).Concat(Hosts.Where(h => h.Role == HostRole.Worker).Skip(Workers)).Reverse();
 
     [JsonIgnore]
     public IEnumerable<ClusterHost> JoiningHosts => Hosts.Where(h => Joining?.Contains(h.Name) == true).Except(LeavingHosts);
@@ -175,7 +200,7 @@ public sealed record ClusterSpec
     /// <summary>The hosts with an etcd member.</summary>
     [JsonIgnore]
     public IEnumerable<ClusterHost> EtcdHosts =>
-        Hosts.Where(h => h.Role == (Topology == Topology.Stacked ? HostRole.ControlPlane : HostRole.Etcd));
+        Hosts.Where(h => h.Role == HostRole.Witness || h.Role == (Topology == Topology.Stacked ? HostRole.ControlPlane : HostRole.Etcd));
 
     /// <summary>The kind of load balancer in front of the API servers.</summary>
     public LoadBalancerKind LoadBalancer { get; init; }
@@ -214,18 +239,28 @@ public sealed record ClusterSpec
     [JsonIgnore]
     public IReadOnlyList<string> ApiServers => [.. ControlPlaneHosts.Select(h => $"{h.Address}:{ClusterConfiguration.DefaultPort}")];
 
+    private ClusterConfiguration Described => FromFile?.Configuration ?? new();
+
     /// <summary>The configuration that individually joining hosts would get.</summary>
     [JsonIgnore]
     public ClusterConfiguration Configuration =>
         (ExtraArguments ?? new Dictionary<string, IReadOnlyList<KeyValuePair<string, string>>>()).Aggregate(
-            new ClusterConfiguration
+            Described with
             {
                 ClusterName = Name,
-                ServiceSubnet = InEachFamily(ServiceSubnet ?? ClusterConfiguration.DefaultServiceSubnet, IPv6Services),
-                PodSubnet = InEachFamily(ClusterConfiguration.DefaultPodSubnet, $"{IPv6Prefix}:100::/56"),
+                ServiceSubnet = InEachFamily(
+                    Described.ServiceSubnet == ClusterConfiguration.DefaultServiceSubnet
+                        ? ServiceSubnet ?? Described.ServiceSubnet
+                        : Described.ServiceSubnet,
+                    IPv6Services
+                ),
+                PodSubnet = InEachFamily(Described.PodSubnet, $"{IPv6Prefix}:100::/56"),
                 ControlPlaneEndpoint = EndpointAddress,
-                LoadBalancerServices = new(Enabled: true, [.. Pool.Select(range => AddressRange.Parse(range)!)]),
-                CertSans = [.. Fronts.Select(f => f.Name)],
+                LoadBalancerServices = Described.LoadBalancerServices is { Enabled: false }
+                    ? new(Enabled: false, [])
+                    : new(Enabled: true, [.. Pool.Select(range => AddressRange.Parse(range)!)]),
+                CertSans = [.. Fronts.Select(f => f.Name).Union(Described.CertSans)],
+                VirtualAddress = ControlPlanesHoldAddress ? IPAddress.Parse(FrontAddress) : null,
                 KeyAlgorithm = KeyAlgorithm,
             },
             (configuration, further) => configuration.With(further.Key, further.Value)
@@ -275,6 +310,10 @@ public sealed record ClusterSpec
     /// <exception cref="ClusterException">The zones' subnets have no room for them.</exception>
     public ClusterSpec Scaled(int controlPlanes, int workers)
     {
+        if (Leaving is not null)
+            return (controlPlanes, workers) == (ControlPlanes, Workers)
+                ? this
+                : throw new ClusterException($"the hosts of \"{Name}\" are named in a file: add or remove them there, and run up -f", 2);
         if (HasRoutedZones)
             RoutedZones.RequireRoom(Zones, workers);
         var missing = Missing(HostRole.ControlPlane, controlPlanes).Concat(Missing(HostRole.Worker, workers)).ToList();
@@ -293,6 +332,15 @@ public sealed record ClusterSpec
                 : [];
     }
 
+    /// <summary>The last numbers of the addresses that hosts of a role can have, on one subnet.</summary>
+    internal static IEnumerable<int> NumbersOf(HostRole role) =>
+        role switch
+        {
+            HostRole.ControlPlane => Enumerable.Range(11, 40),
+            HostRole.Worker => Enumerable.Range(101, 100),
+            _ => Enumerable.Range(51, 50),
+        };
+
     /// <summary>The spec after the host has joined.</summary>
     public ClusterSpec Joined(ClusterHost host) =>
         this with
@@ -310,13 +358,13 @@ public sealed record ClusterSpec
     /// <param name="isRouted">Whether they are subnets.</param>
     private static ClusterHost Host(HostRole role, int index, string net, int zones, bool isRouted)
     {
-        var (name, first) = role switch
+        var name = role switch
         {
-            HostRole.Etcd => ("etcd", 51),
-            HostRole.ControlPlane => ("control-plane", 11),
-            _ => ("worker", 101),
+            HostRole.Etcd => "etcd",
+            HostRole.ControlPlane => "control-plane",
+            _ => "worker",
         };
-        var number = isRouted ? RoutedZones.NumberOf(role, index, zones) : first + index;
+        var number = isRouted ? RoutedZones.NumberOf(role, index, zones) : NumbersOf(role).First() + index;
         return new($"{name}-{index + 1}", role, $"{net}.{number}", $"zone-{index % zones + 1}");
     }
 }

@@ -20,6 +20,8 @@ namespace Ballast.Laboratory.Clusters;
 /// <param name="program">Full path of the ballast executable, which the hosts' daemons run.</param>
 public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps steps, TimeProvider time)
 {
+    private static readonly string[] Counts = ["--control-planes", "--workers", "--zones"];
+
     /// <param name="options">The requested options.</param>
     /// <param name="given">Names of the options that the user gave: an existing cluster must agree with those.</param>
     /// <param name="wait">The total timeout for all waits.</param>
@@ -31,6 +33,8 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             steps.Warn(warning);
         if (!directory.Exists)
             options.CheckEndpoint();
+        if (options.Rehearsal is { NamesHosts: true } && given.FirstOrDefault(Counts.Contains) is { } count)
+            throw new ClusterException($"{count} cannot be combined with a file that has hosts: add or remove them there", 2);
         using var held = directory.Lock();
         ClusterSpec spec = null!;
         await steps.RunAsync(
@@ -47,6 +51,8 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             },
             cancel
         );
+        foreach (var host in spec.Hosts)
+            options.Rehearsal?.WriteFiles(host, directory.Paths(host));
         using var hosts = PhasesOf(spec.Settled);
         await steps.RunAsync("Write certificates, kubeconfigs and manifests", token => WriteFilesAsync(spec.Settled, hosts, token), cancel);
         await steps.RunAsync("Start the hosts", token => StartHostsAsync(spec.Settled, hosts, token), cancel);
@@ -104,6 +110,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         var wanted = options.DualStack ? PodRuntime.Containerd : options.Runtime;
         var runtime = await new ContainerSupport(steps).ChooseAsync(wanted, obstacle, directory.Path, cancel);
         var spec = ClusterSpec.Create(options, SubnetClaims.OfThisMachine().Claim(directory.Path), network).Running(runtime);
+        spec = options.Rehearsal?.New(spec, steps) ?? spec;
         await RefuseForeignListenersAsync(spec, cancel);
         if (options.Tracing)
             spec = ClusterTracing.Enable(spec, directory);
@@ -144,6 +151,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         {
             LoadBalancer = given.Contains("--load-balancer") ? options.LoadBalancer : spec.LoadBalancer,
         };
+        scaled = options.Rehearsal?.Existing(scaled, steps) ?? scaled;
         foreach (var host in scaled.LeavingHosts.Except(spec.LeavingHosts))
             RefuseToDeleteVolumes(host);
         await RefuseForeignListenersAsync(scaled, cancel);

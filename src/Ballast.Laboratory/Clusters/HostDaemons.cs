@@ -78,8 +78,8 @@ public sealed class HostDaemons(ClusterSpec spec, ClusterHost host, HostPaths pa
         KubeletDaemon.Of(
             new(host.Name, host.IPAddress, paths),
             program,
-            host.Role == HostRole.ControlPlane,
-            withApiServer: host.Role != HostRole.Etcd,
+            host.Role == HostRole.ControlPlane && !spec.SettingsOf(host).HasOwnTaints,
+            withApiServer: host.IsNode,
             spec.SettingsOf(host).RunsContainers,
             spec.SettingsOf(host).KubeletArguments
         );

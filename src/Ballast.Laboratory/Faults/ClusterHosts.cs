@@ -14,6 +14,7 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
     public static IReadOnlyList<string> Components { get; } =
     [
         "etcd",
+        EtcdHostRole.WitnessComponent,
         "kube-apiserver",
         "kube-controller-manager",
         "kube-scheduler",

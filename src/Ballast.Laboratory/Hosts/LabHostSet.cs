@@ -33,7 +33,7 @@ public sealed class LabHostSet(ClusterDirectory directory, string program, TimeP
                     h.Role switch
                     {
                         HostRole.Etcd => 0,
-                        HostRole.ControlPlane => 1,
+                        HostRole.ControlPlane or HostRole.Witness => 1,
                         HostRole.Worker => 2,
                         _ => 3,
                     }
@@ -41,7 +41,7 @@ public sealed class LabHostSet(ClusterDirectory directory, string program, TimeP
                 .Select(h => new ManagedHost(
                     new(h.Name, h.IPAddress, directory.Paths(h)),
                     new HostDaemons(_spec, h, directory.Paths(h), program).Daemon(),
-                    h.Role is HostRole.ControlPlane or HostRole.Worker,
+                    h.IsNode,
                     _spec.EtcdUrls
                 )),
         ];

@@ -108,6 +108,7 @@ public sealed class LabStatusSource(ClusterDirectory directory, TimeProvider tim
         role switch
         {
             "etcd" => ["kubelet"],
+            "witness" => ["kubelet", EtcdHostRole.WitnessComponent],
             "load-balancer" when _spec.VirtualAddress is null => [HostBalancer.Component],
             "load-balancer" => [HostBalancer.Component, HostBalancer.VirtualAddressHolder],
             _ when _spec.RunsContainers => ["kubelet", HostBalancer.Component, HostProxy.Component, HostContainerd.Component],
@@ -142,6 +143,7 @@ public sealed class LabStatusSource(ClusterDirectory directory, TimeProvider tim
             HostRole.ControlPlane => "control-plane",
             HostRole.LoadBalancer => "load-balancer",
             HostRole.Etcd => "etcd",
+            HostRole.Witness => "witness",
             _ => "worker",
         };
 

@@ -10,9 +10,10 @@ internal sealed class HostInterfaces(ClusterSpec spec)
     public string Of(ClusterHost host)
     {
         // Without a default route, a connection to a Service would fail before kube-proxy's rules see it.
-        List<string> commands = [.. AddressesOf(host), $"route add {ClusterConfiguration.DefaultServiceSubnet} dev eth0"];
-        if (spec.DualStack)
-            commands.Add($"route add {spec.IPv6Services} dev eth0");
+        var services = spec
+            .Configuration.ServiceSubnet.Split(',')
+            .Select(range => range == spec.ServiceSubnet ? ClusterConfiguration.DefaultServiceSubnet : range);
+        List<string> commands = [.. AddressesOf(host), .. services.Select(range => $"route add {range} dev eth0")];
         if (!spec.HasRoutedZones)
             return Batch(commands);
 

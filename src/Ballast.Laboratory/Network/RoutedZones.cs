@@ -32,15 +32,18 @@ internal static class RoutedZones
     /// <param name="role">What it runs.</param>
     /// <param name="index">Counted from 0 among those of its role, which take turns at the zones.</param>
     /// <param name="zones">The number of zones.</param>
-    public static int NumberOf(HostRole role, int index, int zones)
+    public static int NumberOf(HostRole role, int index, int zones) => NumbersOf(role, index % zones + 1).First() + index / zones;
+
+    /// <summary>The last numbers of the addresses that hosts of a role can have in a block.</summary>
+    public static IEnumerable<int> NumbersOf(HostRole role, int block)
     {
-        var first = role switch
+        var (first, end) = role switch
         {
-            HostRole.ControlPlane => FirstControlPlane,
-            HostRole.Etcd => FirstEtcd,
-            _ => FirstWorker,
+            HostRole.ControlPlane => (FirstControlPlane, FirstEtcd),
+            HostRole.Worker => (FirstWorker, Router),
+            _ => (FirstEtcd, FirstWorker),
         };
-        return (index % zones + 1) * BlockSize + first + index / zones;
+        return Enumerable.Range(block * BlockSize + first, end - first);
     }
 
     /// <summary>0 for the load balancers, or else the number of the zone.</summary>

@@ -3,6 +3,7 @@ using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Setup;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.ComponentBase.Http;
@@ -66,6 +67,7 @@ internal sealed class FactFinder(string kubeconfig, IHostSet? hostSet, TimeProvi
         var instances = Derive(() => hostSet is { IsWhole: true } ? Manifests() : Topology.Instances(nodes.Value, pods.Value));
         var distribution = DistributionOf(endpoint, nodes.OrNull ?? [], pods.OrNull ?? []);
         var leases = await leaders;
+        var witnesses = status is null ? (await AskAsync("configmaps", token => Witnesses.ListCachedAsync(api, token))).OrNull : null;
         var lost = LostHosts.Among(await kubelets, (await servers).OrNull ?? [], (await heartbeats).OrNull ?? [], now);
         // Without a quorum nobody can mark a node as lost, so the caches go on showing all of them as Ready.
         var live = await current is { OrNull: null } stale
@@ -77,7 +79,13 @@ internal sealed class FactFinder(string kubeconfig, IHostSet? hostSet, TimeProvi
             Remedies = new(distribution, hostSet?.Flags ?? "", hostSet is { IsWhole: true }),
             Endpoint = endpoint,
             Servers = await servers,
-            Status = status is null ? Derive(() => Topology.Status(nodes.Value, live.Value, leases.OrNull)) : await status,
+            Status = status is null
+                ? Derive(() =>
+                    witnesses is [var witness, ..]
+                        ? throw new NotSeenException($"the etcd member of the witness {witness.Name} cannot be seen through the API")
+                        : Topology.Status(nodes.Value, live.Value, leases.OrNull)
+                )
+                : await status,
             Instances = instances,
             LiveInstances = live,
             Nodes = nodes,

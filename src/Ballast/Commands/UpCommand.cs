@@ -6,6 +6,7 @@ using Ballast.Admin.Pki;
 using Ballast.ComponentBase.Flags;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Network;
+using Ballast.Laboratory.Rehearsals;
 using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Commands;
@@ -73,7 +74,7 @@ internal static class UpCommand
         };
         var file = new Option<FileInfo?>("-f", "--file")
         {
-            Description = "A YAML file with these settings. Flags override it.",
+            Description = "A cluster's file to rehearse, or one with these settings. Flags override it.",
             HelpName = "FILE",
         };
         foreach (
@@ -104,8 +105,8 @@ internal static class UpCommand
             {
                 if (!GoDuration.TryParse(result.GetValue(wait)!, out var timeout) || timeout <= TimeSpan.Zero)
                     throw new ClusterException($"--wait {result.GetValue(wait)} is not a duration: write 120s or 5m", 2);
-                var given = new HashSet<string>(StringComparer.Ordinal);
-                var options = result.GetValue(file) is { } settings ? UpFile.Read(settings.FullName, given) : new ClusterOptions();
+                var described = result.GetValue(file) is { } settings ? UpFile.Read(settings.FullName, InitCommand.Components) : null;
+                var (given, options) = (described?.Given.ToHashSet() ?? [], described?.Options ?? new());
                 options = options with
                 {
                     Name = Given(cluster.Name(result), options.Name, "--name"),
@@ -144,8 +145,12 @@ internal static class UpCommand
                 var directory = cluster.Directory(result).Named(options.Name);
                 var start = TimeProvider.System.GetTimestamp();
                 var steps = new ConsoleSteps(TimeProvider.System);
+                foreach (var warning in described?.Warnings ?? [])
+                    steps.Warn(warning);
                 var up = new ClusterUp(directory, Environment.ProcessPath!, steps, TimeProvider.System);
                 var spec = await up.RunAsync(options, given, timeout, cancel);
+                if (described is not null)
+                    await new RehearsalSteps(described, directory, Environment.ProcessPath!, steps, TimeProvider.System).RunAsync(cancel);
                 await new ClusterPrometheus(directory, TimeProvider.System).ApplyAsync(options.Monitoring, steps, cancel);
                 Tell(spec, directory, cluster.Flags(result, spec.Name), TimeProvider.System.GetElapsedTime(start));
                 return 0;
@@ -164,13 +169,12 @@ internal static class UpCommand
 
     private static void Tell(ClusterSpec spec, ClusterDirectory directory, string again, TimeSpan took)
     {
+        var forward = $"; your load balancer has to forward it to {string.Join(", ", spec.ApiServers)}";
         Console.WriteLine(
             $"""
 
             The cluster "{spec.Name}" is ready after {took.TotalSeconds:0.0} s.
-              endpoint     {spec.Endpoint}{(
-                spec.Front is null ? $"; your load balancer has to forward it to {string.Join(", ", spec.ApiServers)}" : ""
-            )}
+              endpoint     {spec.Endpoint}{(spec.LoadBalancer == LoadBalancerKind.External ? forward : "")}
               kubeconfig   {directory.AdminKubeconfig(spec)}
               pods         {(spec.RunsContainers ? "containers, run by containerd" : "hollow: nothing runs in them")}
             """

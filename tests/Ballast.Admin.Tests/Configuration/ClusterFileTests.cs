@@ -158,6 +158,7 @@ public sealed class ClusterFileTests : IDisposable
 
     [Theory]
     [InlineData("workers: 2\n", "line 1: hosts: is required")]
+    [InlineData(One + "manifest: [a]\n", "line 3: manifest: unknown field, did you mean manifests?")]
     [InlineData(One + "workers: 2\n", "line 3: workers: cannot be combined with hosts")]
     [InlineData(One + "dualStack: true\n", "line 3: dualStack: only ballast up chooses")]
     [InlineData(One + "- {address: 10.0.0.11}\n", "line 3: hosts[1].address: hosts[0] has the same address")]
@@ -175,7 +176,7 @@ public sealed class ClusterFileTests : IDisposable
     [InlineData(One + "- {address: 10.0.0.2, ssh: {user: -oFoo}}\n", "hosts[1].ssh.user: is \"-oFoo\", but should be one word")]
     [InlineData("hosts: [{address: 10.0.0.2}]\n", "no host has \"role: control-plane\"")]
     [InlineData(One + "virtualAddress: 10.0.0.11\n", "line 3: virtualAddress: 10.0.0.11 is the address of hosts[0]")]
-    [InlineData(One + "virtualAddress: 10.0.0.9\ncontrolPlaneEndpoint: api\n", "line 4: controlPlaneEndpoint: cannot be combined")]
+    [InlineData(One + "virtualAddress: 10.0.0.9\ncontrolPlaneEndpoint: 10.0.0.8\n", "line 4: controlPlaneEndpoint: cannot be combined")]
     [InlineData(One + "networks: {pods: 10.96.0.0/16}\n", "line 3: networks.pods: 10.96.0.0/16 overlaps serviceSubnet")]
     [InlineData(One + "loadBalancerServices: {pool: [10.0.0.0/24]}\n", "pool[0]: 10.0.0.11 is the address of hosts[0]")]
     [InlineData(One + "loadBalancerServices: {pool: [10.0.1.9-10.0.1.2]}\n", "should be an address, a range")]

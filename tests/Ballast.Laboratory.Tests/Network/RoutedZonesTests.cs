@@ -2,6 +2,7 @@ using System.Net;
 using Ballast.Admin;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Network;
+using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Laboratory.Tests.Network;
 
@@ -46,13 +47,13 @@ public sealed class RoutedZonesTests
     [Fact]
     public void The_file_of_a_cluster_can_ask_for_it()
     {
-        var (file, given) = (Path.GetTempFileName(), new HashSet<string>());
+        var file = Path.GetTempFileName();
         File.WriteAllText(file, "routedZones: true\n");
-        var options = UpFile.Read(file, given);
+        var read = UpFile.Read(file);
         File.Delete(file);
 
-        Assert.True(options.RoutedZones);
-        Assert.Equal(["--routed-zones"], given);
+        Assert.True(read.Options.RoutedZones);
+        Assert.Equal(["--routed-zones"], read.Given);
     }
 
     private static ClusterSpec Routed(int zones) =>

@@ -21,7 +21,7 @@ internal sealed class VirtualAddressCheck : IPreflightCheck
         )
             findings.Add(new(Name, IsError: true, obstacle));
         // The hosts of "up" are checked from outside their network.
-        if (context is { Neighbours: null, Cluster.LoadBalancerServices: { Enabled: true } services })
+        if (context is { IsNode: true, Neighbours: null, Cluster.LoadBalancerServices: { Enabled: true } services })
             findings.AddRange(
                 from range in services.Pool
                 where !range.Contains(context.Host.Address) && Problem(range.First) is not null

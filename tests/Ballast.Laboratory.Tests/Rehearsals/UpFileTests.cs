@@ -1,7 +1,8 @@
 using Ballast.Admin;
 using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Rehearsals;
 
-namespace Ballast.Laboratory.Tests.Clusters;
+namespace Ballast.Laboratory.Tests.Rehearsals;
 
 public sealed class UpFileTests : IDisposable
 {
@@ -68,14 +69,16 @@ public sealed class UpFileTests : IDisposable
     public void A_missing_file_is_named() =>
         Assert.Contains(
             "nowhere.yaml",
-            Assert.Throws<ClusterException>(() => UpFile.Read("nowhere.yaml", new HashSet<string>())).Message,
+            Assert.Throws<ClusterException>(() => UpFile.Read("nowhere.yaml")).Message,
             StringComparison.Ordinal
         );
 
-    private ClusterOptions Read(string text, ISet<string> given)
+    private ClusterOptions Read(string text, HashSet<string> given)
     {
         var file = Path.Combine(_folder.Path, "cluster.yaml");
         File.WriteAllText(file, text);
-        return UpFile.Read(file, given);
+        var read = UpFile.Read(file);
+        given.UnionWith(read.Given);
+        return read.Options;
     }
 }

@@ -1,0 +1,77 @@
+## A cluster for "ballast apply -f". "ballast up -f" rehearses it on this machine.
+## A line with one # is a setting that you can turn on.
+##
+## For your editor: ballast config schema > cluster.schema.json, and begin this file with
+## "# yaml-language-server: $schema=cluster.schema.json".
+name: prod
+
+## How the hosts are reached. What is left out comes from ~/.ssh/config.
+# ssh:
+#   user: ops
+#   port: 22
+#   jumpHost: bastion.example.com
+#   identityFile: ~/.ssh/prod
+
+## Roles: control-plane, worker (the default), witness (a third vote beside two control planes),
+## etcd (takes etcd off the control planes). A name defaults to the machine's host name.
+hosts:
+  - {address: 10.0.0.11, role: control-plane, zone: a}
+  - {address: 10.0.0.12, role: control-plane, zone: b}
+  - {address: 10.0.0.13, role: control-plane, zone: c}
+  - {address: 10.0.0.21, zone: a}
+  - {address: 10.0.0.22, zone: b}
+#   - address: 10.0.0.23
+#     name: gpu-1
+#     labels: {disk: ssd}
+#     taints: ["gpu=true:NoSchedule"]
+#     ssh: {host: 203.0.113.5, user: root}
+
+## The endpoint of the API: a free address of the control planes' subnet, which they hold themselves.
+virtualAddress: 10.0.0.10
+## A name for that address. Without virtualAddress: a name for all control planes, or your load balancer.
+# controlPlaneEndpoint: api.example.com:6443
+
+# kubernetesVersion: "1.36"
+
+# networks:
+#   pods: 10.244.0.0/16
+#   services: 10.96.0.0/12
+#   dnsDomain: cluster.local
+
+## Without a pool, Services of type LoadBalancer get the nodes' addresses. Turn this off for MetalLB or a cloud.
+# loadBalancerServices:
+#   enabled: true
+#   pool: [10.0.0.200-10.0.0.220]
+
+## Files are on this machine, relative to this file.
+# registries:
+#   registry.example.com:
+#     mirrors: ["https://mirror.example.com:5000"]
+#     caFile: registry-ca.crt
+#     username: ci
+#     passwordFile: registry-password
+
+## Backups are on. Without a target they are kept on every control plane.
+# backups:
+#   enabled: true
+#   schedule: "0 * * * *"
+#   keep: 28
+#   target: s3://bucket/prod
+#   s3CredentialsFile: s3-credentials
+#   keyFile: backup.key
+
+## Files and folders. Their objects are applied, and deleted when they leave this list or those files.
+# manifests: [traefik.yaml, apps/]
+
+# encryptSecrets: true
+# keyAlgorithm: ECDSA-P256
+# allowEvenEtcd: false
+
+## kubeadm's documents say the rest: ClusterConfiguration, KubeletConfiguration, KubeProxyConfiguration,
+## and InitConfiguration or JoinConfiguration with what all hosts share.
+# ---
+# apiVersion: kubeadm.k8s.io/v1beta4
+# kind: ClusterConfiguration
+# apiServer:
+#   extraArgs:
+#     - {name: event-ttl, value: 6h}

@@ -1,0 +1,189 @@
+using System.Net;
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Files;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.LoadBalancers;
+using Ballast.Admin.Phases;
+using Ballast.Laboratory.Clusters;
+
+namespace Ballast.Laboratory.Rehearsals;
+
+/// <summary>What a cluster's file says beyond the flags of <c>up</c>, and what of that one machine cannot follow.</summary>
+public sealed class Rehearsal
+{
+    private readonly List<string> _omissions = [];
+
+    /// <exception cref="ClusterException">A file that it names cannot be read.</exception>
+    internal Rehearsal(ClusterFile file)
+    {
+        File = file;
+        Cluster = Followed(file);
+        _ = RegistrySettings.FilesOf(file.Registries);
+        if (file.Given.Contains("ssh") || file.Hosts.Any(host => host.Ssh != new SshSettings($"{host.Address}")))
+            _omissions.Add("ssh, since the hosts are on this machine");
+        if (NamesHosts && file.Given.Contains("controlPlaneEndpoint") && file.Laboratory.LoadBalancer != "external")
+            _omissions.Add($"the endpoint {file.Cluster.ControlPlaneEndpoint}: load balancers of up stand in for it");
+        var settings = new[] { HostRole.ControlPlane, HostRole.Worker }
+            .Select(role => file.SettingsOf(EntryOf(new("", role, "::1", ""))))
+            .ToList();
+        if (settings.Exists(host => host.CriSocket is not null))
+            _omissions.Add("criSocket: each host has a containerd of its own");
+        if (settings.Exists(host => host.KubeletArguments.Any(IsAboutAddresses)))
+            _omissions.Add("the kubelet's node-ip and address: the hosts have other addresses");
+    }
+
+    public bool NamesHosts => File.Hosts.Count > 0;
+
+    /// <summary>One sentence each.</summary>
+    public IEnumerable<string> Omissions => _omissions.Select(what => $"not rehearsed: {what}");
+
+    internal ClusterFile File { get; }
+
+    /// <summary>The file's, without what cannot work here.</summary>
+    internal ClusterConfiguration Cluster { get; }
+
+    internal bool IsDualStack => $"{Cluster.PodSubnet}{Cluster.ServiceSubnet}".Contains(',', StringComparison.Ordinal);
+
+    /// <summary>A cluster that is about to be made, with the file's hosts and settings.</summary>
+    /// <exception cref="ClusterException">There is no room for them.</exception>
+    internal ClusterSpec New(ClusterSpec spec, ISteps steps)
+    {
+        if (NamesHosts && spec.Topology == Topology.External != File.Hosts.Any(host => host.Role == ClusterFileRole.Etcd))
+            throw new ClusterException("--topology cannot be combined with a file that has hosts: their roles say where etcd runs", 2);
+        var canHold = spec is { HasNetwork: true, HasRoutedZones: false, LoadBalancer: LoadBalancerKind.Builtin };
+        if (File.VirtualAddress is not null && canHold)
+            spec = spec with { ControlPlanesHoldAddress = true, Hosts = [.. spec.Hosts.Except(spec.Fronts)] };
+        else if (File.VirtualAddress is not null)
+            steps.Warn("not rehearsed: virtualAddress needs network namespaces on one subnet, and loadBalancer builtin");
+        if (File.LoadBalancerServices.Pool.Count > 0 && spec is not { HasNetwork: true, HasRoutedZones: false, RunsContainers: true })
+            steps.Warn("not rehearsed: the pool of loadBalancerServices needs containers, on hosts of one subnet");
+        spec = WithSettings(NamesHosts ? new NamedHosts(File).New(spec) : spec, kept: null);
+        var hosts = IPNetwork.Parse($"{spec.Network}.{spec.Subnet}.0/24");
+        foreach (var range in $"{Cluster.PodSubnet},{Cluster.ServiceSubnet}".Split(',').Select(text => IPNetwork.Parse(text)))
+        {
+            if (range.Contains(hosts.BaseAddress) || hosts.Contains(range.BaseAddress))
+                throw new ClusterException(
+                    $"the file's network {range} overlaps {hosts}, where up has its hosts: rehearse with another range",
+                    2
+                );
+        }
+        return spec;
+    }
+
+    /// <summary>A cluster that exists, with the hosts that are to join and leave it.</summary>
+    /// <exception cref="ClusterException">The file differs in what cannot be changed.</exception>
+    internal ClusterSpec Existing(ClusterSpec spec, ISteps steps)
+    {
+        var wanted = WithSettings(NamesHosts ? new NamedHosts(File).Changed(spec) : spec, spec);
+        if (Fixed(wanted).Except(Fixed(spec)).Concat(Fixed(spec).Except(Fixed(wanted))).FirstOrDefault() is { } line)
+            throw new ClusterException($"the cluster \"{spec.Name}\" and the file differ in \"{line.Trim()}\", which cannot be changed", 2)
+            {
+                Hint = "choose another --name, or delete this cluster first",
+            };
+        if (NamesHosts && File.VirtualAddress is null == spec.ControlPlanesHoldAddress)
+            steps.Warn("not rehearsed: this cluster keeps the endpoint that it was made with, whatever virtualAddress says");
+        if ((Cluster.KubeletConfiguration, Cluster.ProxyConfiguration) != (spec.FromFile?.Kubelet, spec.FromFile?.Proxy))
+            steps.Warn("not rehearsed: a changed KubeletConfiguration or KubeProxyConfiguration, which only a new cluster takes");
+        if (
+            spec.Hosts.Where(host => !Flags(spec.SettingsOf(host)).SequenceEqual(Flags(WithSettings(spec, null).SettingsOf(host)))).ToList()
+            is [_, ..] old
+        )
+            steps.Warn($"not rehearsed: changed kubeletExtraArgs, since {string.Join(", ", old.Select(host => host.Name))} keep their own");
+        return wanted;
+
+        static string[] Fixed(ClusterSpec of) =>
+            ClusterConfiguration
+                .Components.Aggregate(
+                    of.Configuration with
+                    {
+                        Volumes = [],
+                        Variables = [],
+                        LoadBalancerServices = null,
+                    },
+                    (all, component) => all.With(component, [])
+                )
+                .Render()
+                .Split('\n');
+
+        static IEnumerable<KeyValuePair<string, string>> Flags(HostConfiguration host) =>
+            host.KubeletArguments.Where(flag => flag.Key != "register-with-taints");
+    }
+
+    /// <summary>The registries' settings and the patches, before a host starts.</summary>
+    internal void WriteFiles(ClusterHost host, HostPaths paths)
+    {
+        if (host.Role == HostRole.LoadBalancer)
+            return;
+        foreach (var file in host.IsNode ? RegistrySettings.FilesOf(File.Registries, paths.Root) : [])
+            AtomicFile.Write(Path.Join(paths.Root, file.Path), file.Text, file.Mode);
+        File.SettingsOf(EntryOf(host)).Patches?.KeepOn(paths);
+    }
+
+    /// <summary>Its entry in the file; for a host that the file only counts, one that gets the defaults of its role.</summary>
+    internal ClusterFileHost EntryOf(ClusterHost host) =>
+        new NamedHosts(File).EntryOf(host.Name)
+        ?? File.WithDefaults(
+            new()
+            {
+                Address = host.IPAddress,
+                Ssh = new(""),
+                Role = host.Role switch
+                {
+                    HostRole.ControlPlane => ClusterFileRole.ControlPlane,
+                    HostRole.Worker => ClusterFileRole.Worker,
+                    _ => ClusterFileRole.Etcd,
+                },
+            }
+        );
+
+    private static bool IsAboutAddresses(KeyValuePair<string, string> flag) => flag.Key is "node-ip" or "address";
+
+    private ClusterSpec WithSettings(ClusterSpec spec, ClusterSpec? kept)
+    {
+        var kubelets = spec.Hosts.Where(host => host.IsNode).ToDictionary(host => host.Name, KubeletOf);
+        var (kubelet, proxy) = kept is null
+            ? (Cluster.KubeletConfiguration, Cluster.ProxyConfiguration)
+            : (kept.FromFile?.Kubelet, kept.FromFile?.Proxy);
+        return spec with { FromFile = new(Cluster.Render(), kubelet, proxy, kubelets) };
+
+        KubeletFlags KubeletOf(ClusterHost host)
+        {
+            if (kept?.Hosts.Any(other => other.Name == host.Name) == true)
+                return kept.FromFile?.Kubelets.GetValueOrDefault(host.Name) ?? new([], HasOwnTaints: false);
+            var settings = File.SettingsOf(EntryOf(host) with { Zone = null });
+            return new([.. settings.KubeletArguments.Where(flag => !IsAboutAddresses(flag))], settings.HasOwnTaints);
+        }
+    }
+
+    private ClusterConfiguration Followed(ClusterFile file)
+    {
+        var (cluster, defaults) = (AddonPhase.Without(file.SkipPhases, file.Cluster), new ClusterConfiguration());
+        if (file.SkipPhases.Any(phase => phase != "addon/coredns"))
+            _omissions.Add("skipPhases, except for addon/coredns");
+        if (cluster.ProxyDisabled || cluster.PodNetworkDisabled)
+            _omissions.Add("proxy.disabled and podNetwork.disabled: the hosts here need Ballast's own network");
+        if (cluster.ApiPort != ClusterConfiguration.DefaultPort)
+            _omissions.Add($"the API servers' port {cluster.ApiPort}: it is {ClusterConfiguration.DefaultPort} here");
+        if (cluster.ExternalEtcd is not null && file.Hosts.All(host => host.IsNode))
+            _omissions.Add("etcd.external: your etcd is not touched, and this cluster has its own");
+        if (cluster.Volumes.Count > 0)
+            _omissions.Add("a disk for each host: the paths of extraVolumes are this machine's, and all control planes share them");
+        var isIPv6 = new[] { cluster.PodSubnet, cluster.ServiceSubnet }.Any(ranges =>
+            ranges.Split(',')[0].Contains(':', StringComparison.Ordinal)
+        );
+        if (isIPv6)
+            _omissions.Add("networks that begin with an IPv6 range: the hosts here have IPv4 first, so up chooses the ranges");
+        return cluster with
+        {
+            ControlPlaneEndpoint = "",
+            VirtualAddress = null,
+            ProxyDisabled = false,
+            PodNetworkDisabled = false,
+            ExternalEtcd = null,
+            ApiServerArguments = [.. cluster.ApiServerArguments.Where(flag => flag.Key != "secure-port")],
+            PodSubnet = isIPv6 ? defaults.PodSubnet : cluster.PodSubnet,
+            ServiceSubnet = isIPv6 ? defaults.ServiceSubnet : cluster.ServiceSubnet,
+        };
+    }
+}

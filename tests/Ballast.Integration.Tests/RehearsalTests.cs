@@ -1,0 +1,107 @@
+using Ballast.Integration.Tests.Clusters;
+
+namespace Ballast.Integration.Tests;
+
+/// <summary><c>up -f</c> with the file of a cluster of machines.</summary>
+public sealed class RehearsalTests : IDisposable
+{
+    private const string Cluster = """
+        ssh: {user: ops}
+        virtualAddress: 192.0.2.10
+        networks: {pods: 172.20.0.0/16, services: 172.21.0.0/20}
+        backups: {target: "s3://production/backups", schedule: "0 3 * * *"}
+        manifests: [apps]
+        hosts:
+        - {address: 192.0.2.11, name: anna, role: control-plane, zone: a, taints: []}
+        - {address: 192.0.2.12, name: bert, role: control-plane, zone: b}
+        - {address: 192.0.2.13, name: pi, role: witness, zone: c}
+        - {address: 192.0.2.21, name: gpu, labels: {node-role.kubernetes.io/gpu: ""}, taints: ["gpu=true:NoSchedule"]}
+        ---
+        apiVersion: kubeadm.k8s.io/v1beta4
+        kind: ClusterConfiguration
+        scheduler: {extraArgs: [{name: v, value: "3"}]}
+        ---
+        apiVersion: kubelet.config.k8s.io/v1beta1
+        kind: KubeletConfiguration
+        maxPods: 42
+
+        """;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("ballast-rehearsal-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task The_cluster_is_the_files_survives_any_one_loss_follows_changes_and_is_exported()
+    {
+        var file = Write("cluster.yaml", Cluster);
+        Write("apps/map.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: from-the-file}\n");
+        await using var cluster = await TestCluster.UpAsync("-f", file, "--network", "namespaces");
+        const string Columns = @"{range .items[*]}{.metadata.name} {.status.capacity.pods} [{.spec.taints[*].key}]{""\n""}{end}";
+        Assert.Equal(
+            "anna 42 []\nbert 42 [node-role.kubernetes.io/control-plane]\ngpu 42 [gpu]\n",
+            await cluster.KubectlAsync("get", "nodes", "-o", $"jsonpath={Columns}")
+        );
+        Assert.StartsWith(
+            "172.20.",
+            await cluster.KubectlAsync("get", "node", "-l", "node-role.kubernetes.io/gpu", "-o", "jsonpath={.items[0].spec.podCIDR}"),
+            StringComparison.Ordinal
+        );
+        await cluster.KubectlAsync("get", "configmap", "from-the-file");
+        Assert.DoesNotContain(
+            "s3://",
+            (await cluster.BallastAsync("etcd", "snapshot", "schedule")).MustSucceed().Output,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(1, (int)(await cluster.StatusAsync())["budget"]!["mayFail"]!);
+
+        foreach (var host in new[] { "anna", "bert", "pi" })
+        {
+            (await cluster.BallastAsync("node", "kill", host)).MustSucceed();
+            await TestCluster.EventuallyAsync(
+                async () => (await cluster.TryKubectlAsync("annotate", "--overwrite", "namespace", "default", $"without={host}")).Code == 0,
+                TimeSpan.FromSeconds(40),
+                $"a write without {host}"
+            );
+            (await cluster.BallastAsync("node", "start", host)).MustSucceed();
+            await TestCluster.EventuallyAsync(
+                async () => (int)(await cluster.StatusAsync())["budget"]!["mayFail"]! == 1,
+                TimeSpan.FromSeconds(60),
+                $"{host} is back"
+            );
+        }
+
+        Write("apps/map.yaml", "");
+        Write(
+            "cluster.yaml",
+            Cluster.Replace("\"3\"", "\"4\"", StringComparison.Ordinal).Replace("name: pi", "name: nano", StringComparison.Ordinal)
+        );
+        var changed = await cluster.UpAgainAsync("-f", file);
+        Assert.Contains("not rehearsed: ssh", changed.Error, StringComparison.Ordinal);
+        Assert.Contains("configmap/from-the-file in default pruned", changed.Output, StringComparison.Ordinal);
+        Assert.Equal(["anna", "bert", "nano"], (await cluster.StatusAsync())["etcd"]!.AsArray().Select(member => $"{member!["name"]}"));
+
+        var exported = (await cluster.BallastAsync("config", "export")).MustSucceed().Output;
+        Assert.All(["name: nano", "value: \"4\"", "maxPods: 42", "gpu=true:NoSchedule"], part =>
+            Assert.Contains(part, exported, StringComparison.Ordinal)
+        );
+        Assert.DoesNotContain(
+            "Drain",
+            (await cluster.UpAgainAsync("-f", Write("exported.yaml", exported))).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            exported,
+            (await Shell.RunAsync(TestCluster.Program, ["config", "export", "--kubeconfig", cluster.Kubeconfig])).Output
+        );
+    }
+
+    private string Write(string name, string text)
+    {
+        var path = Path.Combine(_folder, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text);
+        return path;
+    }
+}

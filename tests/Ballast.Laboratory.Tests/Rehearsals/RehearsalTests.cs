@@ -1,0 +1,107 @@
+using Ballast.Admin;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Rehearsals;
+using NSubstitute;
+
+namespace Ballast.Laboratory.Tests.Rehearsals;
+
+public sealed class RehearsalTests : IDisposable
+{
+    private const string Kubeadm = "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: ";
+
+    private const string Hosts = """
+        virtualAddress: 10.0.0.10
+        hosts:
+        - {address: 10.0.0.21, name: gpu, zone: b, taints: ["gpu:NoSchedule"]}
+        - {address: 10.0.0.11, role: control-plane, zone: a}
+        - {address: 10.0.0.12, role: control-plane, zone: b, name: control-plane-1}
+        - {address: 10.0.0.13, role: witness, zone: c}
+
+        """;
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly ISteps _steps = Substitute.For<ISteps>();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Hosts_keep_their_names_roles_and_zones_and_the_control_planes_hold_the_address()
+    {
+        var spec = New(Hosts + "networks: {pods: 172.20.0.0/16}\n" + Kubeadm + "ClusterConfiguration\nscheduler: {extraArgs: {v: 3}}\n");
+        Assert.Equal(
+            ["control-plane-2 10.214.7.11 a", "control-plane-1 10.214.7.12 b", "witness-1 10.214.7.51 c", "gpu 10.214.7.101 b"],
+            spec.Hosts.Select(host => $"{host.Name} {host.Address} {host.Zone}")
+        );
+        Assert.Equal(3, spec.EtcdUrls.Count);
+        var cluster = spec.Configuration;
+        Assert.Equal(
+            ("10.214.7.1", "10.214.7.1:6443", "172.20.0.0/16"),
+            ($"{cluster.VirtualAddress}", cluster.ControlPlaneEndpoint, cluster.PodSubnet)
+        );
+        Assert.Equal([new("v", "3")], cluster.SchedulerArguments);
+        Assert.Equal(
+            [new("node-labels", "topology.kubernetes.io/zone=b"), new("register-with-taints", "gpu=:NoSchedule")],
+            spec.SettingsOf(spec.Hosts[3]).KubeletArguments
+        );
+    }
+
+    [Fact]
+    public void Routed_zones_are_the_files_zones()
+    {
+        var spec = New("routedZones: true\n" + Hosts);
+        Assert.Equal(["2", "3", "33", "65", "106", "77"], spec.Hosts.Select(host => host.Address.Split('.')[3]));
+        _steps.Received().Warn(Arg.Is<string>(sentence => sentence.StartsWith("not rehearsed: virtualAddress", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Hosts_join_and_leave_by_name()
+    {
+        var changed = Read(Hosts.Replace("name: gpu", "name: other", StringComparison.Ordinal)).Rehearsal!.Existing(New(Hosts), _steps);
+        Assert.Equal(["other 10.214.7.102"], changed.JoiningHosts.Select(host => $"{host.Name} {host.Address}"));
+        Assert.Equal(["gpu"], changed.LeavingHosts.Select(host => host.Name));
+        Assert.Contains("named in a file", Assert.Throws<ClusterException>(() => changed.Scaled(3, 1)).Message, StringComparison.Ordinal);
+        _steps.DidNotReceiveWithAnyArgs().Warn("");
+    }
+
+    [Theory]
+    [InlineData("virtualAddress", "networks: {dnsDomain: other}\nvirtualAddress", "differ in \"dnsDomain: other\"")]
+    [InlineData("role: witness", "name: witness-1, role: control-plane", "witness-1 cannot change its role")]
+    public void What_cannot_change_is_refused(string old, string now, string named) =>
+        Assert.Contains(
+            named,
+            Assert
+                .Throws<ClusterException>(() =>
+                    Read(Hosts.Replace(old, now, StringComparison.Ordinal)).Rehearsal!.Existing(New(Hosts), _steps)
+                )
+                .Message,
+            StringComparison.Ordinal
+        );
+
+    [Theory]
+    [InlineData("ssh: {user: ops}\n", "ssh")]
+    [InlineData("controlPlaneEndpoint: api.example.com\n", "the endpoint api.example.com:6443")]
+    [InlineData("networks: {pods: 'fd00::/56', services: 'fd01::/112'}\n", "networks that begin with an IPv6 range")]
+    [InlineData(Kubeadm + "InitConfiguration\nlocalAPIEndpoint: {bindPort: 8443}\n", "the API servers' port 8443")]
+    [InlineData(Kubeadm + "JoinConfiguration\nnodeRegistration: {criSocket: /run/crio.sock}\n", "criSocket")]
+    [InlineData(Kubeadm + "ClusterConfiguration\nproxy: {disabled: true}\n", "proxy.disabled")]
+    public void What_is_not_rehearsed_is_said_and_leaves_no_trace(string more, string named)
+    {
+        Assert.StartsWith($"not rehearsed: {named}", Assert.Single(Read(Hosts + more).Warnings), StringComparison.Ordinal);
+        Assert.Equal(New(Hosts).Configuration.Render(), New(Hosts + more).Configuration.Render());
+    }
+
+    private UpFile Read(string text)
+    {
+        var path = Path.Combine(_folder.Path, "cluster.yaml");
+        File.WriteAllText(path, text);
+        return UpFile.Read(path);
+    }
+
+    /// <summary>As later commands find it.</summary>
+    private ClusterSpec New(string text)
+    {
+        var (file, directory) = (Read(text), new ClusterDirectory(_folder.Path, "test"));
+        directory.Save(file.Rehearsal!.New(ClusterSpec.Create(file.Options, 7, "10.214"), _steps));
+        return directory.Load();
+    }
+}
