@@ -157,7 +157,7 @@ public sealed class MachineRestore(ClusterMachines machines, ISteps steps, TimeP
         return first
             ?? throw new ClusterException(string.Join("\n  ", _dead.Values.Prepend("no control plane is left that is set up")))
             {
-                Hint = $"build the cluster on new machines: ballast apply{machines.Flags} --restore-from BACKUP",
+                Hint = $"build the cluster on new machines: ballast apply{machines.Flags} --restore-from TARGET",
             };
     }
 
