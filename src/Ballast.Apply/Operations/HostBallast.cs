@@ -8,7 +8,7 @@ using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Apply.Operations;
 
-/// <summary>A host's own <c>ballast</c>, which does all work on its files and processes. A failure is a <see cref="ClusterException"/>.</summary>
+/// <summary>A host's own <c>ballast</c>, which does the work there. A failure is a <see cref="ClusterException"/>.</summary>
 public sealed class HostBallast(SshHost host)
 {
     /// <summary>A question has been answered, and the answer is that something is wrong.</summary>

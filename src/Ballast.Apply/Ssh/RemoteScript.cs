@@ -35,7 +35,8 @@ internal static class RemoteScript
             """nl=$(printf '\n.'); nl=${nl%.}""",
             $$"""mark() { printf '\036%s' {{id}}; }""",
             $"umask 022; export PATH=\"$PATH:{Folders}\"; mark; mark >&2",
-            $$"""{ head -c {{inputLength}}; exec >/dev/null 2>&1; read -r done || kill -TERM 0; } | { if command -v {{Word(spec.Program)}} >/dev/null""",
+            $$"""{ head -c {{inputLength}}; exec >/dev/null 2>&1; read -r done || kill -TERM 0; } | """
+                + $$"""{ if command -v {{Word(spec.Program)}} >/dev/null""",
             $"then ({string.Join(" && ", Steps(spec))}); code=$?; else code={NotFound}; fi",
             "mark >&2; mark; printf %s $code; mark; }\n"
         );

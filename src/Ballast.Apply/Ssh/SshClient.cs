@@ -6,7 +6,7 @@ using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Ssh;
 
-/// <summary>The command lines of <c>ssh</c> for one host. The user's configuration decides all but what would ask, linger or hang.</summary>
+/// <summary>The command lines of <c>ssh</c> for one host. They override only what would ask, linger or hang.</summary>
 internal sealed partial class SshClient
 {
     private static readonly string[] Fixed =

@@ -1,6 +1,6 @@
 namespace Ballast.Apply.Ssh;
 
-/// <summary>A host cannot be used over SSH. The message names it, and says what to do. A command that had begun may have done its work.</summary>
+/// <summary>A host cannot be used over SSH. The message names it. A command that had begun may have done its work.</summary>
 public sealed class SshException(SshFailure failure, string message) : IOException(message)
 {
     public SshFailure Failure { get; } = failure;

@@ -9,7 +9,7 @@ using Ballast.ComponentBase.Processes;
 namespace Ballast.Apply.Ssh;
 
 /// <summary>
-/// A machine that this one's OpenSSH reaches. Every method may throw an <see cref="SshException"/>, and connects again if the host was away.
+/// A machine that OpenSSH reaches. Every method may throw an <see cref="SshException"/>, and connects again if the host was away.
 /// A program that is cancelled, times out or loses its connection gets SIGTERM; what has to outlive that needs <c>systemd-run</c>.
 /// </summary>
 public sealed class SshHost : IHost, IAsyncDisposable
@@ -105,7 +105,7 @@ public sealed class SshHost : IHost, IAsyncDisposable
 
     public Task DeleteFileAsync(string path, CancellationToken cancel) => MustAsync($"delete {path}", "rm -f -- \"$1\"", [path], cancel);
 
-    /// <summary>Of the spec's environment, only what it sets or removes counts. The working directory is <c>/</c> unless it names one.</summary>
+    /// <summary>Of the spec's environment, only what it sets or removes counts. The default working directory is <c>/</c>.</summary>
     public async Task<ProcessResult> RunAsync(ProcessSpec program, CancellationToken cancel)
     {
         using MemoryStream input = new(Encoding.UTF8.GetBytes(program.Input)),

@@ -5,7 +5,7 @@ using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Ssh;
 
-/// <summary>One <c>ssh</c> process, which runs one <see cref="RemoteScript"/>. It lives until it is disposed, or this process dies.</summary>
+/// <summary>One <c>ssh</c> process, for one <see cref="RemoteScript"/>. It lives until it is disposed, or this process dies.</summary>
 internal sealed class SshSession : IAsyncDisposable
 {
     /// <summary>How long a program has to end after SIGTERM, and so to give up its locks before the next command wants them.</summary>

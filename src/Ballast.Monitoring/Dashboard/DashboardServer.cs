@@ -37,7 +37,7 @@ public sealed class DashboardServer(SecureServing serving, string password, Comp
             cancel
         );
 
-    /// <summary>Watches a cluster and writes its page as lines: an empty one if nothing has changed, none while it is out of date.</summary>
+    /// <summary>Writes a cluster's page as lines: an empty one if nothing has changed, none while it is out of date.</summary>
     public static async Task PublishAsync(Func<IHostSet> hostSet, ComponentContext context, TextWriter lines, CancellationToken cancel)
     {
         var (monitor, page) = await WatchAsync(hostSet, context, cancel);

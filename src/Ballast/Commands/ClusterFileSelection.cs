@@ -8,7 +8,7 @@ using Ballast.Apply.Ssh;
 
 namespace Ballast.Commands;
 
-/// <summary><c>-f cluster.yaml</c>: selects the machines of a cluster's file, in place of what a <see cref="HostSetSelection"/> finds here.</summary>
+/// <summary><c>-f cluster.yaml</c>: selects a file's machines, in place of what a <see cref="HostSetSelection"/> finds.</summary>
 internal static class ClusterFileSelection
 {
     private const string Name = "--file";

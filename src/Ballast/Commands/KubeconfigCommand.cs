@@ -51,7 +51,8 @@ internal static class KubeconfigCommand
         Console.WriteLine(path);
         if (kubeconfig.IsTunneled)
             await Console.Error.WriteLineAsync(
-                $"! {kubeconfig.Endpoint.Authority} does not answer here. If only SSH gets there: ballast kubeconfig{machines.Flags} --tunnel"
+                $"! {kubeconfig.Endpoint.Authority} does not answer here. If only SSH gets there: "
+                    + $"ballast kubeconfig{machines.Flags} --tunnel"
             );
         return 0;
     }

@@ -269,7 +269,8 @@ public sealed class SshHostTests(TestSshd sshd) : IClassFixture<TestSshd>, IAsyn
     private static string ClientPort =>
         """
             pid=$$
-            until tr '\0' '\n' </proc/$pid/environ | grep ^SSH_CLIENT= | cut -d ' ' -f 2 | grep .; do pid=$(awk '/^PPid/ { print $2 }' /proc/$pid/status); done
+            until tr '\0' '\n' </proc/$pid/environ | grep ^SSH_CLIENT= | cut -d ' ' -f 2 | grep .
+            do pid=$(awk '/^PPid/ { print $2 }' /proc/$pid/status); done
             """;
 
     private Task<SshHost> ConnectAsync(string user = "ops", Func<SshOptions, SshOptions>? change = null) =>

@@ -6,7 +6,7 @@ using Ballast.Integration.Tests.Hosts.Platforms;
 
 namespace Ballast.Integration.Tests.Hosts.Remote;
 
-/// <summary>The everyday commands with <c>-f</c>, from a laptop that only SSH leads from: with all machines, and without the first.</summary>
+/// <summary>The everyday commands with <c>-f</c>: with all machines, and without the first.</summary>
 [Trait("Category", "Long")]
 public sealed class FileCommandTests
 {
