@@ -67,6 +67,8 @@ public sealed class MachineStatus(ClusterMachines machines)
         var given = views.Select(view => view.Value).OfType<Diagnosis>().OrderByDescending(view => view.Budget?.MayFail ?? -2).ToList();
         if (given.Count == 0)
             throw HostAnswer.Failure("no control plane can tell", views);
+        if (given.Count == views.Count && others.All(other => other.Failure is null))
+            given = given.ConvertAll(view => view with { Findings = [.. view.Findings.Select(WithAllHostsAsked)] });
         var hosts = views
             .Select(view => view.Problem)
             .Concat(others.Select(other => other.Problem))
@@ -81,6 +83,12 @@ public sealed class MachineStatus(ClusterMachines machines)
             Findings = [.. checks.SelectMany(check => FindingsOf(check, given)).Concat(hosts).OrderByDescending(f => f.Severity)],
         };
     }
+
+    /// <summary>Each control plane says that it could not see the others' files. Together, the hosts have seen all.</summary>
+    private static Finding WithAllHostsAsked(Finding finding) =>
+        finding.Summary == Diagnosis.CertificatesElsewhere
+            ? new(Severity.Ok, "the certificates of every host were checked") { Check = finding.Check }
+            : finding;
 
     /// <summary>All that is wrong, whoever has seen it. If nothing is, the words of the first that could look.</summary>
     private static IEnumerable<Finding> FindingsOf(string check, List<Diagnosis> views)

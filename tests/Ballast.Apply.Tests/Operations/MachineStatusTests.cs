@@ -88,6 +88,18 @@ public sealed class MachineStatusTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public void Certificates_count_as_checked_only_if_every_host_has_answered()
+    {
+        HostAnswer<Diagnosis>[] views = [Answer(0, Diagnosis(("certificates", Severity.Unknown, Monitoring.Doctor.Diagnosis.CertificatesElsewhere)))];
+
+        Assert.Equal(Severity.Ok, With(Answer(3, new ClusterStatus("w1", "", "", ""))));
+        Assert.Equal(Severity.Unknown, With(new(_hosts[3], null, new IOException("w1 is off"))));
+
+        Severity With(HostAnswer<ClusterStatus> worker) =>
+            MachineStatus.Merge(views, [worker]).Findings.Single(f => f.Check == "certificates").Severity;
+    }
+
     [Theory]
     [InlineData("✓ Step\nballast etcd replace: it is healthy\n  try: ballast status\n", 2, "cp1: it is healthy", "on cp1: ballast status")]
     [InlineData(

@@ -8,8 +8,8 @@ using Ballast.Testing;
 namespace Ballast.Apply.Tests.Ssh;
 
 /// <summary>
-/// A real sshd on loopback, with a real sudo. Its users and sudoers exist only in its own mount namespace; all other files are this
-/// machine's. Every login shows a banner, and the users' shells chatter.
+/// A real sshd on loopback, with a real sudo. It has its own <c>/etc</c>, <c>/var/lib</c> and <c>/usr/local/bin</c>; all other files are
+/// this machine's. Every login shows a banner, and the users' shells chatter.
 /// </summary>
 public sealed class TestSshd : IAsyncLifetime
 {
@@ -37,9 +37,12 @@ public sealed class TestSshd : IAsyncLifetime
         END
         chmod 440 sudoers
         sed 's/:.*/:*:::::::/' passwd >shadow
-        for file in passwd shadow sudoers; do mount --bind $file /etc/$file; done
         mount -t tmpfs -o mode=755 run /run
-        mkdir /run/sshd
+        mkdir /run/sshd /run/etc /run/etc.work
+        mount -t overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/etc.work etc /etc
+        for file in passwd shadow sudoers; do mount --bind $file /etc/$file; done
+        mkdir -p /etc/kubernetes
+        for own in /etc/kubernetes /var/lib /usr/local/bin; do mount -t tmpfs -o mode=755 own $own; done
         exec /usr/sbin/sshd -D -E "$1/sshd.log" -f /dev/null -h "$1/host" -o ListenAddress=127.0.0.1:$2 -o PidFile=none -o StrictModes=no \
           -o AuthorizedKeysFile="$1/user.pub" -o PasswordAuthentication=no -o KbdInteractiveAuthentication=no -o Banner="$1/banner" \
           -o KexAlgorithms=curve25519-sha256 -o MaxStartups=100

@@ -26,7 +26,7 @@ internal sealed class CertificatesCheck : ICheck
         if (!cluster.Remedies.IsLocal)
             yield return new(
                 Severity.Unknown,
-                "certificate files on other machines were not checked",
+                Diagnosis.CertificatesElsewhere,
                 "serving certificates and those on this machine were",
                 cluster.Remedies.Choose("certs check-expiration", "kubeadm certs check-expiration", "k3s certificate check")
             );
