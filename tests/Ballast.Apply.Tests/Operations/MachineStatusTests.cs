@@ -91,7 +91,10 @@ public sealed class MachineStatusTests : IAsyncLifetime
     [Fact]
     public void Certificates_count_as_checked_only_if_every_host_has_answered()
     {
-        HostAnswer<Diagnosis>[] views = [Answer(0, Diagnosis(("certificates", Severity.Unknown, Monitoring.Doctor.Diagnosis.CertificatesElsewhere)))];
+        HostAnswer<Diagnosis>[] views =
+        [
+            Answer(0, Diagnosis(("certificates", Severity.Unknown, Monitoring.Doctor.Diagnosis.CertificatesElsewhere))),
+        ];
 
         Assert.Equal(Severity.Ok, With(Answer(3, new ClusterStatus("w1", "", "", ""))));
         Assert.Equal(Severity.Unknown, With(new(_hosts[3], null, new IOException("w1 is off"))));

@@ -37,7 +37,12 @@ internal sealed class ScriptedMachines : IAsyncDisposable
                     Name = Names[i],
                     Address = IPAddress.Parse($"192.0.2.{i + 1}"),
                     Role = i < 2 ? ClusterFileRole.ControlPlane : ClusterFileRole.Worker,
-                    Ssh = new("127.0.0.1") { User = "root", Port = server.Port, IdentityFile = $"{server.Folder}/user" },
+                    Ssh = new("127.0.0.1")
+                    {
+                        User = "root",
+                        Port = server.Port,
+                        IdentityFile = $"{server.Folder}/user",
+                    },
                 }
         );
         var options = _servers[0].Options(_folder.Path, known: string.Join('\n', _servers.Select(server => $"* {server.HostKey}")));
