@@ -24,8 +24,6 @@ internal sealed class SchemaWriter(ModelSet models, XmlDocs docs, MergeTable mer
         var required = new JsonArray();
         foreach (var (field, property) in ModelSet.Fields(type))
         {
-            if (merge[name, field].ContainsKey("since"))
-                continue;
             var written = OfField(field, property);
             AddMerge(written, merge[name, field]);
             properties[field] = written;
@@ -114,6 +112,8 @@ internal sealed class SchemaWriter(ModelSet models, XmlDocs docs, MergeTable mer
 
     private static void AddMerge(JsonObject schema, IReadOnlyDictionary<string, string> row)
     {
+        if (row.TryGetValue("since", out var since))
+            schema["x-since"] = int.Parse(since["1.".Length..], System.Globalization.CultureInfo.InvariantCulture);
         if (row.TryGetValue("default", out var value))
             schema["default"] = value;
         if (row.TryGetValue("enum", out var values))

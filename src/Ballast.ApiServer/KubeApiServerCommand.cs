@@ -3,6 +3,7 @@ using Ballast.ApiServer.Server;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Supervision;
 using Microsoft.Extensions.Logging;
 
@@ -38,6 +39,7 @@ public static class KubeApiServerCommand
     )
     {
         CpuPolicy.UseBatch();
+        BuildInfoMetric.Version = options.KubernetesVersion;
         await using var server = new Server.ApiServer(options, context);
         await using var beside = new Supervisor(context.Logs.CreateLogger<Server.ApiServer>(), stop);
         await server.StartAsync(stop);

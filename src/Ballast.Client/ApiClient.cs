@@ -1,4 +1,5 @@
 using Ballast.ApiMachinery.Objects;
+using Ballast.ComponentBase;
 using k8s;
 using k8s.Authentication;
 using k8s.Autorest;
@@ -7,7 +8,7 @@ using k8s.Models;
 namespace Ballast.Client;
 
 /// <summary>
-/// A connection to the API. <see cref="Resources{T}"/> has the verbs for each kind. Thread-safe; one per component is enough.
+/// A connection to the API. <see cref="Resources{T}()"/> has the verbs for each kind. Thread-safe; one per component is enough.
 /// </summary>
 /// <remarks>
 /// Error responses are thrown as <see cref="HttpOperationException"/>, whose <see cref="ApiErrors"/> members say what went
@@ -58,6 +59,13 @@ public sealed class ApiClient : IDisposable
     /// <summary>The verbs on a kind of the KubernetesClient package.</summary>
     public ResourceClient<T> Resources<T>()
         where T : class, IKubernetesObject<V1ObjectMeta> => new(this, KindOf<T>.Resource, KindOf<T>.Kind);
+
+    /// <summary>As <see cref="Resources{T}()"/>, through the kind's beta if its <c>v1</c> came after <paramref name="version"/>.</summary>
+    public ResourceClient<T> Resources<T>(KubernetesVersion version)
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        version.BetaOf(KindOf<T>.Resource.Group, KindOf<T>.Resource.Resource) is { } beta
+            ? new(this, KindOf<T>.Resource with { Version = beta }, KindOf<T>.Kind with { Version = beta })
+            : Resources<T>();
 
     /// <summary>The verbs on any kind's metadata alone; the server leaves spec and status out of its answers.</summary>
     public ResourceClient<PartialObjectMetadata> MetadataOf(GroupVersionResource resource) => new(this, resource, kind: null);

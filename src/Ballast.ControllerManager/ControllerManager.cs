@@ -4,6 +4,7 @@ using Ballast.Client.Informers;
 using Ballast.Client.LeaderElection;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
+using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
 using Ballast.ComponentBase.Supervision;
 using Microsoft.Extensions.Logging;
@@ -29,6 +30,7 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
     public async Task<int> RunAsync(CancellationToken cancel)
     {
         var options = flags.ToOptions(_logger);
+        BuildInfoMetric.Version = options.Gates.Version;
         var controllers = KnownControllers.Select(flags.Controllers.Value, options.Gates);
         var election = flags.LeaderElection.Configuration;
         using var client = Connect(flags.Kubeconfig.Value);

@@ -1,6 +1,7 @@
 using System.Net;
 using Ballast.Client.Access;
 using Ballast.Client.LeaderElection;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.CertificateSigning;
@@ -19,9 +20,13 @@ internal sealed class ControllerManagerFlags
     [
         FeatureGates.ClusterTrustBundle,
         FeatureGates.DeviceTaintRules,
+        FeatureGates.HpaGeneration,
+        FeatureGates.HpaScaleToZero,
+        FeatureGates.LeaseCircuitBreaker,
         FeatureGates.PodCertificateRequest,
         FeatureGates.StorageVersionApi,
         FeatureGates.StorageVersionMigrator,
+        FeatureGates.UnusedClaims,
     ];
 
     private readonly Flag<string> _rootCa;
@@ -38,6 +43,8 @@ internal sealed class ControllerManagerFlags
     private readonly Flag<int> _slices;
     private readonly Flag<int> _serviceAccounts;
     private readonly Flag<int> _ephemeralVolumes;
+    private readonly EmulatedVersionFlag _version;
+    private readonly Flag<int> _disruptions;
     private readonly Flag<int> _policies;
     private readonly Flag<int> _resourceQuotas;
     private readonly Flag<TimeSpan> _resourceQuotaPeriod;
@@ -165,6 +172,7 @@ internal sealed class ControllerManagerFlags
             defaults.ConcurrentEphemeralVolumeSyncs,
             "The number of ephemeral volume syncing operations that will be done concurrently."
         );
+        _disruptions = flags.Int("concurrent-disruption-syncs", defaults.ConcurrentDisruptionSyncs, "The number of PodDisruptionBudgets that are allowed to sync concurrently.");
         _policies = flags.Int(
             "concurrent-validating-admission-policy-status-syncs",
             defaults.ConcurrentAdmissionPolicyStatusSyncs,
@@ -253,11 +261,12 @@ internal sealed class ControllerManagerFlags
             defaults.EnableDynamicProvisioning,
             "Hand claims without a volume over to provisioners."
         );
+        _version = new(flags);
         _gates = flags.StringSlice(
             "feature-gates",
             [],
-            "Features to switch on, like StorageVersionMigrator=true. The other gates with an effect are ClusterTrustBundle, "
-                + "DRADeviceTaintRules, PodCertificateRequest and StorageVersionAPI."
+            $"Features to switch on or off, like StorageVersionAPI=true. The other gates with an effect are on by default in "
+                + $"{KubernetesVersion.Latest}: {string.Join(", ", Gates.Intersect(KubernetesVersion.Latest.DefaultGates))}."
         );
 
         flags.Accepted("cluster-name", "it names the cluster to cloud providers.");
@@ -316,6 +325,7 @@ internal sealed class ControllerManagerFlags
             ConcurrentServiceAccountSyncs = _serviceAccounts.Value,
             ConcurrentEphemeralVolumeSyncs = _ephemeralVolumes.Value,
             ConcurrentAdmissionPolicyStatusSyncs = _policies.Value,
+            ConcurrentDisruptionSyncs = _disruptions.Value,
             ConcurrentResourceQuotaSyncs = _resourceQuotas.Value,
             ResourceQuotaSyncPeriod = _resourceQuotaPeriod.Value,
             MirroringConcurrentServiceEndpointSyncs = _mirroring.Value,
@@ -333,7 +343,7 @@ internal sealed class ControllerManagerFlags
             ConcurrentTtlAfterFinishedSyncs = _finishedJobs.Value,
             DisableForceDetachOnTimeout = _noForceDetach.Value,
             EnableDynamicProvisioning = _provisioning.Value,
-            Gates = FeatureGates.Parse(_gates.Value, Gates, [], log),
+            Gates = FeatureGates.Parse(_gates.Value, Gates, [], _version.Version, log),
             Signing = _signing.Options,
             Autoscaling = _autoscaling.Options,
             PodRanges = _podRanges.ToOptions(log),

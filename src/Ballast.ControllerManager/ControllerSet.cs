@@ -32,7 +32,7 @@ public sealed class ControllerSet(
     {
         using var client = ClientFactory.Create(kubeconfig, ControllerDescriptor.Manager, Fence);
         using var clients = new ControllerClients(client, kubeconfig, UsesServiceAccounts, Fence, context.Time);
-        var informers = new SharedInformerFactory(client, context.Time, context.Logs);
+        var informers = new SharedInformerFactory(client, context.Time, context.Logs) { Version = options.Gates.Version };
         var metrics = new ControllerMetrics(Registry);
         DrillMetrics.Expose(informers, metrics);
         var recorders = new List<EventRecorder>();

@@ -157,6 +157,10 @@ public static class KnownControllers
         {
             IsOffByDefault = true,
         },
+        new("persistentvolumeclaim-unused-controller", "pvc-unused", "pvc-protection-controller", c => new UnusedClaimReporter(c))
+        {
+            Gate = FeatureGates.UnusedClaims,
+        },
         new(
             "storage-version-migrator-controller",
             "storage-version-migrator-controller",

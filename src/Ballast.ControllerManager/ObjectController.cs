@@ -23,7 +23,7 @@ public abstract class ObjectController<T> : IController
     private protected ObjectController(ControllerContext context, string name, int workers, bool isOptional = false)
     {
         (Context, _workers) = (context, workers);
-        Client = context.Client.Resources<T>();
+        Client = context.Client.Resources<T>(context.Informers.Version);
         _loop = context.Loop<ObjectKey>(name, SyncAsync);
         var informer = isOptional ? context.Informers.ForOptional<T>() : context.Informers.For<T>();
         Items = informer.Store;

@@ -37,7 +37,7 @@ internal sealed class ClusterEventHandlers(SchedulerCache cache, SchedulingQueue
         On<V1ResourceSlice>(ClusterEvents.ResourceSlice);
         On<V1DeviceClass>(ClusterEvents.DeviceClass);
         if (awaited.HasFlag(ClusterEvents.DeviceTaintRule))
-            informers.For<V1beta2DeviceTaintRule>().AddHandler(rule => queue.Move(new(ClusterEvents.DeviceTaintRule, Object: rule)));
+            informers.For<V1DeviceTaintRule>().AddHandler(rule => queue.Move(new(ClusterEvents.DeviceTaintRule, Object: rule)));
         if (awaited.HasFlag(ClusterEvents.VolumeAttachmentDeleted))
             informers
                 .For<V1VolumeAttachment>()

@@ -1,6 +1,7 @@
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Supervision;
 using Ballast.Scheduler.Cache;
@@ -41,7 +42,8 @@ internal sealed class KubeScheduler : IDisposable
     )
     {
         _logger = logs.CreateLogger<KubeScheduler>();
-        _informers = new(client, time, logs);
+        gates ??= FeatureGates.DefaultsOf(KubernetesVersion.Latest);
+        _informers = new(client, time, logs) { Version = gates.Version };
         _background = new(MaxInFlight, logs.CreateLogger<BackgroundWork>());
         _extenders = [.. configuration.Extenders.Select(e => new HttpExtender(e))];
         var nominator = new Nominator();
@@ -49,7 +51,7 @@ internal sealed class KubeScheduler : IDisposable
         var context = new PluginContext(client, _informers, nominator, statuses, events, random, time, logs)
         {
             Extenders = _extenders,
-            Gates = gates ?? new(),
+            Gates = gates,
             Background = _background,
             Activate = uid => _queue!.Activate(uid),
         };

@@ -7,6 +7,7 @@ using Ballast.Client.LeaderElection;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
 using Ballast.Scheduler.Configuration;
 using Microsoft.Extensions.Logging;
@@ -31,13 +32,15 @@ public static class KubeSchedulerCommand
             );
             var key = flags.String("tls-private-key-file", "", "File containing the x509 private key matching --tls-cert-file.");
             var access = new DelegatedAccessFlags(flags);
-            var gates = flags.StringSlice("feature-gates", [], "Features to switch on. Only DRADeviceTaintRules=true has an effect.");
+            var gates = flags.StringSlice("feature-gates", [], "Features to switch on or off. Only DRADeviceTaintRules and VolumeLimitScaling have an effect; both are on by default in 1.37.");
+            var version = new EmulatedVersionFlag(flags);
             var election = new LeaderElectionFlags(flags, Component);
             var earlyTakeover = new EarlyTakeoverFlag(flags);
             flags.Accepted("profiling", "no profiling endpoint is served.");
             return async (context, cancel) =>
             {
                 CpuPolicy.UseBatch();
+                BuildInfoMetric.Version = version.Version;
                 var configuration = config.Value.Length > 0 ? SchedulerFile.Load(config.Value, context) : new SchedulerConfiguration();
                 var path =
                     kubeconfig.Value.Length > 0 ? kubeconfig.Value
@@ -52,7 +55,7 @@ public static class KubeSchedulerCommand
                 );
                 return await RunAsync(
                     configuration,
-                    FeatureGates.Parse(gates.Value, [FeatureGates.DeviceTaintRules], [], context.Logs.CreateLogger(Component)),
+                    FeatureGates.Parse(gates.Value, [FeatureGates.DeviceTaintRules, FeatureGates.VolumeLimitScaling], [], version.Version, context.Logs.CreateLogger(Component)),
                     path,
                     configuration.LeaderElection?.ToConfiguration() ?? election.Configuration,
                     EarlyTakeoverAt(configuration, earlyTakeover, serving.Address, serving.Port),

@@ -39,7 +39,8 @@ public sealed class Cluster : IAsyncDisposable
             FeatureGates.DeviceTaintRules,
             FeatureGates.PodCertificateRequest,
             FeatureGates.StorageVersionApi,
-            FeatureGates.StorageVersionMigrator
+            FeatureGates.StorageVersionMigrator,
+            FeatureGates.UnusedClaims
         );
 
     public TimeProvider Time { get; }

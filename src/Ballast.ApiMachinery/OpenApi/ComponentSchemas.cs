@@ -5,7 +5,7 @@ using Ballast.ApiMachinery.Schemas;
 namespace Ballast.ApiMachinery.OpenApi;
 
 /// <summary>The <c>components.schemas</c> of one document: the referenced schemas and their transitive dependencies.</summary>
-internal sealed class ComponentSchemas
+internal sealed class ComponentSchemas(SchemaCatalog catalog)
 {
     public const string Prefix = "#/components/schemas/";
 
@@ -22,7 +22,7 @@ internal sealed class ComponentSchemas
     public JsonObject Reference(string name)
     {
         if (!_schemas.ContainsKey(name))
-            Add(name, SchemaCatalog.BuiltIn[name].Source!);
+            Add(name, catalog[name].Source!);
         return new JsonObject { ["$ref"] = Prefix + name };
     }
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Schemas;
 
 namespace Ballast.ApiMachinery.OpenApi;
 
@@ -8,9 +9,9 @@ namespace Ballast.ApiMachinery.OpenApi;
 public static class OpenApiV3
 {
     /// <summary>The document of <paramref name="version"/>: its paths, and every schema they lead to.</summary>
-    public static JsonObject Document(GroupVersion version, IReadOnlyList<ServedResource> resources, string serverVersion)
+    public static JsonObject Document(GroupVersion version, IReadOnlyList<ServedResource> resources, string serverVersion, SchemaCatalog? catalog = null)
     {
-        var schemas = new ComponentSchemas();
+        var schemas = new ComponentSchemas(catalog ?? SchemaCatalog.BuiltIn);
         var paths = new JsonObject();
         foreach (var resource in resources)
         {

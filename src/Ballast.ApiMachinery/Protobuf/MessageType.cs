@@ -5,7 +5,7 @@ using Ballast.ApiMachinery.Schemas;
 namespace Ballast.ApiMachinery.Protobuf;
 
 /// <summary>
-/// A built-in type as Kubernetes 1.36 declares it, read from its line in <c>fields.txt</c> on first use:
+/// A built-in type as the latest version of Kubernetes declares it, read from its line in <c>fields.txt</c> on first use:
 /// <code>
 /// core.v1.EnvVar 1:name:string 2:value:string? 3:valueFrom:*EnvVarSource?
 /// </code>

@@ -20,6 +20,15 @@ public static class StoredJson
         ("selectableFields", "selectableFields"),
     ];
 
+    // These are read as v1, which has their fields, but are kept in the beta that a server of 1.36 serves.
+    private static readonly Dictionary<string, string> StoredBetas = new()
+    {
+        ["ClusterTrustBundle"] = "certificates.k8s.io/v1beta1",
+        ["PodCertificateRequest"] = "certificates.k8s.io/v1beta1",
+        ["DeviceTaintRule"] = "resource.k8s.io/v1beta2",
+        ["StorageVersionMigration"] = "storagemigration.k8s.io/v1beta1",
+    };
+
     /// <summary>JSON that this server wrote is returned as it is.</summary>
     /// <param name="value">JSON or protobuf, not encrypted.</param>
     /// <exception cref="FormatException">It is damaged, or it is protobuf of a kind that is not built in.</exception>
@@ -33,9 +42,12 @@ public static class StoredJson
         var document = isProtobuf ? ProtobufObject.Decode(bytes, ServedVersion) : JsonText.Parse(bytes)!.AsObject();
         document["apiVersion"] = ServedVersion(document.ApiVersion, document.Kind);
         Complete(document);
+        TypedForm.Apply(document);
+        if (StoredBetas.TryGetValue(document.Kind, out var beta) && document.ApiVersion == GroupVersion.Parse(beta).Group + "/v1")
+            document["apiVersion"] = beta;
         var output = new ArrayBufferWriter<byte>(2 * bytes.Length);
         using (var writer = new Utf8JsonWriter(output, JsonText.StoredWriter))
-            TypedForm.Apply(document).WriteTo(writer);
+            document.WriteTo(writer);
         return output.WrittenMemory;
     }
 
@@ -45,7 +57,9 @@ public static class StoredJson
             is
                 ("resource.k8s.io/v1beta2", _)
                 or
-                ("apiregistration.k8s.io/v1beta1", _)
+                ("apiregistration.k8s.io/v1beta1" or "storagemigration.k8s.io/v1beta1", _)
+                or
+                ("certificates.k8s.io/v1beta1", "ClusterTrustBundle" or "PodCertificateRequest")
                 or
                 ("flowcontrol.apiserver.k8s.io/v1beta3", _)
                 or

@@ -11,15 +11,25 @@ namespace Ballast.ApiMachinery.Schemas;
 /// </summary>
 public sealed class SchemaCatalog
 {
+    private const string Since = "x-since";
+
     private static readonly Lazy<SchemaCatalog> Loaded = new(Load);
+    private static readonly ConcurrentDictionary<int, SchemaCatalog> Older = new();
 
     private readonly Dictionary<string, (int Offset, int Length)> _segments = [];
     private readonly Dictionary<GroupVersionKind, string> _kinds = [];
+    private readonly int _minor = int.MaxValue;
     private readonly ConcurrentDictionary<string, Schema> _schemas = new();
 
     private SchemaCatalog() { }
 
+    private SchemaCatalog(SchemaCatalog all, int minor) => (_segments, _kinds, _minor) = (all._segments, all._kinds, minor);
+
+    /// <summary>With the fields of every version.</summary>
     public static SchemaCatalog BuiltIn => Loaded.Value;
+
+    /// <summary>Without the fields that came after Kubernetes 1.<paramref name="minor"/>.</summary>
+    public static SchemaCatalog Of(int minor) => Older.GetOrAdd(minor, static minor => new(BuiltIn, minor));
 
     /// <summary>The schema of every object's <c>metadata</c>.</summary>
     public static Schema ObjectMeta => BuiltIn["io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"];
@@ -35,7 +45,11 @@ public sealed class SchemaCatalog
             return true;
         if (!_segments.TryGetValue(name, out var segment))
             return false;
-        schema = _schemas.GetOrAdd(name, static (key, at) => at.Catalog.Read(key, at.Segment), (Catalog: this, Segment: segment));
+        // No version differs in these, and ObjectMeta is recognized by its instance.
+        if (this != BuiltIn && name.StartsWith("io.k8s.apimachinery.", StringComparison.Ordinal))
+            schema = _schemas.GetOrAdd(name, BuiltIn[name]);
+        else
+            schema = _schemas.GetOrAdd(name, static (key, at) => at.Catalog.Read(key, at.Segment), (Catalog: this, Segment: segment));
         return true;
     }
 
@@ -51,7 +65,15 @@ public sealed class SchemaCatalog
         file.Position = segment.Offset;
         var text = new byte[segment.Length];
         file.ReadExactly(text);
-        return SchemaReader.Read(JsonNode.Parse(text)!.AsObject(), name, other => this[other]);
+        var source = JsonNode.Parse(text)!.AsObject();
+        var fields = source["properties"] as JsonObject ?? [];
+        foreach (var (field, schema) in fields.ToList())
+        {
+            if ((int?)schema![Since] > _minor)
+                fields.Remove(field);
+            schema.AsObject().Remove(Since);
+        }
+        return SchemaReader.Read(source, name, other => this[other]);
     }
 
     private static SchemaCatalog Load()

@@ -3,6 +3,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Admission;
 
@@ -10,6 +11,8 @@ namespace Ballast.ApiServer.Admission;
 public sealed class AdmissionObjects(IResourceCatalog catalog)
 {
     private static readonly GroupResource Namespaces = new("", "namespaces");
+
+    public KubernetesVersion Version => catalog.Version;
 
     /// <summary>Null where there is none.</summary>
     public async ValueTask<JsonObject?> FindAsync(GroupResource resource, string ns, string name, CancellationToken cancel) =>

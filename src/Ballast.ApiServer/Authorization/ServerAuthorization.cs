@@ -106,7 +106,7 @@ public sealed class ServerAuthorization : IAuthorizer, IRuleResolver
         {
             case "Node":
                 var graph = new NodeGraph(_catalog, _context.Time, log);
-                var nodes = new NodeAuthorizer(graph, DefaultClusterRoles.Roles.Single(r => r.Name == "system:node").Rules);
+                var nodes = new NodeAuthorizer(graph, _catalog, DefaultClusterRoles.Roles.Single(r => r.Name == "system:node").Rules);
                 _background.Add(graph.RunAsync);
                 return new(nodes, nodes);
             case "RBAC":

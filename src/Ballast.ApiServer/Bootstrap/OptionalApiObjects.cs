@@ -3,6 +3,8 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authorization.Rbac;
 using Ballast.ApiServer.Groups.ApiRegistration;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase;
+using Ballast.ComponentBase.Flags;
 using static Ballast.ApiServer.Bootstrap.RbacTable;
 
 namespace Ballast.ApiServer.Bootstrap;
@@ -12,17 +14,16 @@ internal static class OptionalApiObjects
 {
     private const string Certificates = "certificates.k8s.io";
 
-    public static IReadOnlyList<PostStartHook> For(IReadOnlyList<ResourceDefinition> served) =>
-        served.Count == 0 ? [] : [new("rbac/optional-api-roles", [.. served.SelectMany(RolesOf), .. served.Select(ApiServiceOf)])];
+    public static IReadOnlyList<PostStartHook> For(IReadOnlyList<ResourceDefinition> served, KubernetesVersion version) =>
+        served.Count == 0 ? [] : [new("rbac/optional-api-roles", [.. served.SelectMany(RolesOf), .. RolesOf(version), .. served.SelectMany(ApiServicesOf)])];
 
-    private static (BootstrapObject, IReconciliation) ApiServiceOf(ResourceDefinition resource) =>
-        (
-            new(
-                new GroupResource("apiregistration.k8s.io", "apiservices"),
-                LocalApiServices.Optional(resource.Group, resource.StorageVersion)
-            ),
-            new KeepExisting()
-        );
+    private static IEnumerable<(BootstrapObject, IReconciliation)> ApiServicesOf(ResourceDefinition resource) =>
+        resource
+            .Versions.Select(version => LocalApiServices.Optional(resource.Group, version.Name))
+            .Where(service => LocalApiServices.All.All(always => always.Name != service.Name))
+            .Select(service =>
+                (new BootstrapObject(new GroupResource("apiregistration.k8s.io", "apiservices"), service), (IReconciliation)new KeepExisting())
+            );
 
     private static IEnumerable<(BootstrapObject, IReconciliation)> RolesOf(ResourceDefinition resource) =>
         resource.Resource switch
@@ -65,6 +66,11 @@ internal static class OptionalApiObjects
             ),
             _ => [],
         };
+
+    private static (BootstrapObject, IReconciliation)[] RolesOf(KubernetesVersion version) =>
+        version.DefaultGates.Contains(FeatureGates.LeaseCircuitBreaker)
+            ? Controller("node-controller", Allow("get", "coordination.k8s.io", "leases"))
+            : [];
 
     private static (BootstrapObject, IReconciliation)[] Controller(string name, params PolicyRule[] rules) =>
         Grant("system:controller:" + name, [SystemAccount(name)], rules);

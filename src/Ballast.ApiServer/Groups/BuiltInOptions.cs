@@ -1,4 +1,6 @@
 using System.Globalization;
+using Ballast.ComponentBase;
+using Ballast.ComponentBase.Flags;
 
 namespace Ballast.ApiServer.Groups;
 
@@ -8,6 +10,9 @@ namespace Ballast.ApiServer.Groups;
 public sealed record BuiltInOptions(TimeSpan EventTtl, PortRange NodePorts)
 {
     public static BuiltInOptions Default { get; } = new(TimeSpan.FromHours(1), new(30000, 32767));
+
+    /// <summary>With the version of Kubernetes.</summary>
+    public FeatureGates Gates { get; init; } = FeatureGates.DefaultsOf(KubernetesVersion.Latest);
 }
 
 /// <summary>Ports from <paramref name="First"/> to <paramref name="Last"/>, both included.</summary>

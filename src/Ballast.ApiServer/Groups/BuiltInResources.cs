@@ -46,6 +46,7 @@ public static class BuiltInResources
             new ClusterIPAllocator(catalog, Random.Shared),
             new NodePortAllocator(raw, options.NodePorts, Random.Shared)
         );
+        var gates = options.Gates;
         var binding = new PodBinding(catalog, time);
         return
         [
@@ -68,7 +69,8 @@ public static class BuiltInResources
                     Served("pods/log"),
                     Served("pods/portforward"),
                     Served("pods/proxy")
-                )
+                ),
+                gates.Version
             ),
             PodTemplates.Definition,
             ReplicationControllers.Definition,
@@ -81,7 +83,7 @@ public static class BuiltInResources
             DaemonSets.Definition,
             Deployments.Definition,
             ReplicaSets.Definition,
-            StatefulSets.Definition,
+            StatefulSets.Definition(gates),
             Events.Events.EventsGroup(options.EventTtl),
             Reviews.SelfSubject(Served("selfsubjectreviews.authentication.k8s.io")),
             Reviews.Token(Served("tokenreviews.authentication.k8s.io")),
@@ -89,7 +91,7 @@ public static class BuiltInResources
             AccessReviews.SelfSubject(Served("selfsubjectaccessreviews.authorization.k8s.io")),
             AccessReviews.SelfSubjectRules(Served("selfsubjectrulesreviews.authorization.k8s.io")),
             AccessReviews.Subject(Served("subjectaccessreviews.authorization.k8s.io")),
-            HorizontalPodAutoscalers.Definition,
+            HorizontalPodAutoscalers.Definition(gates),
             CronJobs.Definition,
             Jobs.Definition,
             CertificateSigningRequests.Definition,
@@ -103,7 +105,7 @@ public static class BuiltInResources
             ClusterRoles.Definition,
             RoleBindings.Definition,
             Roles.Definition,
-            CsiDrivers.Definition,
+            CsiDrivers.Definition(gates),
             CsiNodes.Definition,
             CsiStorageCapacities.Definition,
             StorageClasses.Definition,
@@ -111,11 +113,11 @@ public static class BuiltInResources
             VolumeAttributesClasses.Definition,
             MutatingAdmissionPolicies.Definition,
             MutatingAdmissionPolicyBindings.Definition,
-            MutatingWebhookConfigurations.Definition,
+            MutatingWebhookConfigurations.Definition(gates.Version),
             ValidatingAdmissionPolicies.Definition,
             ValidatingAdmissionPolicyBindings.Definition,
-            ValidatingWebhookConfigurations.Definition,
-            CustomResourceDefinitions.Definition(time),
+            ValidatingWebhookConfigurations.Definition(gates.Version),
+            CustomResourceDefinitions.Definition(gates.Version, time),
             PriorityClasses.Definition,
             Leases.Definition,
             RuntimeClasses.Definition,
@@ -123,7 +125,7 @@ public static class BuiltInResources
             DeviceClasses.Definition,
             ResourceClaims.Definition,
             ResourceClaimTemplates.Definition,
-            ResourceSlices.Definition(time),
+            ResourceSlices.Definition(gates.Version, time),
             FlowSchemas.Definition,
             PriorityLevelConfigurations.Definition,
         ];

@@ -10,6 +10,6 @@ namespace Ballast.ApiServer.Handlers;
 public sealed record BodyKind(GroupVersionKind Kind, Schema Schema, bool IsCustom)
 {
     /// <exception cref="StatusException">NotImplemented: no built-in kind of that name.</exception>
-    public static BodyKind BuiltIn(GroupVersionKind kind) =>
-        new(kind, SchemaCatalog.BuiltIn.Find(kind) ?? throw StatusException.NotImplemented($"{kind} is not known to this server"), false);
+    public static BodyKind BuiltIn(GroupVersionKind kind, ResourceScope parent) =>
+        new(kind, (parent.Version.Catalog ?? SchemaCatalog.BuiltIn).Find(kind) ?? throw StatusException.NotImplemented($"{kind} is not known to this server"), false);
 }

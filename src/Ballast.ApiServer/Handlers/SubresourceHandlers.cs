@@ -56,7 +56,7 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
         var media = MediaTypes.Negotiate(request.Http.Request, scope, shapes: false);
         var isPatch = request.Info.Verb == "patch";
         var options = WriteOptions.Parse(request.Http.Request, isPatch ? "PatchOptions" : "UpdateOptions");
-        var kind = BodyKind.BuiltIn(subresource.Kind);
+        var kind = BodyKind.BuiltIn(subresource.Kind, scope);
         var patch = isPatch ? await PatchBody.ReadAsync(request, kind) : null;
         var change = patch switch
         {
@@ -128,7 +128,7 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
     {
         var media = MediaTypes.Negotiate(request.Http.Request, scope, shapes: false);
         var options = WriteOptions.Parse(request.Http.Request, "CreateOptions");
-        var body = await ObjectBody.ReadAsync(request, BodyKind.BuiltIn(subresource.Kind), options.FieldValidation);
+        var body = await ObjectBody.ReadAsync(request, BodyKind.BuiltIn(subresource.Kind, scope), options.FieldValidation);
         var write = new AdmissionAttributes(
             AdmissionOperation.Create,
             scope.Definition,

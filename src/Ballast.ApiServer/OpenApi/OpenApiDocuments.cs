@@ -3,6 +3,7 @@ using Ballast.ApiMachinery.OpenApi;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiServer.Discovery;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.OpenApi;
 
@@ -20,7 +21,7 @@ internal sealed class OpenApiDocuments
     private readonly Lazy<EncodedDocument> _v2;
     private readonly Lazy<EncodedDocument> _v2Protobuf;
 
-    public OpenApiDocuments(IReadOnlyList<ResourceDefinition> definitions, params IReadOnlyList<ExtensionApi> extensions)
+    public OpenApiDocuments(KubernetesVersion server, IReadOnlyList<ResourceDefinition> definitions, params IReadOnlyList<ExtensionApi> extensions)
     {
         (Definitions, Extensions) = (definitions, extensions);
         _documents = definitions
@@ -30,7 +31,7 @@ internal sealed class OpenApiDocuments
             .ToDictionary(
                 g => g.Key,
                 g => new Lazy<EncodedDocument>(() =>
-                    EncodedDocument.Of(Documents.Encode(OpenApiV3.Document(g.Key, [.. g], KubernetesVersion.Git)))
+                    EncodedDocument.Of(Documents.Encode(OpenApiV3.Document(g.Key, [.. g], server.GitVersion, SchemaCatalog.Of(server.Minor))))
                 )
             );
         var local = _documents.Values.ToList();
@@ -46,7 +47,7 @@ internal sealed class OpenApiDocuments
             extensions.Aggregate(
                 OpenApiV2.Document(
                     local.Select(d => System.Text.Json.Nodes.JsonNode.Parse(d.Value.Bytes, null, JsonText.Stored)!.AsObject()),
-                    KubernetesVersion.Git
+                    server.GitVersion
                 ),
                 (all, extension) => OpenApiV2.Merge(all, extension.OpenApiV2 ?? [], extension.Version)
             )

@@ -19,7 +19,7 @@ public sealed class OpenApiEndpoints(IResourceCatalog catalog, Func<IReadOnlyLis
             var (definitions, apis) = (catalog.Definitions, extensions());
             var current = _documents;
             if (current is null || !ReferenceEquals(current.Definitions, definitions) || !current.Extensions.SequenceEqual(apis))
-                _documents = current = new OpenApiDocuments(definitions, apis);
+                _documents = current = new OpenApiDocuments(catalog.Version, definitions, apis);
             return current;
         }
     }

@@ -13,6 +13,12 @@ internal sealed record GatedFeature(string Gate, params GatedField[] Fields)
     /// <summary>Refuses the changes that only the gate allows.</summary>
     public Action<Field, JsonObject>? CheckUpdate { get; init; }
 
+    /// <summary>Even an object that has its fields loses them: a version that does not know them could not update it otherwise.</summary>
+    public bool IsNeverKept { get; init; }
+
+    /// <summary>The value that means the same as being without the feature; null if there is none.</summary>
+    public string? Default { get; init; }
+
     public bool IsUsedIn(JsonObject? document)
     {
         foreach (var field in Fields)
@@ -54,6 +60,8 @@ internal sealed class DisabledFeatures(GatedFeature[] features)
             return errors;
         foreach (var feature in features)
         {
+            if (feature.IsNeverKept && feature.IsUsedIn(old))
+                Remove(UsesOf(feature, old!));
             if (feature.CheckUpdate is not null || (feature.IsUsedIn(document) && !feature.IsUsedIn(old)))
                 errors = [.. errors, .. Enforce(feature, request, document, old)];
         }
@@ -63,14 +71,12 @@ internal sealed class DisabledFeatures(GatedFeature[] features)
 
     private static FieldErrors Enforce(GatedFeature feature, ResourceRequest request, JsonObject document, JsonObject? old)
     {
-        var errors = FieldErrors.Collect([]);
-        var uses = feature.Fields.Where(f => f.Refusal is null).SelectMany(f => f.UsesIn(document, errors)).ToList();
+        var uses = UsesOf(feature, document);
         if (uses.Count > 0)
             request.Warnings.Add($"{uses[0].Path}: dropped, because the feature gate {feature.Gate} is off");
-        foreach (var value in uses.Select(use => use.Value!))
-            value.Parent!.AsObject().Remove(value.GetPropertyName());
+        Remove(uses);
 
-        errors = Field.Collect(document, root =>
+        var errors = Field.Collect(document, root =>
         {
             foreach (var field in feature.Fields.Where(f => f.Refusal is not null))
             foreach (var use in field.UsesIn(document, root.Errors))
@@ -81,5 +87,14 @@ internal sealed class DisabledFeatures(GatedFeature[] features)
         if (errors.Count > 0 && request.Subresource.Length == 0)
             request.Warnings.Add($"{errors[0].Field}: needs the feature gate {feature.Gate}, which is off");
         return errors;
+    }
+
+    private static List<Field> UsesOf(GatedFeature feature, JsonObject document) =>
+        [.. feature.Fields.Where(f => f.Refusal is null).SelectMany(f => f.UsesIn(document, FieldErrors.Collect([])))];
+
+    private static void Remove(List<Field> uses)
+    {
+        foreach (var value in uses.Select(use => use.Value!))
+            value.Parent!.AsObject().Remove(value.GetPropertyName());
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Storage;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Registry;
 
@@ -71,6 +72,9 @@ public sealed record DeleteOptions
 /// </summary>
 public interface IResourceCatalog
 {
+    /// <summary>The version of Kubernetes that this server is.</summary>
+    KubernetesVersion Version => KubernetesVersion.Latest;
+
     /// <summary>In discovery's order.</summary>
     IReadOnlyList<ResourceDefinition> Definitions { get; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Registry;
 
@@ -9,6 +10,8 @@ public sealed class ResourceCatalog(Func<ResourceDefinition, IResourceStore> mak
 {
     private readonly Lock _writes = new();
     private volatile Snapshot _current = Snapshot.Of([]);
+
+    public KubernetesVersion Version { get; init; } = KubernetesVersion.Latest;
 
     public IReadOnlyList<ResourceDefinition> Definitions => _current.Definitions;
 

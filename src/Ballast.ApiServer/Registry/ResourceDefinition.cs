@@ -42,7 +42,7 @@ public sealed record ResourceDefinition
     /// <summary>The versions served, the preferred first.</summary>
     public required IReadOnlyList<ResourceVersion> Versions { get; init; }
 
-    /// <summary>The version objects are stored in; of a custom resource it may be one that another definition serves, or none.</summary>
+    /// <summary>The version objects are stored in; it may be one that another definition serves, or none.</summary>
     public required string StorageVersion { get; init; }
 
     /// <summary>
@@ -91,8 +91,11 @@ public sealed record ResourceVersion(string Name, ITableConvertor Columns)
     /// <summary>A custom resource's schema; null for built-in kinds.</summary>
     public Schema? CustomSchema { get; init; }
 
+    /// <summary>The built-in types as this resource's requests may have them; null for those of every version of Kubernetes.</summary>
+    public SchemaCatalog? Catalog { get; init; }
+
     /// <summary>The schema of this version.</summary>
-    public Schema Schema => CustomSchema ?? SchemaCatalog.BuiltIn[SchemaName];
+    public Schema Schema => CustomSchema ?? (Catalog ?? SchemaCatalog.BuiltIn)[SchemaName];
 
     /// <summary>The Warning header every request to a deprecated version gets; null if it is not deprecated.</summary>
     public string? DeprecationWarning { get; init; }

@@ -28,6 +28,8 @@ internal class ResourceStrategy : IResourceStrategy
 
     public virtual TimeSpan? TimeToLive => null;
 
+    public virtual void BringUpToDate(JsonObject stored) { }
+
     public virtual void Default(JsonObject document) { }
 
     public virtual IEnumerable<string> ValidateName(string name, bool isPrefix) => NameRules.DnsSubdomain(name, isPrefix);

@@ -16,7 +16,7 @@ internal sealed class VersionConverter(
     public Schema? SchemaOf(string apiVersion)
     {
         if (definition.Conversion is not { } custom)
-            return BuiltIn(apiVersion)?.Schema;
+            return BuiltIn(apiVersion)?.Schema ?? (IsStored(apiVersion) ? definition.Versions[0].Schema : null);
         return apiVersion.Split('/') is [var group, var version] && group == definition.Group ? custom.SchemaOf(version) : null;
     }
 
@@ -38,8 +38,11 @@ internal sealed class VersionConverter(
         if (document.ApiVersion == apiVersion)
             return copy;
         var stored = BuiltIn(document.ApiVersion)?.ToStorage?.Invoke(copy) ?? copy;
-        return BuiltIn(apiVersion)!.FromStorage?.Invoke(stored) ?? stored;
+        return BuiltIn(apiVersion)?.FromStorage?.Invoke(stored) ?? stored;
     }
+
+    // A beta that is stored and no longer served has the fields of its v1.
+    private bool IsStored(string apiVersion) => GroupVersion.Parse(apiVersion) == new GroupVersion(definition.Group, definition.StorageVersion);
 
     // Through the catalog, because the other version of events is in another group.
     private ResourceVersion? BuiltIn(string apiVersion)

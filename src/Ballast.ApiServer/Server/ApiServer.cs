@@ -23,6 +23,7 @@ using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
 using Ballast.ApiServer.Storage.Encryption;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Metrics;
@@ -99,7 +100,7 @@ public sealed class ApiServer : IAsyncDisposable
             context.Time,
             storeLog
         );
-        _catalog = new ResourceCatalog(makeStore);
+        _catalog = new ResourceCatalog(makeStore) { Version = options.KubernetesVersion };
         var security = options.ToAuthentication();
         _authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
         _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs, options.Authorization);
@@ -132,9 +133,9 @@ public sealed class ApiServer : IAsyncDisposable
                     $"--service-node-port-range: \"{options.ServiceNodePortRange}\" is not a range like {BuiltInOptions.Default.NodePorts}"
                 )
         );
-        var builtIn = BuiltInResources.All(_catalog, handlers, builtInOptions, _storage.Raw, context.Time);
-        var optional = OptionalApis.Select(options.RuntimeConfig, context.Time, _log);
-        var gates = KnownFeatures.Parse(options.FeatureGates, optional, _log);
+        var optional = OptionalApis.Select(options.RuntimeConfig, options.KubernetesVersion, context.Time, _log);
+        var gates = KnownFeatures.Parse(options.FeatureGates, optional, options.KubernetesVersion, _log);
+        var builtIn = BuiltInResources.All(_catalog, handlers, builtInOptions with { Gates = gates }, _storage.Raw, context.Time);
         builtIn =
         [
             .. builtIn.Select(resource => KnownFeatures.Gate(resource, gates)),
@@ -153,7 +154,7 @@ public sealed class ApiServer : IAsyncDisposable
         );
 
         _bootstrap = new BootstrapHooks(
-            [.. DefaultHooks.All(options.ServiceClusterIpRanges, context.Time.GetUtcNow()), .. OptionalApiObjects.For(optional)],
+            [.. DefaultHooks.All(options.ServiceClusterIpRanges, context.Time.GetUtcNow()), .. OptionalApiObjects.For(optional, options.KubernetesVersion)],
             context.Time,
             context.Logs.CreateLogger<BootstrapHooks>()
         );
@@ -321,7 +322,10 @@ public sealed class ApiServer : IAsyncDisposable
         yield return new("/metrics/slis", request => MetricsEndpoint.HandleSlisAsync(request.Http));
         if (_flowControl is not null)
             yield return new(DebugPages.Path, new DebugPages(_flowControl, _context.Time).ServeAsync, IsPrefix: true);
-        yield return new("/version", request => Answer.DocumentAsync(request, 200, KubernetesVersion.Document));
+        var version = VersionDocument.Of(_catalog.Version);
+        yield return new("/version", request => Answer.DocumentAsync(request, 200, version));
+        if (_catalog.Version != KubernetesVersion.All[0])
+            yield return new(DowngradeReport.Path, new DowngradeReport(_options, _catalog, _context.Time).ServeAsync);
         yield return new(IssuerDiscovery.ConfigurationPath, request => Answer.RawAsync(request, MediaTypes.Json, issuer.Configuration));
         yield return new(IssuerDiscovery.KeysPath, request => Answer.RawAsync(request, "application/jwk-set+json", issuer.Keys));
         var openApi = new OpenApiEndpoints(_catalog, _extensions.Aggregator.Apis);

@@ -3,6 +3,7 @@ using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Groups;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
@@ -51,6 +52,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<bool> _allowPrivileged;
     private readonly Flag<bool> _anonymous;
     private readonly Flag<TimeSpan> _eventTtl;
+    private readonly EmulatedVersionFlag _version;
     private readonly Flag<IReadOnlyList<string>> _runtimeConfig;
     private readonly Flag<IReadOnlyList<string>> _featureGates;
     private readonly Flag<TimeSpan> _requestTimeout;
@@ -193,15 +195,18 @@ internal sealed class ApiServerFlags
                 + "nothing else."
         );
         _eventTtl = flags.Duration("event-ttl", TimeSpan.FromHours(1), "Amount of time to retain events.");
+        _version = new(flags);
         _runtimeConfig = flags.StringSlice(
             "runtime-config",
             [],
             "Alpha and beta APIs to serve, like storagemigration.k8s.io/v1beta1=true or api/all=true."
         );
+        var latest = KubernetesVersion.Latest.DefaultGates;
         _featureGates = flags.StringSlice(
             "feature-gates",
             [],
-            $"Features to switch on or off, like HPAScaleToZero=true. Off by default: {string.Join(", ", KnownFeatures.OffByDefault)}. "
+            $"Features to switch on or off, like HPAScaleToZero=true. Off by default: {string.Join(", ", KnownFeatures.OffByDefault.Except(latest))}. "
+                + $"On by default in {KubernetesVersion.Latest}: {string.Join(", ", KnownFeatures.OffByDefault.Intersect(latest))}. "
                 + $"On by default: {string.Join(", ", KnownFeatures.OnByDefault)}. Other gates have no effect."
         );
         _requestTimeout = flags.Duration(
@@ -311,6 +316,7 @@ internal sealed class ApiServerFlags
             AllowPrivileged = _allowPrivileged.Value,
             AnonymousAuth = _anonymous.Value,
             EventTtl = Positive(_eventTtl),
+            KubernetesVersion = _version.Version,
             RuntimeConfig = _runtimeConfig.Value,
             FeatureGates = _featureGates.Value,
             RequestTimeout = Positive(_requestTimeout),

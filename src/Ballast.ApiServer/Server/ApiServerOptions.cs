@@ -2,6 +2,7 @@ using System.Net;
 using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Server;
 
@@ -88,6 +89,9 @@ public sealed record ApiServerOptions
     public bool AnonymousAuth { get; init; } = true;
 
     public TimeSpan EventTtl { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>The flag's default is <see cref="KubernetesVersion.Unstated"/> instead.</summary>
+    public KubernetesVersion KubernetesVersion { get; init; } = KubernetesVersion.Latest;
 
     /// <summary>Which alpha and beta APIs to serve, as <c>--runtime-config</c> has them.</summary>
     public IReadOnlyList<string> RuntimeConfig { get; init; } = [];

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -15,6 +16,9 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
     private readonly HashSet<IInformer> _started = [];
     private readonly HashSet<IInformer> _optional = [];
 
+    /// <summary>The component's version, which decides between a kind's <c>v1</c> and its beta.</summary>
+    public KubernetesVersion Version { get; init; } = KubernetesVersion.Latest;
+
     /// <summary>The informer for a kind; created on the first call, started by the next <see cref="Start"/>.</summary>
     public Informer<T> For<T>(ListScope? scope = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
@@ -24,7 +28,7 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
         {
             if (_informers.TryGetValue((typeof(T), scope), out var known))
                 return (Informer<T>)known;
-            var made = new Informer<T>(client.Resources<T>(), scope, time, logs.CreateLogger<Informer<T>>());
+            var made = new Informer<T>(client.Resources<T>(Version), scope, time, logs.CreateLogger<Informer<T>>());
             _informers[(typeof(T), scope)] = made;
             return made;
         }

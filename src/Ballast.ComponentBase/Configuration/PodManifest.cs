@@ -11,7 +11,7 @@ namespace Ballast.ComponentBase.Configuration;
 /// <summary>A pod in a file. Its values must have the types of the API: unlike in a configuration file, 8080 is not a string.</summary>
 public static class PodManifest
 {
-    public static Schema Schema => SchemaCatalog.BuiltIn["io.k8s.api.core.v1.Pod"];
+    public static Schema Schema => SchemaCatalog.Of(KubernetesVersion.Unstated.Minor)["io.k8s.api.core.v1.Pod"];
 
     /// <summary>The fields that are known and of the right type. The others are reported to the document's file.</summary>
     public static JsonObject Fields(ConfigurationField document)

@@ -8,23 +8,36 @@ public sealed class FeatureGates(params IReadOnlyCollection<string> enabled)
 {
     public const string ClusterTrustBundle = "ClusterTrustBundle";
     public const string DeviceTaintRules = "DRADeviceTaintRules";
+    public const string HpaGeneration = "HPAGeneration";
+    public const string HpaScaleToZero = "HPAScaleToZero";
+    public const string LeaseCircuitBreaker = "NodeControllerLeaseCircuitBreaker";
     public const string PodCertificateRequest = "PodCertificateRequest";
     public const string StorageVersionApi = "StorageVersionAPI";
     public const string StorageVersionMigrator = "StorageVersionMigrator";
+    public const string UnusedClaims = "PersistentVolumeClaimUnusedSinceTime";
+    public const string VolumeLimitScaling = "VolumeLimitScaling";
+
+    /// <summary>The version whose defaults these gates began with.</summary>
+    public KubernetesVersion Version { get; init; } = KubernetesVersion.Latest;
+
+    /// <summary>What a controller manager or scheduler of that version has without <c>--feature-gates</c>.</summary>
+    public static FeatureGates DefaultsOf(KubernetesVersion version) => new([.. version.DefaultGates]) { Version = version };
 
     /// <summary>Refuses nothing: one list of gates is commonly given to all components. What has no effect gets a warning.</summary>
     /// <param name="flag">Items like <c>Name=true</c>. The last one for a name wins.</param>
     /// <param name="offByDefault">With <paramref name="onByDefault"/>, the gates that have an effect in this component.</param>
     /// <param name="onByDefault">See <paramref name="offByDefault"/>.</param>
+    /// <param name="version">Switches some of <paramref name="offByDefault"/> on.</param>
     /// <param name="log">Gets the warnings.</param>
     public static FeatureGates Parse(
         IEnumerable<string> flag,
         IReadOnlyCollection<string> offByDefault,
         IReadOnlyCollection<string> onByDefault,
+        KubernetesVersion version,
         ILogger log
     )
     {
-        var enabled = onByDefault.ToHashSet();
+        var enabled = onByDefault.Concat(offByDefault.Intersect(version.DefaultGates)).ToHashSet();
         foreach (var item in flag)
         {
             if (item.Split('=', StringSplitOptions.TrimEntries) is not [var gate, var value] || IsOn(value) is not { } isOn)
@@ -36,7 +49,7 @@ public sealed class FeatureGates(params IReadOnlyCollection<string> enabled)
             else
                 enabled.Remove(gate);
         }
-        return new(enabled);
+        return new(enabled) { Version = version };
     }
 
     public bool IsEnabled(string gate) => enabled.Contains(gate);

@@ -10,9 +10,14 @@ internal static class ProcessMetrics
     {
         // The library's defaults subscribe to all of .NET's instruments, which slows down every request from the first scrape on.
         SuppressDefaultMetrics();
-        CreateGauge("kubernetes_build_info", "The version of Kubernetes. Always 1.", "major", "minor", "git_version")
-            .WithLabels(KubernetesRelease.Major, KubernetesRelease.Minor, KubernetesRelease.Git)
-            .Set(1);
+        var build = CreateGauge("kubernetes_build_info", "The version of Kubernetes. Always 1.", "major", "minor", "git_version");
+        DefaultRegistry.AddBeforeCollectCallback(() =>
+        {
+            var reported = BuildInfoMetric.Version;
+            foreach (var other in KubernetesVersion.All.Where(version => version != reported))
+                build.RemoveLabelled("1", $"{other.Minor}", other.GitVersion);
+            build.WithLabels("1", $"{reported.Minor}", reported.GitVersion).Set(1);
+        });
         using (var self = Process.GetCurrentProcess())
             CreateGauge("process_start_time_seconds", "When the process started.")
                 .Set(new DateTimeOffset(self.StartTime).ToUnixTimeSeconds());

@@ -41,7 +41,7 @@ public sealed class DeviceTaintEvictionController : IController
             (c.Status?.Allocation?.Devices?.Results ?? []).Select(d => DeviceTaints.PoolOf(d.Driver, d.Pool)).Distinct()
         );
         var rules = context.Options.Gates.IsEnabled(FeatureGates.DeviceTaintRules)
-            ? context.Informers.ForOptional<V1beta2DeviceTaintRule>()
+            ? context.Informers.ForOptional<V1DeviceTaintRule>()
             : null;
         rules?.AddHandler(OnRule);
         _reporter = rules is null ? null : new(context);
@@ -57,7 +57,7 @@ public sealed class DeviceTaintEvictionController : IController
     public Task RunAsync(CancellationToken cancel) =>
         Supervisor.RunAsync([stop => _loop.RunAsync(workers: 10, stop), stop => _reporter?.RunAsync(stop) ?? Task.CompletedTask], cancel);
 
-    private void OnRule(V1beta2DeviceTaintRule rule)
+    private void OnRule(V1DeviceTaintRule rule)
     {
         foreach (var claim in _claims.List().Where(c => DeviceTaints.Hits(rule, c)))
             WakeUsers(claim);

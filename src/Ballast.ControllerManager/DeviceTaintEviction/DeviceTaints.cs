@@ -5,7 +5,7 @@ using k8s.Models;
 namespace Ballast.ControllerManager.DeviceTaintEviction;
 
 /// <summary>The taints that drivers and DeviceTaintRules put on devices. No I/O.</summary>
-internal sealed class DeviceTaints(Store<V1ResourceSlice> slices, Store<V1beta2DeviceTaintRule>? rules)
+internal sealed class DeviceTaints(Store<V1ResourceSlice> slices, Store<V1DeviceTaintRule>? rules)
 {
     private const string NoExecute = "NoExecute";
 
@@ -28,15 +28,15 @@ internal sealed class DeviceTaints(Store<V1ResourceSlice> slices, Store<V1beta2D
             .Min();
 
     /// <summary>Whether the rule evicts the claim's users sooner or later, or would if its effect were NoExecute.</summary>
-    public static bool Hits(V1beta2DeviceTaintRule rule, Resourcev1ResourceClaim claim) =>
+    public static bool Hits(V1DeviceTaintRule rule, Resourcev1ResourceClaim claim) =>
         (claim.Status?.Allocation?.Devices?.Results ?? []).Any(d =>
-            rule.Selects(d.Driver, d.Pool, d.Device) && EndOf(rule.Taint with { Effect = NoExecute }, d.Tolerations) is not null
+            rule.Selects(d.Driver, d.Pool, d.Device) && EndOf(rule.Spec.Taint with { Effect = NoExecute }, d.Tolerations) is not null
         );
 
     private IEnumerable<V1DeviceTaint> RuledOn(V1DeviceRequestAllocationResult device) =>
         (rules?.List() ?? [])
             .Where(r => r.Spec.Taint.Effect == NoExecute && r.Selects(device.Driver, device.Pool, device.Device))
-            .Select(r => r.Taint);
+            .Select(r => r.Spec.Taint);
 
     /// <summary>A driver replaces its slices one by one, each with the pool's next generation: the older ones no longer count.</summary>
     private IEnumerable<V1DeviceTaint> TaintsOf(V1DeviceRequestAllocationResult device)

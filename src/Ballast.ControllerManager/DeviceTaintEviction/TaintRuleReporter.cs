@@ -7,17 +7,17 @@ namespace Ballast.ControllerManager.DeviceTaintEviction;
 
 /// <summary>Reports in each DeviceTaintRule how many pods it still has to evict, or how many it would with the effect NoExecute.</summary>
 internal sealed class TaintRuleReporter(ControllerContext context)
-    : ObjectController<V1beta2DeviceTaintRule>(context, "device_taint_rules", workers: 1, isOptional: true)
+    : ObjectController<V1DeviceTaintRule>(context, "device_taint_rules", workers: 1, isOptional: true)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
     private readonly Store<V1Pod> _pods = context.Informers.For<V1Pod>().Store;
     private readonly Store<Resourcev1ResourceClaim> _claims = context.Informers.For<Resourcev1ResourceClaim>().Store;
 
-    private protected override bool Concerns(V1beta2DeviceTaintRule? old, V1beta2DeviceTaintRule now) =>
+    private protected override bool Concerns(V1DeviceTaintRule? old, V1DeviceTaintRule now) =>
         old?.Metadata.Generation != now.Metadata.Generation;
 
-    private protected override async Task SyncAsync(V1beta2DeviceTaintRule rule, CancellationToken cancel)
+    private protected override async Task SyncAsync(V1DeviceTaintRule rule, CancellationToken cancel)
     {
         var pods = _claims.List().Where(c => DeviceTaints.Hits(rule, c)).SelectMany(UsersOf).Distinct().ToList();
         var count = $"{pods.Count} pod(s) in {pods.DistinctBy(p => p.Namespace).Count()} namespace(s)";

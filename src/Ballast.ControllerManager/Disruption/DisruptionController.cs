@@ -12,8 +12,6 @@ namespace Ballast.ControllerManager.Disruption;
 /// <summary>Counts for every PodDisruptionBudget how many of its pods may be evicted now.</summary>
 public sealed class DisruptionController : ObjectController<V1PodDisruptionBudget>
 {
-    private const int Workers = 5;
-
     /// <summary>An eviction that was granted and whose pod is still here after so long has failed.</summary>
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromMinutes(2);
 
@@ -22,7 +20,7 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
     private readonly ScaleOfController _scales;
 
     public DisruptionController(ControllerContext context)
-        : base(context, "disruption", Workers)
+        : base(context, "disruption", context.Options.ConcurrentDisruptionSyncs)
     {
         _scales = new ScaleOfController(context);
         _stale = new StaleDisruptions(context);

@@ -4,6 +4,7 @@ using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.Discovery;
 using k8s.Autorest;
 using k8s.Models;
@@ -29,6 +30,8 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         _pods = context.Informers.For<V1Pod>().Store;
     }
 
+    private bool ReportsZero => Context.Options.Gates.IsEnabled(FeatureGates.HpaScaleToZero);
+
     /// <remarks>Metrics are polled on a timer, not on every status update.</remarks>
     private protected override bool Concerns(V2HorizontalPodAutoscaler? old, V2HorizontalPodAutoscaler now) =>
         old is null || !Json.Same(old.Spec, now.Spec);
@@ -41,7 +44,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
 
     private protected override async Task SyncAsync(V2HorizontalPodAutoscaler scaler, CancellationToken cancel)
     {
-        var report = new StatusReport(scaler, Context.Now);
+        var report = new StatusReport(scaler, Context.Now, Context.Options.Gates.IsEnabled(FeatureGates.HpaGeneration));
         var started = Context.Time.GetTimestamp();
         var status = await ScaleAsync(scaler, report, cancel);
         _monitor.Synced(status, started);
@@ -107,6 +110,10 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         }
         history.Scaled(current, next, scaler.Spec.Behavior);
         report.Set("AbleToScale", true, "SucceededRescale", $"the HPA controller was able to update the target scale to {next}");
+        if (ReportsZero && next == 0)
+            report.Set("ScaledToZero", true, "ScaledToZero", "the HPA controller scaled the workload to zero");
+        else if (ReportsZero)
+            report.Set("ScaledToZero", false, "NotScaledToZero", "the HPA controller did not scale the workload to zero");
         Tell(scaler, EventType.Normal, "SuccessfulRescale", $"New size: {next}; reason: {reason}");
         return report.Status(current, next, metrics);
     }
@@ -121,9 +128,10 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
     )
     {
         var (current, min, max) = (scale.Spec?.Replicas ?? 0, scaler.Spec.MinReplicas ?? 1, scaler.Spec.MaxReplicas);
-        if (current == 0 && min != 0)
+        var isOwnZero = ReportsZero && scaler.Status?.Conditions?.Any(c => c is { Type: "ScaledToZero", Status: "True" }) == true;
+        if (current == 0 && min != 0 && !isOwnZero)
         {
-            // Scaling to zero disables autoscaling.
+            // Somebody else's scaling to zero disables autoscaling.
             report.Set("ScalingActive", false, "ScalingDisabled", "scaling is disabled since the replica count of the target is zero");
             return (0, "", null);
         }

@@ -3,7 +3,7 @@ using k8s.Models;
 namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
 
 /// <summary>Accumulates an autoscaler's next status during a sync.</summary>
-internal sealed class StatusReport(V2HorizontalPodAutoscaler scaler, DateTime now)
+internal sealed class StatusReport(V2HorizontalPodAutoscaler scaler, DateTime now, bool hasGenerations)
 {
     private readonly List<V2HorizontalPodAutoscalerCondition> _conditions = [.. scaler.Status?.Conditions ?? []];
 
@@ -17,6 +17,7 @@ internal sealed class StatusReport(V2HorizontalPodAutoscaler scaler, DateTime no
             Status = status,
             Reason = reason,
             Message = message,
+            ObservedGeneration = hasGenerations ? scaler.Metadata.Generation : null,
             LastTransitionTime = at >= 0 && _conditions[at].Status == status ? _conditions[at].LastTransitionTime : now,
         };
         if (at >= 0)

@@ -34,6 +34,16 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan longestPause)
         _seen[node.Metadata.Name] = seen;
     }
 
+    /// <summary>Notes the lease of an observed node as the API has it. True if that is a new sign of life.</summary>
+    public bool Confirm(V1Node node, V1Lease? lease)
+    {
+        var seen = _seen[node.Metadata.Name];
+        if (lease?.Spec?.RenewTime is not { } renewed || renewed == seen.Renewed || renewed == seen.Confirmed)
+            return false;
+        _seen[node.Metadata.Name] = seen with { Confirmed = renewed, At = _listened };
+        return true;
+    }
+
     /// <summary>How long ago the node last showed a sign of life.</summary>
     public TimeSpan SilenceOf(V1Node node) => _seen.TryGetValue(node.Metadata.Name, out var seen) ? _listened - seen.At : TimeSpan.Zero;
 
@@ -42,5 +52,5 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan longestPause)
     /// <summary>The kubelet writes these; our own writes leave them as they are.</summary>
     private static DateTime?[] Heartbeats(V1Node node) => [.. (node.Status?.Conditions ?? []).Select(c => c.LastHeartbeatTime)];
 
-    private sealed record Seen(string Uid, DateTime? Renewed, DateTime?[] Heartbeats, TimeSpan At);
+    private sealed record Seen(string Uid, DateTime? Renewed, DateTime?[] Heartbeats, TimeSpan At, DateTime? Confirmed = null);
 }

@@ -3,6 +3,7 @@ using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Supervision;
 using Ballast.ControllerManager.Pods;
 using k8s.Autorest;
@@ -117,9 +118,25 @@ public sealed class NodeLifecycleController : IController
         _health.Observe(node, _leases.Store.Get("kube-node-lease", node.Metadata.Name));
         var hasReported = node.Condition("Ready") is not null;
         var grace = hasReported ? _context.Options.NodeMonitorGracePeriod : _context.Options.NodeStartupGracePeriod;
-        return _health.SilenceOf(node) > grace && node.Condition("Ready")?.Status != "Unknown"
-            ? await MarkUnknownAsync(node, cancel)
-            : node;
+        if (_health.SilenceOf(node) <= grace || node.Condition("Ready")?.Status == "Unknown")
+            return node;
+        return await HasRenewedUnseenAsync(node, cancel) ? node : await MarkUnknownAsync(node, cancel);
+    }
+
+    /// <summary>A watch that has stalled must not cost a healthy node its pods, so the API has the last word.</summary>
+    private async Task<bool> HasRenewedUnseenAsync(V1Node node, CancellationToken cancel)
+    {
+        if (!_context.Options.Gates.IsEnabled(FeatureGates.LeaseCircuitBreaker))
+            return false;
+        try
+        {
+            var lease = await _context.Client.Resources<V1Lease>().FindAsync("kube-node-lease", node.Metadata.Name, cancel);
+            return _health.Confirm(node, lease);
+        }
+        catch (HttpOperationException e) when (e.IsForbidden)
+        {
+            return false; // the role has this rule only once an API server has been 1.37
+        }
     }
 
     /// <remarks>Kubelets show a sign of life at least four times in the grace period.</remarks>

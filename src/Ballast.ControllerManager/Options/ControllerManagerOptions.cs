@@ -1,3 +1,4 @@
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.CertificateSigning;
 using Ballast.ControllerManager.HorizontalPodAutoscalers;
@@ -71,7 +72,9 @@ public sealed record ControllerManagerOptions
 
     public bool EnableDynamicProvisioning { get; init; } = true;
 
-    public FeatureGates Gates { get; init; } = new();
+    public FeatureGates Gates { get; init; } = FeatureGates.DefaultsOf(KubernetesVersion.Latest);
+
+    public int ConcurrentDisruptionSyncs { get; init; } = 5;
 
     public bool EnableGarbageCollector { get; init; } = true;
 

@@ -11,12 +11,12 @@ namespace Ballast.ControllerManager.StorageMigration;
 /// </summary>
 /// <remarks>The status holds the resourceVersion of the start. Whatever was written later is done, so a new leader resumes.</remarks>
 public sealed class StorageVersionMigrator(ControllerContext context)
-    : ObjectController<V1beta1StorageVersionMigration>(context, "storage-version-migrator-controller", workers: 2, isOptional: true)
+    : ObjectController<V1StorageVersionMigration>(context, "storage-version-migrator-controller", workers: 2, isOptional: true)
 {
     /// <summary>A new custom resource takes a moment to appear in discovery.</summary>
     private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromMinutes(1);
 
-    private protected override async Task SyncAsync(V1beta1StorageVersionMigration migration, CancellationToken cancel)
+    private protected override async Task SyncAsync(V1StorageVersionMigration migration, CancellationToken cancel)
     {
         if (migration.Status?.Conditions?.Any(c => c is { Type: "Succeeded" or "Failed", Status: "True" }) == true)
             return;
@@ -34,7 +34,7 @@ public sealed class StorageVersionMigrator(ControllerContext context)
     }
 
     private async Task MigrateAsync(
-        V1beta1StorageVersionMigration migration,
+        V1StorageVersionMigration migration,
         ResourceClient<PartialObjectMetadata> objects,
         CancellationToken cancel
     )
@@ -93,7 +93,7 @@ public sealed class StorageVersionMigrator(ControllerContext context)
         }
     }
 
-    private Task EndAsync(V1beta1StorageVersionMigration migration, string end, string message, CancellationToken cancel)
+    private Task EndAsync(V1StorageVersionMigration migration, string end, string message, CancellationToken cancel)
     {
         V1Condition[] conditions = [Condition("Running", "False", end), Condition(end, "True", end) with { Message = message }];
         return Client.ReportAsync(migration with { Status = (migration.Status ?? new()) with { Conditions = conditions } }, cancel);

@@ -13,9 +13,9 @@ public sealed class TrustBundlePublisher : IController
 {
     private const string Signer = "kubernetes.io/kube-apiserver-serving";
 
-    private readonly V1beta1ClusterTrustBundleSpec _wanted;
-    private readonly ResourceClient<V1beta1ClusterTrustBundle> _client;
-    private readonly Informer<V1beta1ClusterTrustBundle> _bundles;
+    private readonly V1ClusterTrustBundleSpec _wanted;
+    private readonly ResourceClient<V1ClusterTrustBundle> _client;
+    private readonly Informer<V1ClusterTrustBundle> _bundles;
     private readonly ControllerLoop<string> _loop;
 
     /// <param name="certificates">The CA bundle, PEM.</param>
@@ -23,8 +23,8 @@ public sealed class TrustBundlePublisher : IController
     {
         var name = $"{Signer.Replace('/', ':')}:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(certificates)))[..24]}";
         _wanted = new() { SignerName = Signer, TrustBundle = certificates };
-        _client = context.Client.Resources<V1beta1ClusterTrustBundle>();
-        _bundles = context.Informers.ForOptional<V1beta1ClusterTrustBundle>(new(FieldSelector: $"spec.signerName={Signer}"));
+        _client = context.Client.Resources<V1ClusterTrustBundle>(context.Informers.Version);
+        _bundles = context.Informers.ForOptional<V1ClusterTrustBundle>(new(FieldSelector: $"spec.signerName={Signer}"));
         _loop = context.Loop(
             "ca_cert_publisher_cluster_trust_bundles",
             PublisherMetrics.Around(SyncAsync, "clustertrustbundle_publisher", context)

@@ -43,7 +43,7 @@ internal static class PluginRegistry
             c.AllocatesDevices ? new(c.Informers.For<V1DeviceClass>().Store) : null
         )),
         Plugin("VolumeRestrictions", 0, c => new VolumeRestrictionsPlugin(c.Informers.For<V1PersistentVolumeClaim>().Store)),
-        Plugin("NodeVolumeLimits", 0, c => new NodeVolumeLimitsPlugin(c.Informers)),
+        Plugin("NodeVolumeLimits", 0, c => new NodeVolumeLimitsPlugin(c.Informers, c.Gates.IsEnabled(FeatureGates.VolumeLimitScaling))),
         Plugin("VolumeBinding", 0, c => new VolumeBindingPlugin(
             c.Client,
             c.Informers,

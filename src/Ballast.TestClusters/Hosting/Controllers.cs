@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.Client;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager;
@@ -122,5 +123,5 @@ internal sealed class Controllers(ClusterEnvironment environment, ApiServerHost 
 
     /// <summary>The API server warns of the gates that it does not know, so every name is taken here.</summary>
     private static FeatureGates ParseGates(IReadOnlyList<string> items) =>
-        FeatureGates.Parse(items, [.. items.Select(item => item.Split('=')[0].Trim())], [], NullLogger.Instance);
+        FeatureGates.Parse(items, [.. KubernetesVersion.Latest.DefaultGates, .. items.Select(item => item.Split('=')[0].Trim())], [], KubernetesVersion.Latest, NullLogger.Instance);
 }

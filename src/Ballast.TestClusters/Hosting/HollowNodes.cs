@@ -97,7 +97,7 @@ internal sealed class HollowNodes(ClusterEnvironment environment, ApiServerHost 
                 environment.Authority.Client($"system:node:{name}", "system:nodes")
             );
         var (address, pods) = (IPAddress.Parse($"198.19.0.{number}"), IPNetwork.Parse($"198.18.{number}.0/24"));
-        return new HollowNode(name, address, pods, KubernetesRelease.Git, environment.PathOf(name)).RunAsync(
+        return new HollowNode(name, address, pods, KubernetesVersion.Latest.GitVersion, environment.PathOf(name)).RunAsync(
             kubeconfig,
             environment.Context,
             stop

@@ -1,12 +1,13 @@
 using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Tests.Configuration;
 using Ballast.ApiServer.Tests.Server;
+using Ballast.ComponentBase;
 using Ballast.Testing.ApiServer;
 
 namespace Ballast.ApiServer.Tests.Compatibility;
 
 /// <summary>A second server on the shared etcd, with every gate the other way round.</summary>
-public sealed class ReversedGates(ApiServerFixture shared) : IAsyncLifetime
+public sealed class ReversedGates(ApiServer136Fixture shared) : IAsyncLifetime
 {
     public TestApiServer Server { get; private set; } = null!;
 
@@ -14,13 +15,13 @@ public sealed class ReversedGates(ApiServerFixture shared) : IAsyncLifetime
     {
         var gates = KnownFeatures.OffByDefault.Select(g => g + "=true").Concat(KnownFeatures.OnByDefault.Select(g => g + "=false"));
         var flags = await ConfiguredServer.ParseAsync($"--feature-gates={string.Join(',', gates)},NoSuchGate=true");
-        Server = await TestApiServer.StartAsync(shared.Etcd, options => options with { FeatureGates = flags.FeatureGates });
+        Server = await TestApiServer.StartAsync(shared.Etcd, options => options with { FeatureGates = flags.FeatureGates, KubernetesVersion = flags.KubernetesVersion });
     }
 
     public ValueTask DisposeAsync() => Server.DisposeAsync();
 }
 
-public sealed class FeatureGateTests(ApiServerFixture usual, ReversedGates reversed) : IClassFixture<ReversedGates>
+public sealed class FeatureGateTests(ApiServer136Fixture usual, ReversedGates reversed) : IClassFixture<ReversedGates>
 {
     private const string Containers = "containers: [{name: c, image: i}]";
     private const string Selected = "selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: ";
@@ -148,7 +149,7 @@ public sealed class FeatureGateTests(ApiServerFixture usual, ReversedGates rever
     public async Task No_gate_stops_the_server(string arguments, bool isOn, string warning)
     {
         using var log = new RecordedLog();
-        var gates = KnownFeatures.Parse((await ConfiguredServer.ParseAsync(arguments)).FeatureGates, [], log);
+        var gates = KnownFeatures.Parse((await ConfiguredServer.ParseAsync(arguments)).FeatureGates, [], KubernetesVersion.Unstated, log);
         Assert.Equal((isOn, warning.Length > 0 ? 1 : 0), (gates.IsEnabled("HPAScaleToZero"), log.Lines.Count));
         Assert.Contains(warning, string.Concat(log.Lines), StringComparison.Ordinal);
     }
@@ -160,7 +161,7 @@ public sealed class FeatureGateTests(ApiServerFixture usual, ReversedGates rever
     public void Trust_bundles_can_be_mounted_where_they_are_served(string api, string gate, bool isOn)
     {
         using var log = new RecordedLog();
-        var gates = KnownFeatures.Parse([gate], OptionalApis.Select([api], TimeProvider.System, log), log);
+        var gates = KnownFeatures.Parse([gate], OptionalApis.Select([api], KubernetesVersion.Unstated, TimeProvider.System, log), KubernetesVersion.Unstated, log);
         Assert.Equal(isOn, gates.IsEnabled("ClusterTrustBundleProjection"));
     }
 

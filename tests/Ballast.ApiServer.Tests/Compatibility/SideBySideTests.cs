@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Ballast.ApiServer.Tests.Clients;
 using Ballast.ApiServer.Tests.Configuration;
+using Ballast.ComponentBase;
 using Ballast.Testing;
 using Ballast.Testing.ApiServer;
 using Ballast.Testing.Etcd;
@@ -45,6 +46,7 @@ public sealed class SideBySideTests
         await using var server = await TestApiServer.StartAsync(etcd, o =>
             o with
             {
+                KubernetesVersion = KubernetesVersion.Find(36)!,
                 Storage = o.Storage with { Protobuf = storeProtobuf, EncryptionConfig = keys.Path },
             }
         );

@@ -14,7 +14,7 @@ namespace Ballast.ApiServer.Tests.Compatibility;
 /// Compares with what upstream's kube-apiserver 1.34 answered to the documents of <c>documents.yaml</c>. Line N of <c>answers.jsonl</c>
 /// belongs to document N: the path that it was posted to with the user agent <c>test</c>, the warnings, and the answer in both forms.
 /// </summary>
-public sealed partial class UpstreamAnswerTests(ApiServerFixture fixture) : IClassFixture<ApiServerFixture>
+public sealed partial class UpstreamAnswerTests(ApiServer136Fixture fixture) : IClassFixture<ApiServer136Fixture>
 {
     private static readonly Dictionary<string, (JsonObject Sent, JsonObject Upstream)> Cases = Load();
 

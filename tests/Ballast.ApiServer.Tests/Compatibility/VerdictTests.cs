@@ -5,7 +5,7 @@ using Ballast.ApiServer.Tests.Server;
 namespace Ballast.ApiServer.Tests.Compatibility;
 
 /// <summary>Status codes, field paths and defaults as kube-apiserver 1.36 has them.</summary>
-public sealed class VerdictTests(ApiServerFixture fixture)
+public sealed class VerdictTests(ApiServer136Fixture fixture)
 {
     private const string PodSpec = "spec: {restartPolicy: Never, containers: [{name: c, image: i}]}";
     private const string Claim = "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}";

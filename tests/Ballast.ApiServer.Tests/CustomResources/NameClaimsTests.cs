@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiServer.CustomResources;
 using Ballast.ApiServer.Groups.ApiExtensions;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Tests.CustomResources;
 
@@ -37,7 +38,7 @@ public sealed class NameClaimsTests
     [Fact]
     public void Built_in_names_are_taken()
     {
-        var builtIn = CustomResourceDefinitions.Definition(TimeProvider.System);
+        var builtIn = CustomResourceDefinitions.Definition(KubernetesVersion.Latest, TimeProvider.System);
         var crd = Crd("things", "CustomResourceDefinition", "2026-01-01T00:00:00Z");
         crd["spec"]!["group"] = builtIn.Group;
         _ = new NameClaims([builtIn], [crd]).Settle(crd, Now);

@@ -83,7 +83,7 @@ public sealed partial class FieldNameTests
             Assert.All(feature.Fields, field => Assert.True(Leads(schema, field.Path), $"{resource.Kind}: {string.Join('.', field.Path)}"));
         }
         Assert.Equal(
-            KnownFeatures.OffByDefault.Concat(KnownFeatures.OnByDefault).Order(),
+            KnownFeatures.OffByDefault.Concat(KnownFeatures.OnByDefault).Concat(KnownFeatures.NeverOn).Order(),
             features.Select(f => f.feature.Gate).Distinct().Order()
         );
 

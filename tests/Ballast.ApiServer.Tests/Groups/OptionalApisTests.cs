@@ -1,5 +1,6 @@
 using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Tests.Configuration;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Tests.Groups;
 
@@ -26,6 +27,6 @@ public sealed class OptionalApisTests
     private static (string Served, string[] Warnings) Select(string flag)
     {
         using var log = new RecordedLog();
-        return (string.Join(' ', OptionalApis.Select(flag.Split(','), TimeProvider.System, log).Select(r => r.Resource)), [.. log.Lines]);
+        return (string.Join(' ', OptionalApis.Select(flag.Split(','), KubernetesVersion.Unstated, TimeProvider.System, log).Select(r => r.Resource)), [.. log.Lines]);
     }
 }

@@ -109,6 +109,20 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_target_that_the_autoscaler_set_to_zero_comes_back_when_the_minimum_is_raised()
+    {
+        _replicas = 0;
+        var scaler = Cpu(target: 25);
+        scaler.Status = new() { Conditions = [new() { Type = "ScaledToZero", Status = "True" }] };
+        await CreateAsync(scaler);
+        await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
+
+        await _cluster.UntilAsync(async () => Condition((await StatusAsync())!, "ScaledToZero") == "False NotScaledToZero", "the condition");
+        Assert.Equal(1, _replicas);
+        Assert.All((await StatusAsync())!.Conditions, c => Assert.Equal(1, c.ObservedGeneration));
+    }
+
+    [Fact]
     public async Task Without_its_target_an_autoscaler_says_so_and_goes_on_trying()
     {
         var scaler = Cpu(target: 25);

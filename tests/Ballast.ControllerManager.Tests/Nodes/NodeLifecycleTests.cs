@@ -42,6 +42,21 @@ public sealed class NodeLifecycleTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_watch_of_leases_that_has_stalled_marks_no_node()
+    {
+        await AddNodeAsync("node-1");
+        _cluster.Server.Intercept = async (request, cancel) =>
+        {
+            if (request.RequestUri!.PathAndQuery.Contains("/leases?watch=true", StringComparison.Ordinal))
+                await Task.Delay(Timeout.Infinite, cancel);
+            return null;
+        };
+        await _cluster.RunAsync(c => new NodeLifecycleController(c));
+        await PassAsync(TimeSpan.FromSeconds(120));
+        Assert.Null((await NodeAsync("node-1")).Condition("Ready")!.Reason); // nobody has written it
+    }
+
+    [Fact]
     public async Task A_node_that_comes_back_in_time_keeps_its_pods()
     {
         await AddNodeAsync("node-1");

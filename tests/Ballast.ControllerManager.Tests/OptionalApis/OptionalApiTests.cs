@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.Client;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase;
 using Ballast.ControllerManager.Tests.Scenarios;
 using Ballast.Testing;
 using Ballast.Testing.Api;
@@ -15,7 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.ControllerManager.Tests.OptionalApis;
 
-/// <summary>The APIs behind <c>--runtime-config</c> on a real API server, and their controllers under their own roles.</summary>
+/// <summary>The APIs behind <c>--runtime-config</c> on a real API server of 1.36, and their controllers under their own roles.</summary>
 public sealed class OptionalApiTests(OptionalApiTests.ControlPlane plane) : IClassFixture<OptionalApiTests.ControlPlane>
 {
     private static readonly IReadOnlyDictionary<string, JsonNode> Scenarios = ScenarioFiles.Beside<OptionalApiTests>();
@@ -129,6 +130,13 @@ public sealed class OptionalApiTests(OptionalApiTests.ControlPlane plane) : ICla
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var player = new ScenarioPlayer(client, "kube-system");
+        player.Kinds.InsertRange(
+            0,
+            from kind in ApiKinds.Optional
+            let beta = KubernetesVersion.Unstated.BetaOf(kind.Resource.Group, kind.Resource.Resource)
+            where beta is not null
+            select kind with { Resource = kind.Resource with { Version = beta } }
+        );
         player.Kinds.Add(new(new("example.com", "v1", "widgets"), "Widget", IsNamespaced: false));
         player.Variables["CA"] = NewAuthority();
         player.Variables["LEAF"] = Requests.SelfSigned(key, isAuthority: false, TimeSpan.FromHours(2));
@@ -144,7 +152,7 @@ public sealed class OptionalApiTests(OptionalApiTests.ControlPlane plane) : ICla
         return Requests.SelfSigned(key, isAuthority: true, TimeSpan.FromHours(2));
     }
 
-    public sealed class ControlPlane : IAsyncLifetime
+    public class ControlPlane : IAsyncLifetime
     {
         private readonly CancellationTokenSource _stop = new();
         private readonly List<ApiClient> _clients = [];
@@ -156,6 +164,10 @@ public sealed class OptionalApiTests(OptionalApiTests.ControlPlane plane) : ICla
 
         public ApiClient Admin => field ??= Connect();
 
+        protected virtual KubernetesVersion Version => KubernetesVersion.Unstated;
+
+        protected virtual string RuntimeConfig => "api/all=true";
+
         public ApiClient As(string account)
         {
             var client = Connect();
@@ -166,8 +178,8 @@ public sealed class OptionalApiTests(OptionalApiTests.ControlPlane plane) : ICla
         public async ValueTask InitializeAsync()
         {
             Etcd = await EtcdCluster.StartAsync();
-            Server = await TestApiServer.StartAsync(Etcd, options => options with { RuntimeConfig = ["api/all=true"] });
-            var informers = new SharedInformerFactory(Admin, TimeProvider.System, NullLoggerFactory.Instance);
+            Server = await TestApiServer.StartAsync(Etcd, options => options with { RuntimeConfig = [RuntimeConfig], KubernetesVersion = Version });
+            var informers = new SharedInformerFactory(Admin, TimeProvider.System, NullLoggerFactory.Instance) { Version = Version };
             var context = new ControllerContext(
                 Admin,
                 informers,
@@ -191,6 +203,7 @@ public sealed class OptionalApiTests(OptionalApiTests.ControlPlane plane) : ICla
             await Server.DisposeAsync();
             await Etcd.DisposeAsync();
             _stop.Dispose();
+            GC.SuppressFinalize(this);
         }
 
         private ApiClient Connect()

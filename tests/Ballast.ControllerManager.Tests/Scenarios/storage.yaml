@@ -178,3 +178,14 @@ A local volume is provisioned once, and its data goes with its claim:
   outcome:
   - until persistentvolumes: []
   - until nodes/a: {metadata: {annotations: {delete.local-path.ballast.dev/pvc-$CLAIM: "true"}}}
+
+A bound claim says whether a pod needs it:
+  controllers: [pvc-unused]
+  given: [*disk, *data]
+  steps:
+  - until persistentvolumeclaims/data: {status: {conditions: [{type: Unused, status: "True"}]}}
+  - create pods/user: {spec: *user}
+  - until persistentvolumeclaims/data: {status: {conditions: [{type: Unused, status: "False", reason: PodUsingPVC}]}}
+  - patch pods/user/status: {status: {phase: Succeeded}}
+  outcome:
+  - until persistentvolumeclaims/data: {status: {conditions: [{type: Unused, status: "True", reason: NoPodsUsingPVC}]}}

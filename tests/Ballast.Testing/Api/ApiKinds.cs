@@ -40,14 +40,14 @@ public static class ApiKinds
         "ResourceSlice",
     ];
 
-    /// <summary>The kinds that a server has only with <c>--runtime-config</c>.</summary>
+    /// <summary>The kinds that a server has only with <c>--runtime-config</c>, or from 1.37 on.</summary>
     public static readonly IReadOnlyList<ApiKind> Optional =
     [
-        new(new("certificates.k8s.io", "v1beta1", "clustertrustbundles"), "ClusterTrustBundle", IsNamespaced: false),
-        new(new("certificates.k8s.io", "v1beta1", "podcertificaterequests"), "PodCertificateRequest", IsNamespaced: true),
-        new(new("resource.k8s.io", "v1beta2", "devicetaintrules"), "DeviceTaintRule", IsNamespaced: false),
+        new(new("certificates.k8s.io", "v1", "clustertrustbundles"), "ClusterTrustBundle", IsNamespaced: false),
+        new(new("certificates.k8s.io", "v1", "podcertificaterequests"), "PodCertificateRequest", IsNamespaced: true),
+        new(new("resource.k8s.io", "v1", "devicetaintrules"), "DeviceTaintRule", IsNamespaced: false),
         new(new("internal.apiserver.k8s.io", "v1alpha1", "storageversions"), "StorageVersion", IsNamespaced: false),
-        new(new("storagemigration.k8s.io", "v1beta1", "storageversionmigrations"), "StorageVersionMigration", IsNamespaced: false),
+        new(new("storagemigration.k8s.io", "v1", "storageversionmigrations"), "StorageVersionMigration", IsNamespaced: false),
     ];
 
     public static readonly IReadOnlyList<ApiKind> BuiltIn =

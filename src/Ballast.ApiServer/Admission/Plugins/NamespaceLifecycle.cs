@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Admission.Plugins;
 
@@ -27,6 +28,7 @@ internal sealed class NamespaceLifecycle(AdmissionObjects objects) : IMutatingAd
         if (
             name.Length == 0
             || attributes.Operation == AdmissionOperation.Delete
+            || (attributes.Operation == AdmissionOperation.Update && objects.Version.Has(VersionedBehavior.UpdatesOutliveNamespace))
             || attributes.Definition.Resource == "localsubjectaccessreviews"
         )
             return;

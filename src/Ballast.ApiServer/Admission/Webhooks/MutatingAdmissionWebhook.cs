@@ -22,7 +22,7 @@ internal sealed class MutatingAdmissionWebhook(
 
     public async ValueTask AdmitAsync(AdmissionAttributes attributes, CancellationToken cancel)
     {
-        if (AdmissionRequest.IsExempt(attributes) || await configurations.GetAsync(cancel) is not { Count: > 0 } all)
+        if (AdmissionRequest.IsExemptFromWebhooks(attributes, catalog) || await configurations.GetAsync(cancel) is not { Count: > 0 } all)
             return;
         var (request, inputs) = (new AdmissionRequest(attributes, catalog), new ExpressionInputs(authorizer));
         foreach (var (index, webhook) in all.SelectMany(webhooks => webhooks).Index())

@@ -21,7 +21,7 @@ internal sealed class ValidatingAdmissionWebhook(
 
     public async ValueTask ValidateAsync(AdmissionAttributes attributes, CancellationToken cancel)
     {
-        if (AdmissionRequest.IsExempt(attributes) || await configurations.GetAsync(cancel) is not { Count: > 0 } all)
+        if (AdmissionRequest.IsExemptFromWebhooks(attributes, catalog) || await configurations.GetAsync(cancel) is not { Count: > 0 } all)
             return;
         var (request, inputs) = (new AdmissionRequest(attributes, catalog), new ExpressionInputs(authorizer));
         var matches = new List<(Webhook, VersionedRequest)>();

@@ -27,6 +27,8 @@ internal sealed class TokenRequestSubresource(
         var account = await GetAsync("serviceaccounts", request.Namespace, request.Name, cancel);
         CheckNames(request, body);
         var spec = body.ObjectAt("spec");
+        if (spec.Remove("attestations"))
+            request.Warnings.Add("spec.attestations: dropped, because the feature gate APIServerWebhookAuthenticationToken is off");
         ApplyDefaults(spec);
         Validate(spec);
         var identity = await BindAsync(

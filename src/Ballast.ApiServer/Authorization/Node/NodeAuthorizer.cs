@@ -1,5 +1,8 @@
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization.Rbac;
+using Ballast.ApiServer.Registry;
+using Ballast.ApiServer.Storage;
 using static Ballast.ApiServer.Authorization.AuthorizationDecision;
 
 namespace Ballast.ApiServer.Authorization.Node;
@@ -8,7 +11,7 @@ namespace Ballast.ApiServer.Authorization.Node;
 /// What a kubelet may do: read the objects its pods need and no others, write its own Node, Lease and CSINode, and what
 /// <paramref name="rules"/> allow every node. What it may write into a Node or a pod is checked by the NodeRestriction admission plugin.
 /// </summary>
-internal sealed class NodeAuthorizer(NodeGraph graph, IReadOnlyList<PolicyRule> rules) : IAuthorizer, IRuleResolver
+internal sealed class NodeAuthorizer(NodeGraph graph, IResourceCatalog catalog, IReadOnlyList<PolicyRule> rules) : IAuthorizer, IRuleResolver
 {
     private const string LeaseNamespace = "kube-node-lease";
 
@@ -24,7 +27,11 @@ internal sealed class NodeAuthorizer(NodeGraph graph, IReadOnlyList<PolicyRule> 
             return (NoOpinion, $"unknown node for user \"{attributes.User.Name}\"");
         if (!graph.Synced.IsCompleted)
             await graph.Synced.WaitAsync(cancel);
-        return attributes.IsResourceRequest && Decide(node, attributes) is { } refusal
+        var refusal =
+            !attributes.IsResourceRequest ? null
+            : attributes is { Group: "certificates.k8s.io", Resource: "podcertificaterequests" } ? await PodCertificateAsync(node, attributes, cancel)
+            : Decide(node, attributes);
+        return refusal is not null
             ? (refusal.Length == 0 ? Allow : NoOpinion, refusal)
             : (rules.Any(rule => rule.Allows(attributes)) ? Allow : NoOpinion, "");
     }
@@ -107,6 +114,26 @@ internal sealed class NodeAuthorizer(NodeGraph graph, IReadOnlyList<PolicyRule> 
             _ => "only the following verbs are allowed for a ResourceSlice: get, watch, list, create, update, patch, delete, "
                 + "deletecollection",
         };
+
+    /// <remarks>Requests are short-lived, and not every server has them, so they are not in the graph.</remarks>
+    private async ValueTask<string?> PodCertificateAsync(string node, AuthorizationAttributes asked, CancellationToken cancel)
+    {
+        if (catalog.Find(new GroupResource(asked.Group, asked.Resource)) is not { } requests)
+            return null;
+        return asked switch
+        {
+            { Subresource.Length: > 0 } => "nodes may not access the status subresource of PodCertificateRequests",
+            { Verb: "create" } => "",
+            { Verb: "list" or "watch" } => Selects(asked, "spec.nodeName", node)
+                ? ""
+                : "can only list/watch podcertificaterequests with nodeName field selector",
+            { Verb: "get" } => await requests.Objects.GetAsync($"{asked.Namespace}/{asked.Name}", ReadConsistency.Linearizable, cancel) is { } found
+            && found.ToDocument().Text("spec", "nodeName") == node
+                ? ""
+                : $"no relationship found between node '{node}' and this object",
+            _ => $"nodes may not {asked.Verb} podcertificaterequests",
+        };
+    }
 
     private static string? Node(string node, AuthorizationAttributes asked) =>
         asked switch

@@ -3,12 +3,14 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Groups.AdmissionRegistration;
 
 /// <summary>Mutating and validating webhook configurations.</summary>
 /// <param name="mutating">Mutating webhooks may be called again.</param>
-internal sealed class WebhookConfigurationStrategy(bool mutating) : ResourceStrategy
+/// <param name="version">Says whether webhooks get reviews.</param>
+internal sealed class WebhookConfigurationStrategy(bool mutating, KubernetesVersion version) : ResourceStrategy
 {
     public override void Default(JsonObject document)
     {
@@ -27,6 +29,15 @@ internal sealed class WebhookConfigurationStrategy(bool mutating) : ResourceStra
                 service.SetDefault("port", 443);
         }
     }
+
+    protected override IEnumerable<string> Warn(Field document) =>
+        from webhook in document["webhooks"].Items
+        from rule in webhook["rules"].Items
+        where version.Has(VersionedBehavior.WebhooksSkipReviews)
+        where rule["apiGroups"].Items.Any(apiGroup => apiGroup.Text is "authentication.k8s.io" or "authorization.k8s.io")
+        from resource in rule["resources"].Items
+        where resource.Text.EndsWith("reviews", StringComparison.Ordinal)
+        select $"{resource.Path}: {resource.Text} are not sent to admission webhooks";
 
     protected override void Check(Field document)
     {

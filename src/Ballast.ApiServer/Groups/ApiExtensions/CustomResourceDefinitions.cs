@@ -1,18 +1,36 @@
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Tables;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Groups.ApiExtensions;
 
 internal static class CustomResourceDefinitions
 {
-    public static ResourceDefinition Definition(TimeProvider time) =>
+    private static readonly Column[] Columns =
+    [
+        Column.ObjectName,
+        Column.Text("Group", "spec.group", d => d.Text("spec", "group")),
+        Column.Text("Scope", "spec.scope", d => d.Text("spec", "scope")),
+        Column.Text("Versions", "spec.versions", d =>
+            string.Join(
+                ',',
+                d.Objects("spec", "versions")
+                    .Where(v => v.Bool("served") == true)
+                    .Select(v => v.Text("name") + (v.Bool("storage") == true ? "(storage)" : ""))
+                    .Order(StringComparer.Ordinal)
+            )
+        ),
+        Column.CreatedAt,
+    ];
+
+    public static ResourceDefinition Definition(KubernetesVersion version, TimeProvider time) =>
         BuiltIn
             .ClusterScoped(
                 "apiextensions.k8s.io/v1",
                 "customresourcedefinitions",
                 "CustomResourceDefinition",
                 new CustomResourceDefinitionStrategy(time) { HasStatus = true, HasGeneration = true },
-                [Column.ObjectName, Column.CreatedAt]
+                version.Has(VersionedBehavior.CrdColumns) ? Columns : [Column.ObjectName, Column.CreatedAt]
             )
             .WithShortNames("crd", "crds")
             .WithCategory("api-extensions")

@@ -19,6 +19,14 @@ internal sealed class StatefulSetStrategy : ResourceStrategy
         "minReadySeconds",
     ];
 
+    public bool DefaultsMaxUnavailable { get; init; }
+
+    public override void BringUpToDate(JsonObject stored)
+    {
+        if (DefaultsMaxUnavailable && stored.Text("spec", "updateStrategy", "type") == "RollingUpdate")
+            stored.Object("spec", "updateStrategy", "rollingUpdate")?.SetDefault("maxUnavailable", 1);
+    }
+
     public override void Default(JsonObject document)
     {
         if (document["spec"] is not JsonObject spec)
@@ -31,6 +39,7 @@ internal sealed class StatefulSetStrategy : ResourceStrategy
             update.SetDefault("rollingUpdate", new JsonObject());
         if (update.Text("type") == "RollingUpdate")
             update.Object("rollingUpdate")?.SetDefault("partition", 0);
+        BringUpToDate(document);
         var retention = spec.ObjectAt("persistentVolumeClaimRetentionPolicy");
         retention.SetDefault("whenDeleted", "Retain");
         retention.SetDefault("whenScaled", "Retain");

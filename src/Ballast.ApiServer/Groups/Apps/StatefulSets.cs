@@ -1,17 +1,18 @@
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Tables;
+using Ballast.ComponentBase.Flags;
 
 namespace Ballast.ApiServer.Groups.Apps;
 
 internal static class StatefulSets
 {
-    public static ResourceDefinition Definition { get; } =
+    public static ResourceDefinition Definition(FeatureGates gates) =>
         BuiltIn
             .Namespaced(
                 "apps/v1",
                 "statefulsets",
                 "StatefulSet",
-                new StatefulSetStrategy { HasStatus = true, HasGeneration = true },
+                new StatefulSetStrategy { HasStatus = true, HasGeneration = true, DefaultsMaxUnavailable = KnownFeatures.SetsDefault(gates, "MaxUnavailableStatefulSet") },
                 [
                     Column.ObjectName,
                     Column.Text("Ready", "Number of the pod with ready state", d =>

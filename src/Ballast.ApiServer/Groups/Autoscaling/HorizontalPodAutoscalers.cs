@@ -1,16 +1,15 @@
 using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Tables;
+using Ballast.ComponentBase.Flags;
 
 namespace Ballast.ApiServer.Groups.Autoscaling;
 
 internal static class HorizontalPodAutoscalers
 {
-    public static ResourceDefinition Definition { get; } = Define();
-
-    private static ResourceDefinition Define()
+    public static ResourceDefinition Definition(FeatureGates gates)
     {
-        var strategy = new HorizontalPodAutoscalerStrategy { HasStatus = true };
+        var strategy = new HorizontalPodAutoscalerStrategy { HasStatus = true, HasGeneration = gates.IsEnabled(FeatureGates.HpaGeneration) };
         var definition = BuiltIn
             .Namespaced(
                 "autoscaling/v2",

@@ -1,12 +1,15 @@
+using System.Text.Json.Nodes;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Tables;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Groups.Resource;
 
 internal static class ResourceSlices
 {
-    /// <param name="time">The clock for taint timestamps.</param>
-    public static ResourceDefinition Definition(TimeProvider time) =>
+    private static readonly (string, Func<JsonObject, string>)[] ByPool = [("spec.pool.name", d => d.Text("spec", "pool", "name"))];
+
+    public static ResourceDefinition Definition(KubernetesVersion version, TimeProvider time) =>
         BuiltIn
             .ClusterScoped(
                 "resource.k8s.io/v1",
@@ -21,5 +24,9 @@ internal static class ResourceSlices
                     Column.Age,
                 ]
             )
-            .WithSelectableFields(("spec.nodeName", d => d.Text("spec", "nodeName")), ("spec.driver", d => d.Text("spec", "driver")));
+            .WithSelectableFields([
+                ("spec.nodeName", d => d.Text("spec", "nodeName")),
+                ("spec.driver", d => d.Text("spec", "driver")),
+                .. version.Has(VersionedBehavior.PoolNameSelector) ? ByPool : [],
+            ]);
 }

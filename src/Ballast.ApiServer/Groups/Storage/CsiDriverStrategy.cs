@@ -12,6 +12,14 @@ internal sealed class CsiDriverStrategy : ResourceStrategy
 
     public CsiDriverStrategy() => ReturnsDeletedObject = true;
 
+    public bool DefaultsPreventScheduling { get; init; }
+
+    public override void BringUpToDate(JsonObject stored)
+    {
+        if (DefaultsPreventScheduling)
+            stored.Object("spec")?.SetDefault("preventPodSchedulingIfMissing", false);
+    }
+
     public override void Default(JsonObject document)
     {
         if (document["spec"] is not JsonObject spec)
@@ -23,6 +31,7 @@ internal sealed class CsiDriverStrategy : ResourceStrategy
         spec.SetDefault("volumeLifecycleModes", new JsonArray("Persistent"));
         spec.SetDefault("requiresRepublish", false);
         spec.SetDefault("seLinuxMount", false);
+        BringUpToDate(document);
     }
 
     protected override void Check(Field document)

@@ -1,16 +1,17 @@
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Tables;
+using Ballast.ComponentBase.Flags;
 
 namespace Ballast.ApiServer.Groups.Storage;
 
 internal static class CsiDrivers
 {
-    public static ResourceDefinition Definition { get; } =
+    public static ResourceDefinition Definition(FeatureGates gates) =>
         BuiltIn.ClusterScoped(
             "storage.k8s.io/v1",
             "csidrivers",
             "CSIDriver",
-            new CsiDriverStrategy(),
+            new CsiDriverStrategy { DefaultsPreventScheduling = KnownFeatures.SetsDefault(gates, FeatureGates.VolumeLimitScaling) },
             [
                 Column.ObjectName,
                 Column.Boolean("AttachRequired", "spec.attachRequired", d => d.Bool("spec", "attachRequired") ?? true),

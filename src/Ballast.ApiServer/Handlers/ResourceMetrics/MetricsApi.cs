@@ -5,6 +5,7 @@ using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Handlers.Connect;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Tables;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Microsoft.Extensions.Logging;
 
@@ -38,14 +39,14 @@ internal static class MetricsApi
     )
     {
         var scraper = new NodeScraper(kubelets, context.Time, context.Logs.CreateLogger<NodeScraper>());
-        yield return Definition("nodes", "NodeMetrics", UsageField, new NodeUsage(catalog, scraper));
-        yield return Definition("pods", "PodMetrics", ContainersField, new PodUsage(catalog, scraper)) with
+        yield return Definition("nodes", "NodeMetrics", UsageField, new NodeUsage(catalog, scraper), catalog.Version);
+        yield return Definition("pods", "PodMetrics", ContainersField, new PodUsage(catalog, scraper), catalog.Version) with
         {
             Namespaced = true,
         };
     }
 
-    private static ResourceDefinition Definition(string resource, string kind, string field, IComputedResource handler)
+    private static ResourceDefinition Definition(string resource, string kind, string field, IComputedResource handler, KubernetesVersion server)
     {
         var schema = $$"""
             {"type": "object", "description": "The resource usage of {{resource}}.", "properties": {
@@ -59,7 +60,8 @@ internal static class MetricsApi
             SchemaName = $"io.k8s.metrics.pkg.apis.metrics.v1beta1.{kind}",
             CustomSchema = SchemaReader.ReadCustomResource(JsonNode.Parse(schema)!.AsObject()),
         };
-        return definition with { Verbs = ["get", "list"], Virtual = handler, StoragePrefix = $"{Group}/{resource}", Versions = [version] };
+        var stable = version with { Name = "v1", SchemaName = $"io.k8s.metrics.pkg.apis.metrics.v1.{kind}" };
+        return definition with { Verbs = ["get", "list"], Virtual = handler, StoragePrefix = $"{Group}/{resource}", Versions = server.HasGraduated(Group, resource) ? [stable, version] : [version] };
     }
 
     private static string Total(JsonObject metrics, string resource, string unit)

@@ -108,13 +108,13 @@ internal sealed class DevicePool
 internal sealed class DevicePools
 {
     private readonly Store<V1ResourceSlice> _slices;
-    private readonly Store<V1beta2DeviceTaintRule>? _rules;
+    private readonly Store<V1DeviceTaintRule>? _rules;
     private int _changes;
     private (int Changes, Pools Pools) _current = (-1, new([]));
 
     /// <param name="slices">An informer that has not been started.</param>
     /// <param name="rules">Likewise; null if DeviceTaintRules are off.</param>
-    public DevicePools(Informer<V1ResourceSlice> slices, Informer<V1beta2DeviceTaintRule>? rules)
+    public DevicePools(Informer<V1ResourceSlice> slices, Informer<V1DeviceTaintRule>? rules)
     {
         _rules = rules?.Store;
         rules?.AddHandler(_ => Interlocked.Increment(ref _changes));
@@ -136,15 +136,15 @@ internal sealed class DevicePools
         }
     }
 
-    private static V1ResourceSliceSpec Tainted(V1ResourceSliceSpec slice, IReadOnlyList<V1beta2DeviceTaintRule> rules)
+    private static V1ResourceSliceSpec Tainted(V1ResourceSliceSpec slice, IReadOnlyList<V1DeviceTaintRule> rules)
     {
         return rules.Count == 0 ? slice : slice with { Devices = [.. (slice.Devices ?? []).Select(d => d with { Taints = TaintsOf(d) })] };
 
         V1DeviceTaint[] TaintsOf(V1Device device) =>
-            [.. device.Taints ?? [], .. rules.Where(r => r.Selects(slice.Driver, slice.Pool.Name, device.Name)).Select(r => r.Taint)];
+            [.. device.Taints ?? [], .. rules.Where(r => r.Selects(slice.Driver, slice.Pool.Name, device.Name)).Select(r => r.Spec.Taint)];
     }
 
-    private IEnumerable<DevicePool> PutTogether(IReadOnlyList<V1beta2DeviceTaintRule> rules) =>
+    private IEnumerable<DevicePool> PutTogether(IReadOnlyList<V1DeviceTaintRule> rules) =>
         _slices
             .List()
             .Select(s => Tainted(s.Spec, rules))

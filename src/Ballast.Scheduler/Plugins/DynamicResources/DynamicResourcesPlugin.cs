@@ -60,7 +60,7 @@ internal sealed class DynamicResourcesPlugin
         var claims = informers.For<Resourcev1ResourceClaim>();
         (_claims, _pending) = (new(claims.Store), new(claims));
         _byDevice = DeviceUse.IndexOn(claims.Store);
-        _pools = new(informers.For<V1ResourceSlice>(), hasTaintRules ? informers.For<V1beta2DeviceTaintRule>() : null);
+        _pools = new(informers.For<V1ResourceSlice>(), hasTaintRules ? informers.For<V1DeviceTaintRule>() : null);
         _classes = informers.For<V1DeviceClass>().Store;
         (_extended, _pods) = (new(_classes), client.Resources<V1Pod>());
         _nodes = informers.For<V1Node>().Store;

@@ -15,10 +15,14 @@ internal sealed class NodeVolumeLimitsPlugin : IPreFilterPlugin, IFilterPlugin, 
 
     private readonly AttachableVolumes _volumes;
     private readonly Store<V1CSINode> _nodes;
+    private readonly Store<V1CSIDriver>? _drivers;
     private readonly IIndex<V1VolumeAttachment> _attachments;
 
-    public NodeVolumeLimitsPlugin(SharedInformerFactory informers)
+    /// <param name="informers">Not started yet.</param>
+    /// <param name="checksDrivers">Whether a CSIDriver can keep pods off the nodes that do not have it.</param>
+    public NodeVolumeLimitsPlugin(SharedInformerFactory informers, bool checksDrivers = false)
     {
+        _drivers = checksDrivers ? informers.For<V1CSIDriver>().Store : null;
         _volumes = new(informers);
         _nodes = informers.For<V1CSINode>().Store;
         _attachments = informers.For<V1VolumeAttachment>().Store.AddIndex("spec.nodeName", a => [a.Spec.NodeName]);
@@ -29,8 +33,9 @@ internal sealed class NodeVolumeLimitsPlugin : IPreFilterPlugin, IFilterPlugin, 
     public IReadOnlyList<QueueingHint> Events { get; } =
     [
         QueueingHint.On<V1CSINode>(ClusterEvents.CsiNode, (_, old, now) =>
-            old is null || (now.Spec.Drivers ?? []).Any(d => LimitOf(d) > LimitOf(old.Spec.Drivers?.FirstOrDefault(o => o.Name == d.Name)))
+            old is null || (now.Spec.Drivers ?? []).Any(d => old.Spec.Drivers?.FirstOrDefault(o => o.Name == d.Name) is not { } before || LimitOf(d) > LimitOf(before))
         ),
+        new(ClusterEvents.CsiDriver, (pod, _) => AttachableVolumes.MostOf(pod) > 0),
         new(ClusterEvents.AssignedPodDeleted, (_, e) => e.OldPod is null || AttachableVolumes.MostOf(e.OldPod) > 0),
         QueueingHint.On<V1PersistentVolumeClaim>(ClusterEvents.PersistentVolumeClaim, (pod, old, now) => old is null && pod.Uses(now)),
         new(ClusterEvents.VolumeAttachmentDeleted, (pod, _) => AttachableVolumes.MostOf(pod) > 0),
@@ -46,17 +51,25 @@ internal sealed class NodeVolumeLimitsPlugin : IPreFilterPlugin, IFilterPlugin, 
         var volumes = _volumes.Of(pod).ToHashSet();
         if (volumes.Count == 0)
             return Status.Skip;
-        state.Write(new AddedVolumes(volumes));
+        state.Write(new AddedVolumes(volumes, [.. volumes.Select(v => v.Driver).Distinct().Where(IsRequiredOnNode)]));
         return null;
     }
 
     public Status? Filter(CycleState state, PodInfo pod, NodeInfo node)
     {
-        foreach (var driver in _nodes.Get("", node.Name)?.Spec.Drivers ?? [])
+        var installed = _nodes.Get("", node.Name)?.Spec.Drivers ?? [];
+        foreach (var required in state.Read<AddedVolumes>().RequiredDrivers)
+            if (!Has(installed, required))
+                return Status.Unschedulable(Name, $"{required} CSI driver is not installed on the node");
+        foreach (var driver in installed)
             if (driver.Allocatable?.Count is { } limit && !HasRoom(node, driver.Name, limit, state.Read<AddedVolumes>().All))
                 return Exceeded;
         return null;
     }
+
+    private bool IsRequiredOnNode(string driver) => _drivers?.Get("", driver)?.Spec.PreventPodSchedulingIfMissing == true;
+
+    private static bool Has(IList<V1CSINodeDriver> installed, string driver) => installed.Any(d => d.Name == driver);
 
     private bool HasRoom(NodeInfo node, string driver, int limit, HashSet<AttachableVolume> added)
     {
@@ -76,7 +89,7 @@ internal sealed class NodeVolumeLimitsPlugin : IPreFilterPlugin, IFilterPlugin, 
 
     private static int LimitOf(V1CSINodeDriver? driver) => driver?.Allocatable?.Count ?? 0;
 
-    private sealed record AddedVolumes(HashSet<AttachableVolume> All) : ICycleData
+    private sealed record AddedVolumes(HashSet<AttachableVolume> All, string[] RequiredDrivers) : ICycleData
     {
         public ICycleData Copy() => this;
     }

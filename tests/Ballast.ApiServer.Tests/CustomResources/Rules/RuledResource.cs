@@ -4,6 +4,7 @@ using Ballast.ApiMachinery.Yaml;
 using Ballast.ApiServer.CustomResources;
 using Ballast.ApiServer.Groups.ApiExtensions;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Tests.CustomResources.Rules;
 
@@ -18,7 +19,7 @@ internal sealed class RuledResource(string schema)
     /// <summary>What the API server says to the definition.</summary>
     public static string[] Define(string schema)
     {
-        var strategy = CustomResourceDefinitions.Definition(TimeProvider.System).Strategy;
+        var strategy = CustomResourceDefinitions.Definition(KubernetesVersion.Latest, TimeProvider.System).Strategy;
         var crd = Crd(schema);
         strategy.Default(crd);
         return Texts(strategy.Validate(crd));

@@ -14,7 +14,7 @@ public sealed class NodeVolumeLimitsTests : IAsyncDisposable
     private readonly Cluster _cluster = new();
     private readonly NodeVolumeLimitsPlugin _plugin;
 
-    public NodeVolumeLimitsTests() => _plugin = new(_cluster.Informers);
+    public NodeVolumeLimitsTests() => _plugin = new(_cluster.Informers, checksDrivers: true);
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -34,6 +34,17 @@ public sealed class NodeVolumeLimitsTests : IAsyncDisposable
         await CreateAsync();
         await _cluster.StartAsync();
         Assert.Equal(expected, Filter(Pod("p", claims.Split(' ', StringSplitOptions.RemoveEmptyEntries)), User("x", "c1")));
+    }
+
+    [Theory]
+    [InlineData(false, " | ")]
+    [InlineData(true, $" | {Driver} CSI driver is not installed on the node")]
+    public async Task A_driver_can_keep_pods_off_the_nodes_that_lack_it(bool prevents, string expected)
+    {
+        await CreateAsync();
+        await _cluster.CreateAsync(new V1CSIDriver { Metadata = new() { Name = Driver }, Spec = new() { PreventPodSchedulingIfMissing = prevents } });
+        await _cluster.StartAsync();
+        Assert.Equal(expected, Filter(Pod("p", "c1")));
     }
 
     [Fact]

@@ -55,7 +55,7 @@ internal sealed class NamespaceLabelCheck(PodSecurityConfiguration configuration
                     pod.Name,
                     Reasons: configuration.Exemptions.RuntimeClasses.Contains(pod.Text("spec", "runtimeClassName"))
                         ? ""
-                        : string.Join(", ", new CheckedPod(pod, standard).Violations().Select(v => v.Reason))
+                        : string.Join(", ", new CheckedPod(pod, standard.AsOf(objects.Version)).Violations().Select(v => v.Reason))
                 )
             )
             .ToList();

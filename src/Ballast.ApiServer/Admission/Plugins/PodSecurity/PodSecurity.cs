@@ -81,9 +81,9 @@ internal sealed class PodSecurity(
     }
 
     /// <summary>The standard and how the pod breaks it; null if it does not.</summary>
-    private static string? Evaluate(AdmissionAttributes write, JsonObject pod, string mode, Standard standard)
+    private string? Evaluate(AdmissionAttributes write, JsonObject pod, string mode, Standard standard)
     {
-        if (new CheckedPod(pod, standard).Violations() is not { Count: > 0 } violations)
+        if (new CheckedPod(pod, standard.AsOf(objects.Version)).Violations() is not { Count: > 0 } violations)
             return null;
         PodSecurityMetrics.Evaluated(write, "deny", mode, standard);
         return $"PodSecurity \"{standard}\": {string.Join(", ", violations)}";

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ballast.ApiMachinery.Validation;
+using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Admission.Plugins.PodSecurity;
 
@@ -19,6 +20,9 @@ internal readonly record struct Standard(SecurityLevel Level, int Minor)
     public string LevelName => Level.ToString().ToLowerInvariant();
 
     public string Version => Minor == Latest ? "latest" : $"v1.{Minor}";
+
+    /// <summary>A server knows no later standard than that of its own version.</summary>
+    public Standard AsOf(KubernetesVersion server) => this with { Minor = Math.Min(Minor, server.Minor) };
 
     public override string ToString() => $"{LevelName}:{Version}";
 }

@@ -147,6 +147,12 @@ internal static class VolumeValidation
             }
             CheckDownward(source["downwardAPI"]["items"]);
             CheckToken(source["serviceAccountToken"]);
+            foreach (var path in CertificateProjections.Check(source))
+            {
+                CheckFilePath(path);
+                if (!paths.Add(path.Text))
+                    projected.Add(FieldError.Invalid(projected.Path, path.Text, "conflicting duplicate paths"));
+            }
             foreach (var (_, files) in source.Object ?? [])
             foreach (var file in (files as JsonObject).Objects("items"))
                 if (!paths.Add(file.Text("path")))
