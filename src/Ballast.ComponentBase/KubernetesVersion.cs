@@ -103,7 +103,8 @@ public sealed class KubernetesVersion
             ?.Beta;
 
     /// <summary>Whether the resource has become <c>v1</c>, and served by default, in this version or an earlier one of <see cref="All"/>.</summary>
-    public bool HasGraduated(string group, string resource) => Unstated.BetaOf(group, resource) is not null && BetaOf(group, resource) is null;
+    public bool HasGraduated(string group, string resource) =>
+        Unstated.BetaOf(group, resource) is not null && BetaOf(group, resource) is null;
 
     /// <summary><c>1.37</c>.</summary>
     public override string ToString() => $"1.{Minor}";

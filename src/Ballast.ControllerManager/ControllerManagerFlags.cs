@@ -172,7 +172,11 @@ internal sealed class ControllerManagerFlags
             defaults.ConcurrentEphemeralVolumeSyncs,
             "The number of ephemeral volume syncing operations that will be done concurrently."
         );
-        _disruptions = flags.Int("concurrent-disruption-syncs", defaults.ConcurrentDisruptionSyncs, "The number of PodDisruptionBudgets that are allowed to sync concurrently.");
+        _disruptions = flags.Int(
+            "concurrent-disruption-syncs",
+            defaults.ConcurrentDisruptionSyncs,
+            "The number of PodDisruptionBudgets that are allowed to sync concurrently."
+        );
         _policies = flags.Int(
             "concurrent-validating-admission-policy-status-syncs",
             defaults.ConcurrentAdmissionPolicyStatusSyncs,

@@ -32,7 +32,11 @@ public static class KubeSchedulerCommand
             );
             var key = flags.String("tls-private-key-file", "", "File containing the x509 private key matching --tls-cert-file.");
             var access = new DelegatedAccessFlags(flags);
-            var gates = flags.StringSlice("feature-gates", [], "Features to switch on or off. Only DRADeviceTaintRules and VolumeLimitScaling have an effect; both are on by default in 1.37.");
+            var gates = flags.StringSlice(
+                "feature-gates",
+                [],
+                "Features to switch on or off. Only DRADeviceTaintRules and VolumeLimitScaling have an effect; both are on by default in 1.37."
+            );
             var version = new EmulatedVersionFlag(flags);
             var election = new LeaderElectionFlags(flags, Component);
             var earlyTakeover = new EarlyTakeoverFlag(flags);
@@ -55,7 +59,13 @@ public static class KubeSchedulerCommand
                 );
                 return await RunAsync(
                     configuration,
-                    FeatureGates.Parse(gates.Value, [FeatureGates.DeviceTaintRules, FeatureGates.VolumeLimitScaling], [], version.Version, context.Logs.CreateLogger(Component)),
+                    FeatureGates.Parse(
+                        gates.Value,
+                        [FeatureGates.DeviceTaintRules, FeatureGates.VolumeLimitScaling],
+                        [],
+                        version.Version,
+                        context.Logs.CreateLogger(Component)
+                    ),
                     path,
                     configuration.LeaderElection?.ToConfiguration() ?? election.Configuration,
                     EarlyTakeoverAt(configuration, earlyTakeover, serving.Address, serving.Port),

@@ -20,7 +20,7 @@ public sealed class FreshClusterTests(ClusterFixture fixture) : ClusterTest(fixt
             var cells = row.Split(' ', StringSplitOptions.RemoveEmptyEntries);
             Assert.Equal("Ready", cells[1]);
             Assert.Equal(cells[0].StartsWith("control-plane", StringComparison.Ordinal) ? "control-plane" : "<none>", cells[2]);
-            Assert.StartsWith("v1.36", cells[4], StringComparison.Ordinal);
+            Assert.StartsWith("v1.37", cells[4], StringComparison.Ordinal);
             Assert.StartsWith("127.0.", cells[5], StringComparison.Ordinal);
         }
     }

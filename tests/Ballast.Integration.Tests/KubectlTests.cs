@@ -139,7 +139,7 @@ public sealed class KubectlTests(ClusterFixture fixture) : ClusterTest(fixture)
         Assert.Equal("yes", (await Cluster.KubectlAsync("auth", "can-i", "delete", "nodes")).Trim());
         var refused = await Cluster.TryKubectlAsync("auth", "can-i", "delete", "nodes", "--as=system:serviceaccount:default:default");
         Assert.Equal("no", refused.Output.Trim());
-        Assert.Contains("Server Version: v1.36", await Cluster.KubectlAsync("version"), StringComparison.Ordinal);
+        Assert.Contains("Server Version: v1.37", await Cluster.KubectlAsync("version"), StringComparison.Ordinal);
         Assert.Contains("replicas\t<integer>", await Cluster.KubectlAsync("explain", "deployment.spec"), StringComparison.Ordinal);
     }
 

@@ -11,8 +11,6 @@ namespace Ballast.Admin.Configuration;
 /// <summary>Cluster-wide settings: kubeadm's ClusterConfiguration, as far as it is supported.</summary>
 public sealed record ClusterConfiguration
 {
-    public const string Version = KubernetesRelease.Git;
-
     public const int DefaultPort = ApiServerPort.Default;
 
     /// <summary>The range of cluster IPs.</summary>
@@ -26,6 +24,12 @@ public sealed record ClusterConfiguration
     private const string PortFlag = "secure-port";
 
     public string ClusterName { get; init; } = "kubernetes";
+
+    /// <summary>Null if a user's file names none: a new cluster then gets the latest, and an upgrade keeps the cluster's.</summary>
+    public KubernetesVersion? KubernetesVersion { get; init; }
+
+    /// <summary>The version that manifests are written for.</summary>
+    public KubernetesVersion ServedVersion => KubernetesVersion ?? KubernetesVersion.Unstated;
 
     /// <summary>The one stable name of the API: <c>HOST:PORT</c>. Empty means the first control plane's own address.</summary>
     public string ControlPlaneEndpoint { get; init; } = "";
@@ -186,6 +190,13 @@ public sealed record ClusterConfiguration
         return string.Join(',', parts);
     }
 
+    /// <summary>The value of <c>--kubernetes-version</c>.</summary>
+    /// <exception cref="ClusterException">This build cannot be that version.</exception>
+    public static KubernetesVersion ParseVersion(string text) =>
+        KubernetesVersion.MinorOf(text) is { } minor && KubernetesVersion.Find(minor) is { } version
+            ? version
+            : throw new ClusterException($"this program cannot be Kubernetes \"{text}\": choose {KubernetesVersion.Choices}", 2);
+
     /// <summary>Adds the default port if none was given.</summary>
     /// <exception cref="ClusterException">The port is invalid.</exception>
     public static string WithPort(string endpoint, int port = DefaultPort)
@@ -210,9 +221,16 @@ public sealed record ClusterConfiguration
     public static ClusterConfiguration Parse(string text, string source)
     {
         var file = new KubeadmFile(ConfigurationFile.Parse(text, source));
-        var read = ClusterDocument.Read(file.Own(ClusterDocument.Kind));
+        var document = file.Own(ClusterDocument.Kind);
+        var read = ClusterDocument.Read(document);
         _ = file.Check("a host");
-        return read;
+        // kubeadm or a later build may have written a version that this one cannot be.
+        return KubernetesVersion.MinorOf(document["kubernetesVersion"].Text()) is { } minor
+            ? read with
+            {
+                KubernetesVersion = KubernetesVersion.Nearest(minor),
+            }
+            : read;
     }
 
     /// <summary>The ClusterConfiguration of a user's file, for an upgrade.</summary>

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.ApiMachinery.Yaml;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.VirtualAddresses;
 
@@ -28,6 +29,7 @@ internal static partial class ClusterDocument
         return new()
         {
             ClusterName = document["clusterName"].Text() ?? defaults.ClusterName,
+            KubernetesVersion = Version(document["kubernetesVersion"]),
             ControlPlaneEndpoint = document["controlPlaneEndpoint"].Parsed(text => ClusterConfiguration.WithPort(text, port)) ?? "",
             VirtualAddress = document["virtualAddress"].Parsed(text => ClusterConfiguration.ParseVirtualAddress(text)),
             LoadBalancerServices = LoadBalancerServices.Read(document[LoadBalancerServices.Field]),
@@ -69,7 +71,7 @@ internal static partial class ClusterDocument
             ["virtualAddress"] = cluster.VirtualAddress?.ToString(),
             [LoadBalancerServices.Field] = cluster.LoadBalancerServices?.ToJson(),
             ["encryptionAlgorithm"] = cluster.KeyAlgorithm.Name(),
-            ["kubernetesVersion"] = ClusterConfiguration.Version,
+            ["kubernetesVersion"] = cluster.ServedVersion.GitVersion,
             ["networking"] = Map(
                 ("dnsDomain", cluster.DnsDomain),
                 ("podSubnet", cluster.PodSubnet),
@@ -110,25 +112,25 @@ internal static partial class ClusterDocument
         return YamlWriter.Write(document);
     }
 
-    /// <summary>Checks a <c>kubernetesVersion</c>. Null if it names no minor version.</summary>
-    public static string? MinorVersion(ConfigurationField version)
+    /// <summary>Reads a <c>kubernetesVersion</c>. Null if it names no minor version, or one that this build cannot be.</summary>
+    public static KubernetesVersion? Version(ConfigurationField field)
     {
-        var minor = ClusterConfiguration.Version[1..ClusterConfiguration.Version.LastIndexOf('.')];
-        if (version.Text() is { } text && Release().Match(text) is var release && release.Groups["minor"].Value is var asked)
-        {
-            if (!release.Success)
-                version.Refuse($"is \"{text}\", but should be a version like {ClusterConfiguration.Version}");
-            else if (asked.Length > 0 && asked != minor)
-                version.Warn($"has no effect: it is {text}, and this program is {ClusterConfiguration.Version}");
-            return asked.Length > 0 ? asked : null;
-        }
-        return null;
+        if (field.Text() is not { } text)
+            return null;
+        var release = Release().Match(text);
+        if (!release.Success)
+            field.Refuse($"is \"{text}\", but should be a version like {KubernetesVersion.Latest.GitVersion}");
+        if (release.Groups["minor"].Value is not { Length: > 0 } asked)
+            return null;
+        var version = KubernetesVersion.MinorOf(asked) is { } minor ? KubernetesVersion.Find(minor) : null;
+        if (version is null)
+            field.Warn($"has no effect: it is {text}, and this program is {KubernetesVersion.Choices}");
+        return version;
     }
 
     /// <summary>The fields that allow no choice here.</summary>
     private static void AcceptTheRest(ConfigurationField document)
     {
-        _ = MinorVersion(document["kubernetesVersion"]);
         document["certificatesDir"]
             .Unsupported("certificates are kept in /etc/kubernetes/pki", "/etc/kubernetes/pki", "/etc/kubernetes/pki/");
         document["caCertificateValidityPeriod"].Unsupported("a CA is valid for 87600h", "87600h");

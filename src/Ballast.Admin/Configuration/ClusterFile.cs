@@ -36,9 +36,6 @@ public sealed record ClusterFile
     /// <summary>The endpoint's address, if the control planes hold it themselves.</summary>
     public IPAddress? VirtualAddress { get; init; }
 
-    /// <summary>A minor version, like 1.37; null for this build's default.</summary>
-    public string? KubernetesVersion { get; init; }
-
     public LoadBalancerServiceSettings LoadBalancerServices { get; init; } = new();
 
     public IReadOnlyList<RegistrySettings> Registries { get; init; } = [];

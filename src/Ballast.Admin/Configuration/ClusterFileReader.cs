@@ -105,8 +105,10 @@ internal sealed class ClusterFileReader
             Either(networks["services"], networking["serviceSubnet"]),
             Either(networks["dnsDomain"], networking["dnsDomain"])
         );
+        var version = Either(_root["kubernetesVersion"], _shared["kubernetesVersion"]);
         cluster = cluster with
         {
+            KubernetesVersion = _shared["kubernetesVersion"].Text() is null ? ClusterDocument.Version(version) : cluster.KubernetesVersion,
             ClusterName = Either(_root["name"], _shared["clusterName"]).Text() ?? cluster.ClusterName,
             KeyAlgorithm = Either(_root["keyAlgorithm"], _shared["encryptionAlgorithm"]).KeyAlgorithm() ?? cluster.KeyAlgorithm,
             ControlPlaneEndpoint = Endpoint(read, places.Endpoint, cluster.ApiPort),
@@ -116,12 +118,7 @@ internal sealed class ClusterFileReader
         };
         new ClusterChecks(_shared, cluster) { Places = places, RefusesOverlap = true }.Run();
         cluster = WithAddresses(cluster, read);
-        return read with
-        {
-            KubernetesVersion = ClusterDocument.MinorVersion(Either(_root["kubernetesVersion"], _shared["kubernetesVersion"])),
-            ClusterOfEtcdHosts = cluster,
-            Cluster = _components.AddTo(WithEtcdHosts(cluster, read.Hosts), _kubeadm),
-        };
+        return read with { ClusterOfEtcdHosts = cluster, Cluster = _components.AddTo(WithEtcdHosts(cluster, read.Hosts), _kubeadm) };
     }
 
     /// <summary>The place of a setting that both kinds of document have.</summary>

@@ -1,7 +1,9 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Tokens;
+using Ballast.ComponentBase;
 
 namespace Ballast.Admin.Phases;
 
@@ -29,6 +31,11 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
             ? HostPhases.Without(HostPhases.Init, init.SkipPhases)
             : [HostPhases.Find(HostPhases.Init, only)];
         var cluster = Ipv6Ranges.For(host, AddonPhase.Without(init.SkipPhases, init.Cluster), steps).WithDefaultsOfNew(init.Host);
+        // A host that is set up again keeps its version, whichever build does it.
+        cluster = cluster with
+        {
+            KubernetesVersion = cluster.KubernetesVersion ?? ManifestVersion.On(host.Paths) ?? KubernetesVersion.Latest,
+        };
         var startsKubelet = !dryRun && phases.Any(p => p is KubeletStartPhase);
         var settings = await new MachineRuntime(host.Paths, steps).DecideAsync(init.Host, startsKubelet, cancel);
         using var context = new PhaseContext(cluster, host, settings, program, steps, time)

@@ -4,6 +4,7 @@ using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
 using Ballast.Client;
+using Ballast.ComponentBase;
 using k8s;
 using k8s.Models;
 
@@ -25,6 +26,9 @@ public sealed class UpgradedManifests(
 )
 {
     private readonly HostFiles _files = new(cluster, host, time);
+
+    /// <summary>The version of Kubernetes that a component gets for now; null for the cluster's.</summary>
+    public Func<string, KubernetesVersion>? VersionOf { get; init; }
 
     public string Of(string component, string current)
     {
@@ -83,7 +87,7 @@ public sealed class UpgradedManifests(
         );
 
     private StaticPod ControlPlane(string component, V1Pod old) =>
-        _files
+        new HostFiles(cluster with { KubernetesVersion = VersionOf?.Invoke(component) ?? cluster.KubernetesVersion }, host, time)
             .ControlPlanePods(
                 etcdUrls ?? (component == "kube-apiserver" ? ManifestDifference.FlagOf(old, "etcd-servers") ?? "" : "").Split(',')
             )

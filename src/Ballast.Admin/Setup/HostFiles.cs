@@ -244,7 +244,9 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
                 Variables = [.. cluster.Variables.Where(variable => variable.Component == pod.Component)],
                 Patches = Patches,
             }
-        ).With(cluster.ArgumentsOf(pod.Component));
+        )
+            .With(ManifestVersion.FlagsOf(pod.Component, cluster.ServedVersion))
+            .With(cluster.ArgumentsOf(pod.Component));
 
     private void Keep(string setting, string text)
     {

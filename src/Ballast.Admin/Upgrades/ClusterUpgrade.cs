@@ -32,7 +32,9 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         ApiFailures.TranslateAsync<IReadOnlyList<ComponentChange>>(async () =>
         {
             using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
-            var wanted = change.On(await ClusterObjects.ConfigurationAsync(api, cancel));
+            var current = await ClusterObjects.ConfigurationAsync(api, cancel);
+            var wanted = change.On(current);
+            await new VersionUpgrade(hostSet, api, wanted.ServedVersion, steps).CheckAsync(current.ServedVersion, change.Force, cancel);
             WarnOfOwnStaticPods();
             var versions = await VersionsAsync(api, cancel);
             var here = hostSet.Hosts.SelectMany(host => TargetOf(host, wanted).Plan(versions)).ToList();
@@ -62,10 +64,11 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
                     using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence);
                     var current = await ClusterObjects.ConfigurationAsync(api, token);
                     var wanted = change.On(current);
+                    await RefuseLossAsync(api, current, wanted, change.Force, token);
                     var objects = new ClusterObjectsUpgrade(hostSet, program, steps, time);
                     await steps.RunAsync("Create missing roles and add-ons", inner => objects.RunAsync(api, current, fence, inner), token);
                     var first = hostSet.Hosts.First(h => h.IsControlPlane).Host.Name;
-                    var changed = await OneByOneAsync(
+                    var changed = await RollOutAsync(
                         api,
                         wanted,
                         host => host == first ? KeepAsync(api, wanted, token) : Task.CompletedTask,
@@ -93,15 +96,34 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
             {
                 using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence);
                 var wanted = await ClusterObjects.ConfigurationAsync(api, token);
-                return await OneByOneAsync(api, wanted, _ => Task.CompletedTask, token);
+                return await RollOutAsync(api, wanted, _ => Task.CompletedTask, token);
             }
         });
+
+    private async Task RefuseLossAsync(
+        ApiClient api,
+        ClusterConfiguration current,
+        ClusterConfiguration wanted,
+        bool force,
+        CancellationToken cancel
+    )
+    {
+        var uses = await new VersionUpgrade(hostSet, api, wanted.ServedVersion, steps).CheckAsync(current.ServedVersion, force, cancel);
+        if (uses > 0 && !force)
+            throw new ClusterException(
+                $"{(uses == 1 ? "1 object uses" : $"{uses} objects use")} what Kubernetes {wanted.ServedVersion} lacks: nothing was changed",
+                2
+            )
+            {
+                Hint = "change or delete them; or add --force, and they stay stored but may stop working",
+            };
+    }
 
     /// <param name="api">The API, fenced by the change lock if one is held.</param>
     /// <param name="wanted">The target configuration.</param>
     /// <param name="done">Notified of each host that is healthy.</param>
     /// <returns>The hosts that were changed.</returns>
-    private async Task<IReadOnlyList<string>> OneByOneAsync(
+    private Task<IReadOnlyList<string>> RollOutAsync(
         ApiClient api,
         ClusterConfiguration wanted,
         Func<string, Task> done,
@@ -109,8 +131,22 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
     )
     {
         WarnOfOwnStaticPods();
+        return new VersionUpgrade(hostSet, api, wanted.ServedVersion, steps).RunAsync(
+            skew => OneByOneAsync(api, wanted, skew, done, cancel),
+            cancel
+        );
+    }
+
+    private async Task<IReadOnlyList<string>> OneByOneAsync(
+        ApiClient api,
+        ClusterConfiguration wanted,
+        VersionSkew skew,
+        Func<string, Task> done,
+        CancellationToken cancel
+    )
+    {
         var scope = await hostSet.RolloutAsync(api, wanted, cancel);
-        var targets = hostSet.Hosts.Select(host => TargetOf(host, wanted)).ToList();
+        var targets = hostSet.Hosts.Select(host => TargetOf(host, wanted, skew)).ToList();
         var etcd = new EtcdUpgrade(scope, steps, time);
         await etcd.CheckAsync(targets.Select(t => t.Host), cancel);
         var changed = new List<string>();
@@ -143,8 +179,19 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         return changed;
     }
 
-    private HostTarget TargetOf(ManagedHost host, ClusterConfiguration wanted) =>
-        new(host.Host, new(host.Host, wanted, program, host.EtcdUrls, time), host.Daemon, host.IsNode);
+    private HostTarget TargetOf(ManagedHost host, ClusterConfiguration wanted, VersionSkew? skew = null) =>
+        new(
+            host.Host,
+            new(host.Host, wanted, program, host.EtcdUrls, time)
+            {
+                VersionOf = component => skew?.Allowed(host.Host.Name, component, wanted.ServedVersion) ?? wanted.ServedVersion,
+            },
+            host.Daemon,
+            host.IsNode
+        )
+        {
+            KubeletVersion = wanted.ServedVersion.GitVersion,
+        };
 
     private async Task KeepAsync(ApiClient api, ClusterConfiguration wanted, CancellationToken cancel)
     {

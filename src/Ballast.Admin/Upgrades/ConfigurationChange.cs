@@ -1,4 +1,5 @@
 using Ballast.Admin.Configuration;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 
 namespace Ballast.Admin.Upgrades;
@@ -9,6 +10,12 @@ namespace Ballast.Admin.Upgrades;
 public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyList<string> Arguments)
 {
     public static ConfigurationChange None { get; } = new(null, []);
+
+    /// <summary>Wins over the file's; null for the file's, or else the cluster's.</summary>
+    public KubernetesVersion? KubernetesVersion { get; init; }
+
+    /// <summary>Go back to an earlier version of Kubernetes even if objects use what it lacks.</summary>
+    public bool Force { get; init; }
 
     /// <exception cref="ClusterException">It asks for what an upgrade cannot change.</exception>
     public ClusterConfiguration On(ClusterConfiguration current)
@@ -25,7 +32,10 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                 Variables = File.Variables,
                 LoadBalancerServices = File.LoadBalancerServices ?? current.LoadBalancerServices,
             };
-        wanted = Arguments.Aggregate(wanted, With);
+        wanted = Arguments.Aggregate(wanted, With) with
+        {
+            KubernetesVersion = KubernetesVersion ?? File?.KubernetesVersion ?? current.KubernetesVersion,
+        };
         if (AddressChecks.ProblemOfVirtualAddress(wanted) is { } problem)
             throw new ClusterException($"the virtual address would stop working: {problem}", 2);
         return wanted.ApiPort == current.ApiPort

@@ -1,8 +1,8 @@
-using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
+using Ballast.ComponentBase;
 
 namespace Ballast.Admin.Upgrades;
 
@@ -12,6 +12,9 @@ namespace Ballast.Admin.Upgrades;
 /// <param name="IsNode">False if it has no Node object, so there is nothing to drain.</param>
 internal sealed record HostTarget(Host Host, UpgradedManifests Manifests, Daemon Daemon, bool IsNode)
 {
+    /// <summary>What the kubelet will report. It follows the API servers without a restart.</summary>
+    public string KubeletVersion { get; init; } = KubernetesVersion.Unstated.GitVersion;
+
     /// <summary>Every component, including unchanged ones.</summary>
     /// <param name="versions">The running versions by host and component, where the files do not record them.</param>
     public IReadOnlyList<ComponentChange> Plan(IReadOnlyDictionary<(string Host, string Component), string> versions) =>
@@ -43,7 +46,7 @@ internal sealed record HostTarget(Host Host, UpgradedManifests Manifests, Daemon
     {
         // An upstream program in place of ours has its version from Debian.
         var target =
-            Daemon.Name == "kubelet" ? ClusterConfiguration.Version
+            Daemon.Name == "kubelet" ? KubeletVersion
             : Daemon.Command is [_, HostBalancer.Component, ..] ? BallastVersion.Text
             : "";
         string[] changes = Running switch

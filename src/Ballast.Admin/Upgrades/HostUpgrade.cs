@@ -1,6 +1,7 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
 using Ballast.Client;
+using Ballast.ComponentBase.Flags;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -15,7 +16,7 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
 {
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(5);
 
-    private readonly NodeDrain? _drain = target.IsNode ? new(api!, target.Host.Name, time) : null;
+    private NodeDrain? _drain = target.IsNode ? new(api!, target.Host.Name, time) : null;
     private readonly DaemonBackup _backup = new(target.Host.Paths, target.Daemon);
     private readonly HostRollout _rollout = new(target.Host, scope, time);
 
@@ -26,9 +27,12 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         var changes = target.Plan(new Dictionary<(string, string), string>()).Where(c => c.IsNeeded).ToList();
-        var isUnderWay = _backup.Exists || (_drain is not null && await _drain.IsUnderWayAsync(cancel));
+        var isCordoned = _drain is not null && await _drain.IsUnderWayAsync(cancel);
+        var isUnderWay = _backup.Exists || isCordoned;
         if (changes.Count == 0 && !isUnderWay)
             return false;
+        if (!isCordoned && changes.TrueForAll(IsOnlyOfVersion))
+            _drain = null; // nothing restarts that its pods depend on
         var node = target.IsNode ? await api!.Resources<V1Node>().FindAsync(null, Name, cancel) : null;
         var health = new DaemonHealth(target, scope, api, time) { NeedsPodNetwork = node?.LacksPodNetwork != true };
         Begin(isUnderWay);
@@ -53,6 +57,9 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         await EndAsync(cancel);
         return true;
     }
+
+    private static bool IsOnlyOfVersion(ComponentChange change) =>
+        change.Changes is [var flag] && flag.StartsWith($"--{EmulatedVersionFlag.Name}", StringComparison.Ordinal);
 
     /// <summary>An interruption is none: the next run goes on from there.</summary>
     private static bool IsFailure(Exception e, CancellationToken cancel) =>
@@ -105,11 +112,11 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         var daemon = await ErrorOfAsync(DaemonAsync);
         var manifests = await ErrorOfAsync(OldManifestsAsync);
         if (manifests is not null && _rollout.Changed.Count > 0)
-            return $"{Name} is not wholly undone{(target.IsNode ? ", and stays cordoned" : "")}: {manifests}";
+            return $"{Name} is not wholly undone{(_drain is not null ? ", and stays cordoned" : "")}: {manifests}";
         if ((manifests ?? await ErrorOfAsync(() => health.WaitAsync(cancel))) is { } error)
         {
             var state = back.Count == 0 ? $"nothing of {Name} could be put back" : Sentence(back);
-            return $"{state}, and it is not well{(target.IsNode ? ", so it stays cordoned" : "")}: {daemon ?? error}";
+            return $"{state}, and it is not well{(_drain is not null ? ", so it stays cordoned" : "")}: {daemon ?? error}";
         }
         if (await ErrorOfAsync(() => EndAsync(cancel)) is { } refusal)
             steps.Warn($"{Name} stays cordoned until you run the same command again: {refusal}");

@@ -28,12 +28,12 @@ internal sealed class OtherHosts(ApiClient api, IReadOnlyList<string> reached)
                 pods[node.Metadata.Name]
                     .OrderBy(p => HostRollout.Components.ToList().IndexOf(p.Metadata.Labels["component"]))
                     .Select(pod => PodChange(node.Metadata.Name, pod, wanted))
-                    .Append(KubeletChange(node))
+                    .Append(KubeletChange(node, wanted))
             );
     }
 
-    private static ComponentChange KubeletChange(V1Node node) =>
-        new(node.Metadata.Name, "kubelet", node.Status?.NodeInfo?.KubeletVersion ?? "", ClusterConfiguration.Version, []);
+    private static ComponentChange KubeletChange(V1Node node, ClusterConfiguration wanted) =>
+        new(node.Metadata.Name, "kubelet", node.Status?.NodeInfo?.KubeletVersion ?? "", wanted.ServedVersion.GitVersion, []);
 
     private static ComponentChange PodChange(string node, V1Pod pod, ClusterConfiguration wanted)
     {
@@ -45,6 +45,12 @@ internal sealed class OtherHosts(ApiClient api, IReadOnlyList<string> reached)
                 .Select(a => $"--{a.Key}={a.Value}")
                 .Where(flag => !ManifestDifference.CommandOf(pod).Contains(flag))
             : [];
+        if (
+            ManifestVersion.Components.Contains(component)
+            && ManifestVersion.MinorOf(pod) is { } minor
+            && minor != wanted.ServedVersion.Minor
+        )
+            missing = missing.Append($"Kubernetes 1.{minor} → {wanted.ServedVersion}");
         return new(node, component, version, component == "etcd" ? "" : BallastVersion.Text, [.. missing]);
     }
 }

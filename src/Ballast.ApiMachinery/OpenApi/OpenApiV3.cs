@@ -9,7 +9,12 @@ namespace Ballast.ApiMachinery.OpenApi;
 public static class OpenApiV3
 {
     /// <summary>The document of <paramref name="version"/>: its paths, and every schema they lead to.</summary>
-    public static JsonObject Document(GroupVersion version, IReadOnlyList<ServedResource> resources, string serverVersion, SchemaCatalog? catalog = null)
+    public static JsonObject Document(
+        GroupVersion version,
+        IReadOnlyList<ServedResource> resources,
+        string serverVersion,
+        SchemaCatalog? catalog = null
+    )
     {
         var schemas = new ComponentSchemas(catalog ?? SchemaCatalog.BuiltIn);
         var paths = new JsonObject();

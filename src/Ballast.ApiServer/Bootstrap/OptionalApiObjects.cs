@@ -15,14 +15,19 @@ internal static class OptionalApiObjects
     private const string Certificates = "certificates.k8s.io";
 
     public static IReadOnlyList<PostStartHook> For(IReadOnlyList<ResourceDefinition> served, KubernetesVersion version) =>
-        served.Count == 0 ? [] : [new("rbac/optional-api-roles", [.. served.SelectMany(RolesOf), .. RolesOf(version), .. served.SelectMany(ApiServicesOf)])];
+        served.Count == 0
+            ? []
+            : [new("rbac/optional-api-roles", [.. served.SelectMany(RolesOf), .. RolesOf(version), .. served.SelectMany(ApiServicesOf)])];
 
     private static IEnumerable<(BootstrapObject, IReconciliation)> ApiServicesOf(ResourceDefinition resource) =>
         resource
             .Versions.Select(version => LocalApiServices.Optional(resource.Group, version.Name))
             .Where(service => LocalApiServices.All.All(always => always.Name != service.Name))
             .Select(service =>
-                (new BootstrapObject(new GroupResource("apiregistration.k8s.io", "apiservices"), service), (IReconciliation)new KeepExisting())
+                (
+                    new BootstrapObject(new GroupResource("apiregistration.k8s.io", "apiservices"), service),
+                    (IReconciliation)new KeepExisting()
+                )
             );
 
     private static IEnumerable<(BootstrapObject, IReconciliation)> RolesOf(ResourceDefinition resource) =>

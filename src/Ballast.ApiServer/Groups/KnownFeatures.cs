@@ -87,7 +87,12 @@ internal static class KnownFeatures
     /// <param name="optional">The optional APIs that are served. That of trust bundles switches their projection on.</param>
     /// <param name="version">Has the defaults.</param>
     /// <param name="log">Gets a warning for each item without effect.</param>
-    public static FeatureGates Parse(IReadOnlyList<string> flag, IReadOnlyList<ResourceDefinition> optional, KubernetesVersion version, ILogger log)
+    public static FeatureGates Parse(
+        IReadOnlyList<string> flag,
+        IReadOnlyList<ResourceDefinition> optional,
+        KubernetesVersion version,
+        ILogger log
+    )
     {
         string[] implied = optional.Any(api => api.Resource == "clustertrustbundles") ? ["ClusterTrustBundleProjection=true"] : [];
         return FeatureGates.Parse([.. implied, .. flag], OffByDefault, OnByDefault, version, log);
@@ -97,12 +102,17 @@ internal static class KnownFeatures
     public static ResourceDefinition Gate(ResourceDefinition resource, FeatureGates gates) =>
         resource with
         {
-            DisabledFeatures = new([.. Of(resource.Resource).Where(feature => !gates.IsEnabled(feature.Gate)).Select(feature => feature with { IsNeverKept = NeverOn.Contains(feature.Gate) })]),
+            DisabledFeatures = new([
+                .. Of(resource.Resource)
+                    .Where(feature => !gates.IsEnabled(feature.Gate))
+                    .Select(feature => feature with { IsNeverKept = NeverOn.Contains(feature.Gate) }),
+            ]),
             // A server of the next version stores new fields in these, which must survive a write through this one. Their gates keep
             // them out of other objects.
-            Versions = resource.Resource is "nodes" or "horizontalpodautoscalers" || gates.Version == KubernetesVersion.Latest
-                ? resource.Versions
-                : [.. resource.Versions.Select(version => version with { Catalog = SchemaCatalog.Of(gates.Version.Minor) })],
+            Versions =
+                resource.Resource is "nodes" or "horizontalpodautoscalers" || gates.Version == KubernetesVersion.Latest
+                    ? resource.Versions
+                    : [.. resource.Versions.Select(version => version with { Catalog = SchemaCatalog.Of(gates.Version.Minor) })],
         };
 
     /// <param name="resource">Of a built-in kind: <c>pods</c>.</param>
@@ -131,7 +141,7 @@ internal static class KnownFeatures
                 new("HPAScaleToZero", Refuse("spec.minReplicas", Is("0"), f => f.Invalid("must be greater than or equal to 1"))),
             ],
             "leases" => [new("CoordinatedLeaderElection", Drop("spec.strategy|preferredHolder"))],
-            "nodes" => 
+            "nodes" =>
             [
                 new("InPlacePodVerticalScalingSchedulerPreemption", Drop("spec.podPreemptionPolicy")),
                 new("KubeletInUserNamespace", Drop("status.nodeInfo.runningInUserNamespace")),
@@ -183,7 +193,10 @@ internal static class KnownFeatures
             new("GRPCContainerProbeTLS", Drop($"{spec}.{Containers}.{Probes}.grpc.mode")),
             new(
                 "H2CContainerProbe",
-                [.. Drop($"{spec}.{Containers}.{Probes}.httpGet.protocol"), .. Drop($"{spec}.{Containers}.lifecycle.postStart|preStop.httpGet.protocol")]
+                [
+                    .. Drop($"{spec}.{Containers}.{Probes}.httpGet.protocol"),
+                    .. Drop($"{spec}.{Containers}.lifecycle.postStart|preStop.httpGet.protocol"),
+                ]
             ),
             new("VolumeBindMountOptions", Drop($"{spec}.{Containers}.volumeMounts.*.bindMountOptions")),
             new("ClusterTrustBundleProjection", Drop($"{spec}.volumes.*.projected.sources.*.clusterTrustBundle")),

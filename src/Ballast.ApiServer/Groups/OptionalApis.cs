@@ -20,7 +20,12 @@ internal static class OptionalApis
     /// <param name="version">Says which have graduated.</param>
     /// <param name="time">For the times that strategies write.</param>
     /// <param name="log">Gets a warning for each item that cannot be carried out. None stops the server.</param>
-    public static IReadOnlyList<ResourceDefinition> Select(IReadOnlyList<string> flag, KubernetesVersion version, TimeProvider time, ILogger log)
+    public static IReadOnlyList<ResourceDefinition> Select(
+        IReadOnlyList<string> flag,
+        KubernetesVersion version,
+        TimeProvider time,
+        ILogger log
+    )
     {
         ResourceDefinition[] all =
         [

@@ -11,5 +11,10 @@ public sealed record BodyKind(GroupVersionKind Kind, Schema Schema, bool IsCusto
 {
     /// <exception cref="StatusException">NotImplemented: no built-in kind of that name.</exception>
     public static BodyKind BuiltIn(GroupVersionKind kind, ResourceScope parent) =>
-        new(kind, (parent.Version.Catalog ?? SchemaCatalog.BuiltIn).Find(kind) ?? throw StatusException.NotImplemented($"{kind} is not known to this server"), false);
+        new(
+            kind,
+            (parent.Version.Catalog ?? SchemaCatalog.BuiltIn).Find(kind)
+                ?? throw StatusException.NotImplemented($"{kind} is not known to this server"),
+            false
+        );
 }

@@ -21,7 +21,11 @@ internal sealed class OpenApiDocuments
     private readonly Lazy<EncodedDocument> _v2;
     private readonly Lazy<EncodedDocument> _v2Protobuf;
 
-    public OpenApiDocuments(KubernetesVersion server, IReadOnlyList<ResourceDefinition> definitions, params IReadOnlyList<ExtensionApi> extensions)
+    public OpenApiDocuments(
+        KubernetesVersion server,
+        IReadOnlyList<ResourceDefinition> definitions,
+        params IReadOnlyList<ExtensionApi> extensions
+    )
     {
         (Definitions, Extensions) = (definitions, extensions);
         _documents = definitions
@@ -31,7 +35,9 @@ internal sealed class OpenApiDocuments
             .ToDictionary(
                 g => g.Key,
                 g => new Lazy<EncodedDocument>(() =>
-                    EncodedDocument.Of(Documents.Encode(OpenApiV3.Document(g.Key, [.. g], server.GitVersion, SchemaCatalog.Of(server.Minor))))
+                    EncodedDocument.Of(
+                        Documents.Encode(OpenApiV3.Document(g.Key, [.. g], server.GitVersion, SchemaCatalog.Of(server.Minor)))
+                    )
                 )
             );
         var local = _documents.Values.ToList();

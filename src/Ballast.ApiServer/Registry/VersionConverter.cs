@@ -42,7 +42,8 @@ internal sealed class VersionConverter(
     }
 
     // A beta that is stored and no longer served has the fields of its v1.
-    private bool IsStored(string apiVersion) => GroupVersion.Parse(apiVersion) == new GroupVersion(definition.Group, definition.StorageVersion);
+    private bool IsStored(string apiVersion) =>
+        GroupVersion.Parse(apiVersion) == new GroupVersion(definition.Group, definition.StorageVersion);
 
     // Through the catalog, because the other version of events is in another group.
     private ResourceVersion? BuiltIn(string apiVersion)

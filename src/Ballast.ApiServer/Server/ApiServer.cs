@@ -154,7 +154,10 @@ public sealed class ApiServer : IAsyncDisposable
         );
 
         _bootstrap = new BootstrapHooks(
-            [.. DefaultHooks.All(options.ServiceClusterIpRanges, context.Time.GetUtcNow()), .. OptionalApiObjects.For(optional, options.KubernetesVersion)],
+            [
+                .. DefaultHooks.All(options.ServiceClusterIpRanges, context.Time.GetUtcNow()),
+                .. OptionalApiObjects.For(optional, options.KubernetesVersion),
+            ],
             context.Time,
             context.Logs.CreateLogger<BootstrapHooks>()
         );

@@ -29,7 +29,10 @@ internal sealed class DowngradeReport(ApiServerOptions options, IResourceCatalog
         foreach (var resource in catalog.Definitions.Where(d => d.Virtual is null && d.Versions[0].CustomSchema is null))
         {
             var isLost = now.Optional.Contains(resource.GroupResource) && !then.Optional.Contains(resource.GroupResource);
-            var lost = KnownFeatures.Of(resource.Resource).Where(f => now.Gates.IsEnabled(f.Gate) && !then.Gates.IsEnabled(f.Gate)).ToList();
+            var lost = KnownFeatures
+                .Of(resource.Resource)
+                .Where(f => now.Gates.IsEnabled(f.Gate) && !then.Gates.IsEnabled(f.Gate))
+                .ToList();
             if (!isLost && lost.Count == 0)
                 continue;
             var stored = await catalog.Find(resource.GroupResource)!.Objects.ListAsync(new ListQuery(""), request.Cancel);
@@ -56,7 +59,10 @@ internal sealed class DowngradeReport(ApiServerOptions options, IResourceCatalog
     private (HashSet<GroupResource> Optional, FeatureGates Gates) ServedAt(KubernetesVersion version)
     {
         var optional = OptionalApis.Select(options.RuntimeConfig, version, time, NullLogger.Instance);
-        return ([.. optional.Select(d => d.GroupResource)], KnownFeatures.Parse(options.FeatureGates, optional, version, NullLogger.Instance));
+        return (
+            [.. optional.Select(d => d.GroupResource)],
+            KnownFeatures.Parse(options.FeatureGates, optional, version, NullLogger.Instance)
+        );
     }
 
     /// <summary>Nobody misses what the cluster makes by itself, or a migration that is over.</summary>

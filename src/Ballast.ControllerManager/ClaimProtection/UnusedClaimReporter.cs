@@ -38,7 +38,10 @@ internal sealed class UnusedClaimReporter : ObjectController<V1PersistentVolumeC
             LastTransitionTime = Context.Now,
         };
         await Client.ReportAsync(
-            claim with { Status = claim.Status with { Conditions = [.. conditions.Where(c => c.Type != Unused), condition] } },
+            claim with
+            {
+                Status = claim.Status with { Conditions = [.. conditions.Where(c => c.Type != Unused), condition] },
+            },
             cancel
         );
     }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Runtime.InteropServices;
-using Ballast.ComponentBase;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Nodes;
@@ -10,7 +9,6 @@ namespace Ballast.Kubelet.Nodes;
 internal static class Machine
 {
     private const long KiB = 1024;
-    private const string KubeletVersion = KubernetesRelease.Git;
 
     public static Dictionary<string, ResourceQuantity> Capacity(string rootFolder, int maxPods, IReadOnlyDictionary<string, string> claimed)
     {
@@ -47,7 +45,7 @@ internal static class Machine
             var other => other.ToString().ToLowerInvariant(),
         };
 
-    public static V1NodeSystemInfo Info(string runtimeVersion) =>
+    public static V1NodeSystemInfo Info(string runtimeVersion, string kubeletVersion) =>
         new()
         {
             Architecture = Architecture,
@@ -55,7 +53,7 @@ internal static class Machine
             ContainerRuntimeVersion = runtimeVersion,
             KernelVersion = ReadLine("/proc/sys/kernel/osrelease"),
             KubeProxyVersion = "",
-            KubeletVersion = KubeletVersion,
+            KubeletVersion = kubeletVersion,
             MachineID = ReadLine("/etc/machine-id"),
             OperatingSystem = "linux",
             OsImage = OsRelease("PRETTY_NAME") ?? "Linux",

@@ -28,6 +28,7 @@ internal sealed class NodeReporter(
 
     private readonly ResourceClient<V1Node> _nodes = api.Resources<V1Node>();
     private readonly Dictionary<string, string> _told = []; // Condition type to the reason last reported as an event.
+    private readonly ServerVersion _version = new(api, time);
     private readonly LastNode _last = new(options.RootFolder, logger);
     private volatile V1Node? _node;
     private long _reported;
@@ -53,6 +54,7 @@ internal sealed class NodeReporter(
             var wait = options.Node.StatusUpdateFrequency;
             try
             {
+                builder.Version = await _version.GetAsync(cancel);
                 // The controller manager may have marked it Unknown while it was cut off.
                 if (_node is not null && await _nodes.FindAsync(null, options.NodeName, cancel) is { } current)
                     _node = current;

@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.ComponentBase;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Runtimes;
 using k8s.Models;
@@ -40,6 +41,9 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
             Status = Status(previous: null),
         };
 
+    /// <summary>What the kubelet reports to be: see <see cref="ServerVersion"/>.</summary>
+    public KubernetesVersion Version { get; set; } = KubernetesVersion.Unstated;
+
     public Dictionary<string, string> Labels()
     {
         var labels = new Dictionary<string, string>
@@ -73,7 +77,7 @@ internal sealed class NodeStatusBuilder(KubeletOptions options, IRuntime runtime
             Allocatable = allocatable,
             Conditions = Conditions(previous),
             DaemonEndpoints = new V1NodeDaemonEndpoints { KubeletEndpoint = new V1DaemonEndpoint { Port = options.Port } },
-            NodeInfo = options.Node.ClaimedInfo ?? Machine.Info($"{runtime.Name}://{runtime.Version}"),
+            NodeInfo = options.Node.ClaimedInfo ?? Machine.Info($"{runtime.Name}://{runtime.Version}", Version.GitVersion),
         };
     }
 

@@ -3,6 +3,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
+using Ballast.ComponentBase;
 using Ballast.Laboratory.Network;
 
 namespace Ballast.Laboratory.Clusters;
@@ -21,6 +22,8 @@ public enum HostNetworkKind
 public sealed record ClusterOptions
 {
     public string Name { get; init; } = "ballast";
+
+    public KubernetesVersion KubernetesVersion { get; init; } = KubernetesVersion.Latest;
 
     public int ControlPlanes { get; init; } = 3;
 

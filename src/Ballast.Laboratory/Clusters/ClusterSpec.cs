@@ -125,6 +125,9 @@ public sealed record ClusterSpec
     /// <summary>In the order they are started.</summary>
     public required IReadOnlyList<ClusterHost> Hosts { get; init; }
 
+    /// <summary>Like <c>1.37</c>, as <c>up</c> or the last <c>upgrade</c> left it. The builds that did not write it were 1.36.</summary>
+    public string KubernetesVersion { get; init; } = ComponentBase.KubernetesVersion.Unstated.ToString();
+
     /// <summary>Extra flags by component, as the last <c>upgrade</c> left them; null if there was none.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<KeyValuePair<string, string>>>? ExtraArguments { get; init; }
 
@@ -221,6 +224,7 @@ public sealed record ClusterSpec
             new ClusterConfiguration
             {
                 ClusterName = Name,
+                KubernetesVersion = ClusterConfiguration.ParseVersion(KubernetesVersion),
                 ServiceSubnet = InEachFamily(ServiceSubnet ?? ClusterConfiguration.DefaultServiceSubnet, IPv6Services),
                 PodSubnet = InEachFamily(ClusterConfiguration.DefaultPodSubnet, $"{IPv6Prefix}:100::/56"),
                 ControlPlaneEndpoint = EndpointAddress,
@@ -245,6 +249,7 @@ public sealed record ClusterSpec
         return new()
         {
             Name = options.Name,
+            KubernetesVersion = options.KubernetesVersion.ToString(),
             ControlPlanes = options.ControlPlanes,
             Workers = options.Workers,
             Topology = options.Topology,

@@ -158,6 +158,14 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
 
     private void RefuseChanges(ClusterSpec spec, ClusterOptions options, IReadOnlySet<string> given)
     {
+        if (given.Contains("--kubernetes-version") && spec.KubernetesVersion != $"{options.KubernetesVersion}")
+            throw new ClusterException(
+                $"the cluster \"{spec.Name}\" is Kubernetes {spec.KubernetesVersion}, and up does not change that",
+                2
+            )
+            {
+                Hint = $"ballast upgrade apply --kubernetes-version {options.KubernetesVersion}{directory.Flags}",
+            };
         var traces = spec.TracingEndpoint is not null;
         // Certificates and kubeconfigs name the endpoint: its backends may change, but its address must not.
         var moves = options.LoadBalancer != spec.LoadBalancer && (options.LoadBalancer == LoadBalancerKind.External || spec.Front is null);

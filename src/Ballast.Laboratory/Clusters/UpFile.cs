@@ -11,6 +11,7 @@ public static class UpFile
     private static readonly string[] Followed =
     [
         "name",
+        "kubernetesVersion",
         "controlPlanes",
         "workers",
         "zones",
@@ -43,6 +44,7 @@ public static class UpFile
         return new()
         {
             Name = file.Name ?? defaults.Name,
+            KubernetesVersion = file.Cluster.KubernetesVersion ?? defaults.KubernetesVersion,
             ControlPlanes = own.ControlPlanes ?? defaults.ControlPlanes,
             Workers = own.Workers ?? defaults.Workers,
             Zones = own.Zones ?? defaults.Zones,

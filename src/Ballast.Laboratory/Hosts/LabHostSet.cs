@@ -76,6 +76,7 @@ public sealed class LabHostSet(ClusterDirectory directory, string program, TimeP
         directory.Save(
             directory.Load() with
             {
+                KubernetesVersion = cluster.ServedVersion.ToString(),
                 ExtraArguments = ClusterConfiguration.Components.ToDictionary(c => c, cluster.ArgumentsOf),
             }
         );

@@ -6,6 +6,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.Phases;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Tokens;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Flags;
 
 namespace Ballast.Commands;
@@ -65,6 +66,11 @@ internal static class InitCommand
             Description = "A free address of this subnet for the control planes to hold. It is the endpoint, unless that is a name for it.",
             HelpName = "ADDRESS",
         };
+        var version = new Option<string?>("--kubernetes-version")
+        {
+            Description = $"The version of Kubernetes: {KubernetesVersion.Choices}. Default: {KubernetesVersion.Latest}.",
+            HelpName = "VERSION",
+        };
         var upload = new Option<bool>("--upload-certs")
         {
             Description = "Upload the shared certificates, encrypted, for control planes that join within two hours.",
@@ -86,7 +92,7 @@ internal static class InitCommand
         };
         var dryRun = DryRunOption();
         var wait = WaitOption();
-        foreach (var option in new Option[] { config, endpoint, vip, upload, key, dryRun, wait })
+        foreach (var option in new Option[] { config, endpoint, vip, version, upload, key, dryRun, wait })
             command.Options.Add(option);
         if (phase is null)
         {
@@ -103,6 +109,9 @@ internal static class InitCommand
                 var self = host.Host(result, settings);
                 var cluster = file.Cluster with
                 {
+                    KubernetesVersion = result.GetValue(version) is { } asked
+                        ? ClusterConfiguration.ParseVersion(asked)
+                        : file.Cluster.KubernetesVersion,
                     ControlPlaneEndpoint = result.GetValue(endpoint) is { } name
                         ? ClusterConfiguration.WithPort(name, file.Cluster.ApiPort)
                         : file.Cluster.ControlPlaneEndpoint,

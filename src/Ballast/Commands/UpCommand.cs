@@ -3,6 +3,7 @@ using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Flags;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Network;
@@ -28,6 +29,12 @@ internal static class UpCommand
         var controlPlanes = Number("--control-planes", defaults.ControlPlanes, "How many hosts run the control plane.");
         var workers = Number("--workers", defaults.Workers, "How many hosts run ordinary pods.");
         var zones = Number("--zones", defaults.Zones, "How many failure zones the hosts are spread over.");
+        var version = new Option<string>("--kubernetes-version")
+        {
+            Description = $"The version of Kubernetes of a new cluster: {KubernetesVersion.Choices}.",
+            DefaultValueFactory = _ => $"{defaults.KubernetesVersion}",
+            HelpName = "VERSION",
+        };
         var topology = Choice(
             "--topology",
             "stacked",
@@ -81,6 +88,7 @@ internal static class UpCommand
             {
                 controlPlanes,
                 workers,
+                version,
                 topology,
                 zones,
                 routedZones,
@@ -111,6 +119,11 @@ internal static class UpCommand
                     Name = Given(cluster.Name(result), options.Name, "--name"),
                     ControlPlanes = Given(result.GetValue(controlPlanes), options.ControlPlanes, controlPlanes.Name),
                     Workers = Given(result.GetValue(workers), options.Workers, workers.Name),
+                    KubernetesVersion = Given(
+                        ClusterConfiguration.ParseVersion(result.GetValue(version)!),
+                        options.KubernetesVersion,
+                        version.Name
+                    ),
                     EncryptSecrets = Given(result.GetValue(encrypt), options.EncryptSecrets, encrypt.Name),
                     Zones = Given(result.GetValue(zones), options.Zones, zones.Name),
                     RoutedZones = Given(result.GetValue(routedZones), options.RoutedZones, routedZones.Name),

@@ -143,7 +143,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("dataDir: /var/lib/etcd", "dataDir: data", "etcd.local.dataDir", "should be an absolute path")]
     [InlineData("dataDir: /var/lib/etcd", "dataDir: /", "etcd.local.dataDir", "reset empties it")]
     [InlineData("  local:", "  external:", "etcd.external.caFile", "is required")]
-    [InlineData("kubernetesVersion: 1.36.0", "kubernetesVersion: new", "kubernetesVersion", "a version like v1.36.2")]
+    [InlineData("kubernetesVersion: 1.36.0", "kubernetesVersion: new", "kubernetesVersion", "a version like v1.37.0")]
     [InlineData("serviceSubnet: 10.96.0.0/12", "serviceSubnet: nonsense", "networking.serviceSubnet", "should be a range")]
     [InlineData("serviceSubnet: 10.96.0.0/12", "serviceSubnet: 10.96.0.0/29", "networking.serviceSubnet", "has no tenth address")]
     [InlineData("serviceSubnet: 10.96.0.0/12", "podSubnet: 10.244.0.0/25", "networking.podSubnet", "smaller than the /24")]

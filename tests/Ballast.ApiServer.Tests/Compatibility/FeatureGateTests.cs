@@ -15,7 +15,13 @@ public sealed class ReversedGates(ApiServer136Fixture shared) : IAsyncLifetime
     {
         var gates = KnownFeatures.OffByDefault.Select(g => g + "=true").Concat(KnownFeatures.OnByDefault.Select(g => g + "=false"));
         var flags = await ConfiguredServer.ParseAsync($"--feature-gates={string.Join(',', gates)},NoSuchGate=true");
-        Server = await TestApiServer.StartAsync(shared.Etcd, options => options with { FeatureGates = flags.FeatureGates, KubernetesVersion = flags.KubernetesVersion });
+        Server = await TestApiServer.StartAsync(shared.Etcd, options =>
+            options with
+            {
+                FeatureGates = flags.FeatureGates,
+                KubernetesVersion = flags.KubernetesVersion,
+            }
+        );
     }
 
     public ValueTask DisposeAsync() => Server.DisposeAsync();
@@ -161,7 +167,12 @@ public sealed class FeatureGateTests(ApiServer136Fixture usual, ReversedGates re
     public void Trust_bundles_can_be_mounted_where_they_are_served(string api, string gate, bool isOn)
     {
         using var log = new RecordedLog();
-        var gates = KnownFeatures.Parse([gate], OptionalApis.Select([api], KubernetesVersion.Unstated, TimeProvider.System, log), KubernetesVersion.Unstated, log);
+        var gates = KnownFeatures.Parse(
+            [gate],
+            OptionalApis.Select([api], KubernetesVersion.Unstated, TimeProvider.System, log),
+            KubernetesVersion.Unstated,
+            log
+        );
         Assert.Equal(isOn, gates.IsEnabled("ClusterTrustBundleProjection"));
     }
 

@@ -9,7 +9,9 @@ public sealed class DefinitionValidationTests
 {
     private const string Root = "spec.versions[0].schema.openAPIV3Schema";
 
-    private readonly IResourceStrategy _strategy = CustomResourceDefinitions.Definition(KubernetesVersion.Latest, TimeProvider.System).Strategy;
+    private readonly IResourceStrategy _strategy = CustomResourceDefinitions
+        .Definition(KubernetesVersion.Latest, TimeProvider.System)
+        .Strategy;
 
     [Fact]
     public void Accepts_one_that_uses_most_of_what_there_is() => Assert.Empty(Errors(new Widgets("example.com").Crd()));

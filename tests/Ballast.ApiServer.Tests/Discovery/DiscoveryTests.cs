@@ -6,7 +6,7 @@ using Ballast.ApiServer.Tests.Server;
 
 namespace Ballast.ApiServer.Tests.Discovery;
 
-public sealed class DiscoveryTests(ApiServerFixture fixture)
+public sealed class DiscoveryTests(ApiServer136Fixture fixture)
 {
     private const string Aggregated = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json;q=0.9";
 

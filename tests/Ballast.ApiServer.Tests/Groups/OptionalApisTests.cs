@@ -27,6 +27,12 @@ public sealed class OptionalApisTests
     private static (string Served, string[] Warnings) Select(string flag)
     {
         using var log = new RecordedLog();
-        return (string.Join(' ', OptionalApis.Select(flag.Split(','), KubernetesVersion.Unstated, TimeProvider.System, log).Select(r => r.Resource)), [.. log.Lines]);
+        return (
+            string.Join(
+                ' ',
+                OptionalApis.Select(flag.Split(','), KubernetesVersion.Unstated, TimeProvider.System, log).Select(r => r.Resource)
+            ),
+            [.. log.Lines]
+        );
     }
 }

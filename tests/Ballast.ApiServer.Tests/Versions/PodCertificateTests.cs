@@ -50,7 +50,10 @@ public sealed class PodCertificateTests(TwoVersions servers) : IClassFixture<Two
         Assert.Equal("201", (await CreateAsync(kubelet, path, spec)).Verdict);
 
         var seen = (await Server.Admin.ReadAsync($"{path}?fieldSelector=spec.signerName={Signer}")).Body.Objects("items").Single();
-        Assert.Equal((lifetime, "b"), (seen.Long("spec", "maxExpirationSeconds"), seen.Text("spec", "unverifiedUserAnnotations", "example.com/a")));
+        Assert.Equal(
+            (lifetime, "b"),
+            (seen.Long("spec", "maxExpirationSeconds"), seen.Text("spec", "unverifiedUserAnnotations", "example.com/a"))
+        );
 
         var now = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
         Assert.Equal(422, (await IssueAsync(path, seen, now, now.AddSeconds(lifetime + 1))).Code);
@@ -68,7 +71,10 @@ public sealed class PodCertificateTests(TwoVersions servers) : IClassFixture<Two
     [InlineData("clusterTrustBundle: {name: n, signerName: a.b/c, path: p}", ".clusterTrustBundle")]
     [InlineData("clusterTrustBundle: {name: n, path: /p}", ".clusterTrustBundle.path")]
     public async Task A_pod_is_refused_for(string source, string field) =>
-        Assert.Equal("422 spec.volumes[0].projected.sources[0]" + field, (await Server.CreateAsync("pods", PodWith(source, "n"))).Answer.Verdict);
+        Assert.Equal(
+            "422 spec.volumes[0].projected.sources[0]" + field,
+            (await Server.CreateAsync("pods", PodWith(source, "n"))).Answer.Verdict
+        );
 
     [Theory]
     [InlineData("nodeName", "another")]
@@ -125,7 +131,15 @@ public sealed class PodCertificateTests(TwoVersions servers) : IClassFixture<Two
         $"spec: {{nodeName: {node}, volumes: [{{name: v, projected: {{sources: [{{{source}}}]}}}}], containers: [{{name: c, image: i}}]}}";
 
     private static Task<Written> CreateAsync(HttpClient client, string path, JsonObject spec, string name = "x") =>
-        client.WriteAsync(HttpMethod.Post, path, new() { ["metadata"] = new JsonObject { ["name"] = name }, ["spec"] = spec.DeepClone() });
+        client.WriteAsync(
+            HttpMethod.Post,
+            path,
+            new()
+            {
+                ["metadata"] = new JsonObject { ["name"] = name },
+                ["spec"] = spec.DeepClone(),
+            }
+        );
 
     /// <summary>A node with a pod, and the request that its kubelet would make.</summary>
     private async Task<(string Path, JsonObject Spec, HttpClient Kubelet)> RequestAsync()
@@ -146,7 +160,11 @@ public sealed class PodCertificateTests(TwoVersions servers) : IClassFixture<Two
             ["nodeUID"] = node.Uid,
             ["stubPKCS10Request"] = Convert.ToBase64String(stub.GetEncoded()),
         };
-        return ($"{Group}/namespaces/{pod.Namespace}/podcertificaterequests", spec, Server.ClientFor("system:node:" + node.Name, "system:nodes"));
+        return (
+            $"{Group}/namespaces/{pod.Namespace}/podcertificaterequests",
+            spec,
+            Server.ClientFor("system:node:" + node.Name, "system:nodes")
+        );
     }
 
     private Task<Written> IssueAsync(string path, JsonObject request, DateTimeOffset start, DateTimeOffset end)
@@ -164,7 +182,9 @@ public sealed class PodCertificateTests(TwoVersions servers) : IClassFixture<Two
         var patch = BuiltIns.Yaml(
             $$"""
             status:
-              conditions: [{type: Issued, status: 'True', reason: Signed, message: m, lastTransitionTime: '{{KubernetesTime.Format(start)}}'}]
+              conditions: [{type: Issued, status: 'True', reason: Signed, message: m, lastTransitionTime: '{{KubernetesTime.Format(
+                start
+            )}}'}]
               notBefore: '{{KubernetesTime.Format(start)}}'
               beginRefreshAt: '{{KubernetesTime.Format(start.AddMinutes(30))}}'
               notAfter: '{{KubernetesTime.Format(end)}}'

@@ -21,7 +21,13 @@ public sealed class TwoVersions : IAsyncLifetime
     {
         Etcd = await EtcdCluster.StartAsync();
         Old = await TestApiServer.StartAsync(Etcd, o => o with { KubernetesVersion = KubernetesVersion.Find(36)! });
-        New = await TestApiServer.StartAsync(Etcd, o => o with { KubernetesVersion = KubernetesVersion.Find(37)!, EnableAdmissionPlugins = ["NodeRestriction"] });
+        New = await TestApiServer.StartAsync(Etcd, o =>
+            o with
+            {
+                KubernetesVersion = KubernetesVersion.Find(37)!,
+                EnableAdmissionPlugins = ["NodeRestriction"],
+            }
+        );
     }
 
     public async ValueTask DisposeAsync()

@@ -32,7 +32,10 @@ public sealed class VersionTests(TwoVersions servers) : IClassFixture<TwoVersion
     [InlineData("--emulated-version=1.37", "1.37")]
     [InlineData("--emulated-version=kube=1.37", "1.37")]
     public async Task A_manifest_of_an_older_build_has_no_flag_and_stays_at_its_version(string flag, string version) =>
-        Assert.Equal(version, (await ConfiguredServer.ParseAsync(flag == "--v=2" ? "--feature-gates=" : flag)).KubernetesVersion.ToString());
+        Assert.Equal(
+            version,
+            (await ConfiguredServer.ParseAsync(flag == "--v=2" ? "--feature-gates=" : flag)).KubernetesVersion.ToString()
+        );
 
     [Theory]
     [InlineData("1.35")]
@@ -80,7 +83,10 @@ public sealed class VersionTests(TwoVersions servers) : IClassFixture<TwoVersion
     public async Task Only_the_new_version_defaults(string resource, string yaml, string field, string value) =>
         Assert.Equal(
             ("", value),
-            ((await servers.Old.CreateAsync(resource, yaml)).Answer.At(field), (await servers.New.CreateAsync(resource, yaml)).Answer.At(field))
+            (
+                (await servers.Old.CreateAsync(resource, yaml)).Answer.At(field),
+                (await servers.New.CreateAsync(resource, yaml)).Answer.At(field)
+            )
         );
 
     [Fact]
@@ -103,7 +109,12 @@ public sealed class VersionTests(TwoVersions servers) : IClassFixture<TwoVersion
     [Theory]
     [InlineData("nodes", "status: {nodeInfo: {runningInUserNamespace: true}}", "status.nodeInfo.runningInUserNamespace", "true")]
     [InlineData("horizontalpodautoscalers", ToZero, "spec.minReplicas", "0")]
-    [InlineData("statefulsets", Set + ", updateStrategy: {rollingUpdate: {maxUnavailable: 2}}}", "spec.updateStrategy.rollingUpdate.maxUnavailable", "2")]
+    [InlineData(
+        "statefulsets",
+        Set + ", updateStrategy: {rollingUpdate: {maxUnavailable: 2}}}",
+        "spec.updateStrategy.rollingUpdate.maxUnavailable",
+        "2"
+    )]
     [InlineData(
         "pods",
         "spec: {volumes: [{name: v, projected: {sources: [{clusterTrustBundle: {name: b, path: p}}]}}], " + Containers + "}",
@@ -123,7 +134,11 @@ public sealed class VersionTests(TwoVersions servers) : IClassFixture<TwoVersion
             Assert.Equal((200, value), (put.Code, put.At(field)));
         }
         var stored = (await old.ReadAsync(path)).Body;
-        var applied = await old.ApplyAsync(path, "m", $"{{apiVersion: {stored.ApiVersion}, kind: {stored.Kind}, metadata: {{name: {stored.Name}, labels: {{l: v}}}}}}");
+        var applied = await old.ApplyAsync(
+            path,
+            "m",
+            $"{{apiVersion: {stored.ApiVersion}, kind: {stored.Kind}, metadata: {{name: {stored.Name}, labels: {{l: v}}}}}}"
+        );
         Assert.Equal((200, value), (applied.Code, applied.At(field)));
     }
 
@@ -138,28 +153,45 @@ public sealed class VersionTests(TwoVersions servers) : IClassFixture<TwoVersion
     public async Task A_graduated_kind_is_stored_so_that_the_old_version_serves_it_as_its_beta()
     {
         await using var beta = await TestApiServer.StartAsync(servers.Etcd, o =>
-            o with { KubernetesVersion = KubernetesVersion.Find(36)!, RuntimeConfig = ["resource.k8s.io/v1beta2=true"] }
+            o with
+            {
+                KubernetesVersion = KubernetesVersion.Find(36)!,
+                RuntimeConfig = ["resource.k8s.io/v1beta2=true"],
+            }
         );
         const string Head = "{apiVersion: resource.k8s.io/v1, kind: DeviceTaintRule, ";
         var (stable, older) = (Rules + "/shared", "/apis/resource.k8s.io/v1beta2/devicetaintrules/shared");
-        Assert.Equal(201, (await servers.New.Admin.ApplyAsync(stable, "a", Head + "metadata: {name: shared, labels: {a: b}}, " + Rule + "}")).Code);
+        Assert.Equal(
+            201,
+            (await servers.New.Admin.ApplyAsync(stable, "a", Head + "metadata: {name: shared, labels: {a: b}}, " + Rule + "}")).Code
+        );
 
         var patched = await beta.PatchAsync(older, "spec: {taint: {value: v}}");
         Assert.Equal(("resource.k8s.io/v1beta2", "\"k\""), (patched.Body.ApiVersion, patched.At("spec.taint.key")));
 
         var again = await servers.New.Admin.ApplyAsync(stable, "a", Head + "metadata: {name: shared}, " + Rule + "}");
-        Assert.Equal(("resource.k8s.io/v1", "\"v\"", ""), (again.Body.ApiVersion, again.At("spec.taint.value"), again.At("metadata.labels")));
+        Assert.Equal(
+            ("resource.k8s.io/v1", "\"v\"", ""),
+            (again.Body.ApiVersion, again.At("spec.taint.value"), again.At("metadata.labels"))
+        );
         var conflict = await servers.New.Admin.ApplyAsync(stable, "b", Head + "metadata: {name: shared}, spec: {taint: {value: w}}}");
         Assert.Equal(409, conflict.Code);
-        Assert.Equal(again.Body.ResourceVersion, (await servers.New.Admin.WriteAsync(HttpMethod.Put, stable, again.Body)).Body.ResourceVersion);
+        Assert.Equal(
+            again.Body.ResourceVersion,
+            (await servers.New.Admin.WriteAsync(HttpMethod.Put, stable, again.Body)).Body.ResourceVersion
+        );
     }
 
     [Fact]
     public async Task A_graduated_kind_speaks_protobuf_and_is_read_from_upstreams_etcd()
     {
-        var sent = ProtobufObject.Encode(
-            Documents.Encode(BuiltIns.Yaml("{apiVersion: resource.k8s.io/v1, kind: DeviceTaintRule, metadata: {name: wire}, " + Rule + "}"))
-        )!.Value;
+        var sent = ProtobufObject
+            .Encode(
+                Documents.Encode(
+                    BuiltIns.Yaml("{apiVersion: resource.k8s.io/v1, kind: DeviceTaintRule, metadata: {name: wire}, " + Rule + "}")
+                )
+            )!
+            .Value;
         using var request = new HttpRequestMessage(HttpMethod.Post, Rules) { Content = new ReadOnlyMemoryContent(sent) };
         request.Content.Headers.ContentType = new(ProtobufObject.MediaType);
         request.Headers.Accept.ParseAdd(ProtobufObject.MediaType);
@@ -201,7 +233,13 @@ public sealed class VersionTests(TwoVersions servers) : IClassFixture<TwoVersion
         await server.PatchAsync(ns, "metadata: {labels: {pod-security.kubernetes.io/enforce: baseline}}");
         const string Tuned = "securityContext: {sysctls: [{name: net.ipv4.tcp_notsent_lowat, value: '1'}]}, " + Containers;
         await Eventually.TrueAsync(
-            async () => (await server.Admin.PostYamlAsync(ns + "/pods?dryRun=All", "{metadata: {name: y}, spec: {hostPID: true, " + Containers + "}}")).Code == 403,
+            async () =>
+                (
+                    await server.Admin.PostYamlAsync(
+                        ns + "/pods?dryRun=All",
+                        "{metadata: {name: y}, spec: {hostPID: true, " + Containers + "}}"
+                    )
+                ).Code == 403,
             "the label"
         );
         Assert.Equal(sysctl, (await server.Admin.PostYamlAsync(ns + "/pods", "{metadata: {name: y}, spec: {" + Tuned + "}}")).Code);
@@ -229,7 +267,10 @@ public sealed class VersionTests(TwoVersions servers) : IClassFixture<TwoVersion
     public async Task A_status_that_omits_the_claims_keeps_them_in_the_new_version(int minor, string kept)
     {
         var server = minor == 36 ? servers.Old : servers.New;
-        var (_, path) = await server.CreateAsync("pods", "spec: {resourceClaims: [{name: c, resourceClaimTemplateName: t}], " + Containers + "}");
+        var (_, path) = await server.CreateAsync(
+            "pods",
+            "spec: {resourceClaims: [{name: c, resourceClaimTemplateName: t}], " + Containers + "}"
+        );
         await server.PatchAsync(path + "/status", "status: {resourceClaimStatuses: [{name: c, resourceClaimName: made}]}");
         var omitted = await server.PatchAsync(path + "/status", "status: {resourceClaimStatuses: null}");
         Assert.Equal((200, kept), (omitted.Code, omitted.At("status.resourceClaimStatuses.0.resourceClaimName")));

@@ -117,7 +117,10 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         await CreateAsync(scaler);
         await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
 
-        await _cluster.UntilAsync(async () => Condition((await StatusAsync())!, "ScaledToZero") == "False NotScaledToZero", "the condition");
+        await _cluster.UntilAsync(
+            async () => Condition((await StatusAsync())!, "ScaledToZero") == "False NotScaledToZero",
+            "the condition"
+        );
         Assert.Equal(1, _replicas);
         Assert.All((await StatusAsync())!.Conditions, c => Assert.Equal(1, c.ObservedGeneration));
     }

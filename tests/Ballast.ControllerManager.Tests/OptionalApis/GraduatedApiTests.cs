@@ -12,15 +12,15 @@ public sealed class GraduatedApiTests(GraduatedApiTests.ControlPlane plane) : IC
     [InlineData("- until clustertrustbundles: {items: [{spec: {signerName: kubernetes.io/kube-apiserver-serving}}]}")]
     [InlineData(
         """
-        - create storageversionmigrations/roles: {spec: {resource: {group: rbac.authorization.k8s.io, resource: roles}}}
-        - until storageversionmigrations/roles: {status: {conditions: [{type: Succeeded, status: "True"}]}}
-        """
+            - create storageversionmigrations/roles: {spec: {resource: {group: rbac.authorization.k8s.io, resource: roles}}}
+            - until storageversionmigrations/roles: {status: {conditions: [{type: Succeeded, status: "True"}]}}
+            """
     )]
     [InlineData(
         """
-        - create devicetaintrules/all: {spec: {deviceSelector: {}, taint: {key: broken, effect: NoExecute}}}
-        - until devicetaintrules/all: {status: {conditions: [{reason: Completed, observedGeneration: 1}]}}
-        """
+            - create devicetaintrules/all: {spec: {deviceSelector: {}, taint: {key: broken, effect: NoExecute}}}
+            - until devicetaintrules/all: {status: {conditions: [{reason: Completed, observedGeneration: 1}]}}
+            """
     )]
     [InlineData("- until clusterroles/system:controller:node-controller: {rules: [{resources: [leases]}, {resources: [nodes]}]}")]
     public Task Scenario(string steps) => new ScenarioPlayer(plane.Admin, "kube-system").PlayAsync(YamlBody.Parse(steps).Value);
@@ -35,7 +35,11 @@ public sealed class GraduatedApiTests(GraduatedApiTests.ControlPlane plane) : IC
         Assert.Empty(GatesOfRunning(36));
 
         static IEnumerable<string> GatesOfRunning(int minor) =>
-            KnownControllers.Select(["*"], FeatureGates.DefaultsOf(KubernetesVersion.Find(minor)!)).Select(d => d.Gate).OfType<string>().Order();
+            KnownControllers
+                .Select(["*"], FeatureGates.DefaultsOf(KubernetesVersion.Find(minor)!))
+                .Select(d => d.Gate)
+                .OfType<string>()
+                .Order();
     }
 
     public sealed class ControlPlane : OptionalApiTests.ControlPlane

@@ -135,7 +135,10 @@ public sealed class OptionalApiTests(OptionalApiTests.ControlPlane plane) : ICla
             from kind in ApiKinds.Optional
             let beta = KubernetesVersion.Unstated.BetaOf(kind.Resource.Group, kind.Resource.Resource)
             where beta is not null
-            select kind with { Resource = kind.Resource with { Version = beta } }
+            select kind with
+            {
+                Resource = kind.Resource with { Version = beta },
+            }
         );
         player.Kinds.Add(new(new("example.com", "v1", "widgets"), "Widget", IsNamespaced: false));
         player.Variables["CA"] = NewAuthority();
@@ -178,7 +181,13 @@ public sealed class OptionalApiTests(OptionalApiTests.ControlPlane plane) : ICla
         public async ValueTask InitializeAsync()
         {
             Etcd = await EtcdCluster.StartAsync();
-            Server = await TestApiServer.StartAsync(Etcd, options => options with { RuntimeConfig = [RuntimeConfig], KubernetesVersion = Version });
+            Server = await TestApiServer.StartAsync(Etcd, options =>
+                options with
+                {
+                    RuntimeConfig = [RuntimeConfig],
+                    KubernetesVersion = Version,
+                }
+            );
             var informers = new SharedInformerFactory(Admin, TimeProvider.System, NullLoggerFactory.Instance) { Version = Version };
             var context = new ControllerContext(
                 Admin,

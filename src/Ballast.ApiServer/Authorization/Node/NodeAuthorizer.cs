@@ -11,7 +11,9 @@ namespace Ballast.ApiServer.Authorization.Node;
 /// What a kubelet may do: read the objects its pods need and no others, write its own Node, Lease and CSINode, and what
 /// <paramref name="rules"/> allow every node. What it may write into a Node or a pod is checked by the NodeRestriction admission plugin.
 /// </summary>
-internal sealed class NodeAuthorizer(NodeGraph graph, IResourceCatalog catalog, IReadOnlyList<PolicyRule> rules) : IAuthorizer, IRuleResolver
+internal sealed class NodeAuthorizer(NodeGraph graph, IResourceCatalog catalog, IReadOnlyList<PolicyRule> rules)
+    : IAuthorizer,
+        IRuleResolver
 {
     private const string LeaseNamespace = "kube-node-lease";
 
@@ -29,7 +31,8 @@ internal sealed class NodeAuthorizer(NodeGraph graph, IResourceCatalog catalog, 
             await graph.Synced.WaitAsync(cancel);
         var refusal =
             !attributes.IsResourceRequest ? null
-            : attributes is { Group: "certificates.k8s.io", Resource: "podcertificaterequests" } ? await PodCertificateAsync(node, attributes, cancel)
+            : attributes is { Group: "certificates.k8s.io", Resource: "podcertificaterequests" }
+                ? await PodCertificateAsync(node, attributes, cancel)
             : Decide(node, attributes);
         return refusal is not null
             ? (refusal.Length == 0 ? Allow : NoOpinion, refusal)
@@ -127,7 +130,8 @@ internal sealed class NodeAuthorizer(NodeGraph graph, IResourceCatalog catalog, 
             { Verb: "list" or "watch" } => Selects(asked, "spec.nodeName", node)
                 ? ""
                 : "can only list/watch podcertificaterequests with nodeName field selector",
-            { Verb: "get" } => await requests.Objects.GetAsync($"{asked.Namespace}/{asked.Name}", ReadConsistency.Linearizable, cancel) is { } found
+            { Verb: "get" } => await requests.Objects.GetAsync($"{asked.Namespace}/{asked.Name}", ReadConsistency.Linearizable, cancel)
+                is { } found
             && found.ToDocument().Text("spec", "nodeName") == node
                 ? ""
                 : $"no relationship found between node '{node}' and this object",

@@ -12,7 +12,12 @@ internal static class StatefulSets
                 "apps/v1",
                 "statefulsets",
                 "StatefulSet",
-                new StatefulSetStrategy { HasStatus = true, HasGeneration = true, DefaultsMaxUnavailable = KnownFeatures.SetsDefault(gates, "MaxUnavailableStatefulSet") },
+                new StatefulSetStrategy
+                {
+                    HasStatus = true,
+                    HasGeneration = true,
+                    DefaultsMaxUnavailable = KnownFeatures.SetsDefault(gates, "MaxUnavailableStatefulSet"),
+                },
                 [
                     Column.ObjectName,
                     Column.Text("Ready", "Number of the pod with ready state", d =>

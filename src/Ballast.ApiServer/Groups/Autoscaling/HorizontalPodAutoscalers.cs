@@ -9,7 +9,11 @@ internal static class HorizontalPodAutoscalers
 {
     public static ResourceDefinition Definition(FeatureGates gates)
     {
-        var strategy = new HorizontalPodAutoscalerStrategy { HasStatus = true, HasGeneration = gates.IsEnabled(FeatureGates.HpaGeneration) };
+        var strategy = new HorizontalPodAutoscalerStrategy
+        {
+            HasStatus = true,
+            HasGeneration = gates.IsEnabled(FeatureGates.HpaGeneration),
+        };
         var definition = BuiltIn
             .Namespaced(
                 "autoscaling/v2",

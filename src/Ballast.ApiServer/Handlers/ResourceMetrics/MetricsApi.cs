@@ -46,7 +46,13 @@ internal static class MetricsApi
         };
     }
 
-    private static ResourceDefinition Definition(string resource, string kind, string field, IComputedResource handler, KubernetesVersion server)
+    private static ResourceDefinition Definition(
+        string resource,
+        string kind,
+        string field,
+        IComputedResource handler,
+        KubernetesVersion server
+    )
     {
         var schema = $$"""
             {"type": "object", "description": "The resource usage of {{resource}}.", "properties": {
@@ -61,7 +67,13 @@ internal static class MetricsApi
             CustomSchema = SchemaReader.ReadCustomResource(JsonNode.Parse(schema)!.AsObject()),
         };
         var stable = version with { Name = "v1", SchemaName = $"io.k8s.metrics.pkg.apis.metrics.v1.{kind}" };
-        return definition with { Verbs = ["get", "list"], Virtual = handler, StoragePrefix = $"{Group}/{resource}", Versions = server.HasGraduated(Group, resource) ? [stable, version] : [version] };
+        return definition with
+        {
+            Verbs = ["get", "list"],
+            Virtual = handler,
+            StoragePrefix = $"{Group}/{resource}",
+            Versions = server.HasGraduated(Group, resource) ? [stable, version] : [version],
+        };
     }
 
     private static string Total(JsonObject metrics, string resource, string unit)

@@ -33,7 +33,10 @@ internal sealed class NodeVolumeLimitsPlugin : IPreFilterPlugin, IFilterPlugin, 
     public IReadOnlyList<QueueingHint> Events { get; } =
     [
         QueueingHint.On<V1CSINode>(ClusterEvents.CsiNode, (_, old, now) =>
-            old is null || (now.Spec.Drivers ?? []).Any(d => old.Spec.Drivers?.FirstOrDefault(o => o.Name == d.Name) is not { } before || LimitOf(d) > LimitOf(before))
+            old is null
+            || (now.Spec.Drivers ?? []).Any(d =>
+                old.Spec.Drivers?.FirstOrDefault(o => o.Name == d.Name) is not { } before || LimitOf(d) > LimitOf(before)
+            )
         ),
         new(ClusterEvents.CsiDriver, (pod, _) => AttachableVolumes.MostOf(pod) > 0),
         new(ClusterEvents.AssignedPodDeleted, (_, e) => e.OldPod is null || AttachableVolumes.MostOf(e.OldPod) > 0),

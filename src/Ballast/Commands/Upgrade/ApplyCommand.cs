@@ -16,6 +16,7 @@ internal static class ApplyCommand
         ).WithExamples(
             "ballast upgrade apply",
             "ballast upgrade apply --yes --extra-arg kube-apiserver:v=2",
+            "ballast upgrade apply --kubernetes-version 1.37",
             "ballast upgrade apply --config kubeadm.yaml"
         );
         var scope = new HostSetSelection(command);
@@ -54,7 +55,9 @@ internal static class ApplyCommand
     private static void Confirm(IReadOnlyList<ComponentChange> plan)
     {
         foreach (var change in plan.Where(c => c.IsNeeded))
-            Console.WriteLine($"  {change.Component}@{change.Host}: {string.Join("; ", change.Changes)}");
+            Console.WriteLine(
+                $"  {change.Component}@{change.Host}: {string.Join("; ", change.Changes.DefaultIfEmpty($"{change.Current} → {change.Target}"))}"
+            );
         if (!plan.Any(c => c.IsNeeded))
             return;
         if (!Prompt.Confirm("Upgrade these hosts, one at a time?"))

@@ -1,15 +1,17 @@
 using System.CommandLine;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Upgrades;
+using Ballast.ComponentBase;
 
 namespace Ballast.Commands.Upgrade;
 
-/// <summary>The options that set component flags.</summary>
+/// <summary>The options that set the version of Kubernetes and component flags.</summary>
 internal sealed class ConfigurationOptions
 {
     private readonly Option<FileInfo?> _config = new("--config")
     {
-        Description = "A kubeadm file with a ClusterConfiguration. Its extraArgs, extraVolumes and extraEnvs replace the cluster's.",
+        Description =
+            "A kubeadm file with a ClusterConfiguration. Its kubernetesVersion, extraArgs, extraVolumes and extraEnvs replace the cluster's.",
         HelpName = "FILE",
     };
 
@@ -21,10 +23,23 @@ internal sealed class ConfigurationOptions
         DefaultValueFactory = _ => [],
     };
 
+    private readonly Option<string?> _version = new("--kubernetes-version")
+    {
+        Description = $"Move the cluster to this version of Kubernetes, forward or back: {KubernetesVersion.Choices}. Default: it stays.",
+        HelpName = "VERSION",
+    };
+
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Go back to an earlier version of Kubernetes even if objects use what it lacks.",
+    };
+
     public ConfigurationOptions(Command command)
     {
         command.Options.Add(_config);
         command.Options.Add(_arguments);
+        command.Options.Add(_version);
+        command.Options.Add(_force);
     }
 
     public ConfigurationChange Of(ParseResult result)
@@ -32,6 +47,10 @@ internal sealed class ConfigurationOptions
         var (cluster, warnings) = result.GetValue(_config) is { } file ? ClusterConfiguration.Read(file.FullName) : default;
         foreach (var warning in warnings ?? [])
             Console.Error.WriteLine($"warning: {warning}");
-        return new(cluster, result.GetValue(_arguments)!);
+        return new(cluster, result.GetValue(_arguments)!)
+        {
+            KubernetesVersion = result.GetValue(_version) is { } version ? ClusterConfiguration.ParseVersion(version) : null,
+            Force = result.GetValue(_force),
+        };
     }
 }

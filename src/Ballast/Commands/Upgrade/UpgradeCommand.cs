@@ -6,7 +6,7 @@ namespace Ballast.Commands.Upgrade;
 internal static class UpgradeCommand
 {
     public static Command Create() =>
-        new("upgrade", "Upgrade a cluster to this build, or change flags, one host at a time.")
+        new("upgrade", "Upgrade a cluster to this build or another version of Kubernetes, or change flags, one host at a time.")
         {
             PlanCommand.Create(),
             ApplyCommand.Create(),

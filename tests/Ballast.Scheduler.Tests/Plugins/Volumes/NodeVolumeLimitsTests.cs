@@ -42,7 +42,13 @@ public sealed class NodeVolumeLimitsTests : IAsyncDisposable
     public async Task A_driver_can_keep_pods_off_the_nodes_that_lack_it(bool prevents, string expected)
     {
         await CreateAsync();
-        await _cluster.CreateAsync(new V1CSIDriver { Metadata = new() { Name = Driver }, Spec = new() { PreventPodSchedulingIfMissing = prevents } });
+        await _cluster.CreateAsync(
+            new V1CSIDriver
+            {
+                Metadata = new() { Name = Driver },
+                Spec = new() { PreventPodSchedulingIfMissing = prevents },
+            }
+        );
         await _cluster.StartAsync();
         Assert.Equal(expected, Filter(Pod("p", "c1")));
     }

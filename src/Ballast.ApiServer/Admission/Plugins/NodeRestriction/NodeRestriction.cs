@@ -50,7 +50,11 @@ internal sealed class NodeRestriction(AdmissionObjects objects, IAuthorizer auth
             ("nodes", _) => NodeChange.Check(attributes, node),
             ("serviceaccounts", "token") => CheckTokenAsync(attributes, node, cancel),
             ("certificatesigningrequests.certificates.k8s.io", "") => CheckCertificateRequest(attributes, node),
-            ("podcertificaterequests.certificates.k8s.io", _) => new PodCertificates(objects, authorizer).CheckAsync(attributes, node, cancel),
+            ("podcertificaterequests.certificates.k8s.io", _) => new PodCertificates(objects, authorizer).CheckAsync(
+                attributes,
+                node,
+                cancel
+            ),
             ("leases.coordination.k8s.io", _) => CheckLease(attributes, node),
             ("csinodes.storage.k8s.io", _) => CheckName(
                 attributes,

@@ -18,7 +18,9 @@ internal sealed class PodCertificates(AdmissionObjects objects, IAuthorizer auth
             throw write.Forbid($"unexpected operation {write.Operation.ToString().ToUpperInvariant()}");
         var (ns, spec) = (write.Request.Namespace, write.Document.Object("spec"));
         if (spec.Text("nodeName") != node)
-            throw write.Forbid($"PodCertificateRequest.Spec.NodeName=\"{spec.Text("nodeName")}\", which is not the requesting node \"{node}\"");
+            throw write.Forbid(
+                $"PodCertificateRequest.Spec.NodeName=\"{spec.Text("nodeName")}\", which is not the requesting node \"{node}\""
+            );
         await NamedAsync("nodes", "", "node");
         var pod = await NamedAsync("pods", ns, "pod");
         if (pod.Text("spec", "nodeName") != node)
@@ -42,7 +44,9 @@ internal sealed class PodCertificates(AdmissionObjects objects, IAuthorizer auth
             var found = await objects.FindAsync(new("", resource), inNamespace, name, cancel);
             if (found?.Uid != uid)
                 found = await objects.FindNewestAsync(new("", resource), inNamespace, name, cancel);
-            return found is not null && found.Uid == uid ? found : throw write.Forbid($"there is no {subject} \"{name}\" with the UID \"{uid}\"");
+            return found is not null && found.Uid == uid
+                ? found
+                : throw write.Forbid($"there is no {subject} \"{name}\" with the UID \"{uid}\"");
         }
     }
 }

@@ -17,7 +17,10 @@ internal static class CertificateProjections
         SignerNames.Check(certificate["signerName"]);
         PodCertificateRequests.CheckUserAnnotations(certificate["userAnnotations"]);
         certificate["keyType"].RequiredOneOf("RSA3072", "RSA4096", "ECDSAP256", "ECDSAP384", "ECDSAP521", "ED25519");
-        var (lifetime, longest) = (certificate["maxExpirationSeconds"], PodCertificateRequests.MaxLifetimeOf(certificate["signerName"].Text));
+        var (lifetime, longest) = (
+            certificate["maxExpirationSeconds"],
+            PodCertificateRequests.MaxLifetimeOf(certificate["signerName"].Text)
+        );
         if (lifetime.Number < 3600)
             lifetime.Invalid("if provided, maxExpirationSeconds must be >= 3600");
         if (lifetime.Number > longest)
