@@ -21,10 +21,23 @@ internal static class MinimalObjects
                         .Single(d => $"{Value(d, "apiVersion")}/{Value(d, "kind")}" == kind)
                         .Replace("$TEMPLATE", Template, StringComparison.Ordinal)
                         .Replace("$CSR", Request, StringComparison.Ordinal)
+                        .Replace("$STUB", Authority.Stub, StringComparison.Ordinal)
+                        .Replace("$ANCHOR", Authority.Pem.ReplaceLineEndings("\\n"), StringComparison.Ordinal)
                 )
                 .Single();
 
     private static string Request { get; } = MakeRequest();
+
+    private static (string Stub, string Pem) Authority { get; } = MakeAuthority();
+
+    private static (string, string) MakeAuthority()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=ca", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
+        return (Convert.ToBase64String(request.CreateSigningRequest()), certificate.ExportCertificatePem());
+    }
 
     private static string[] Documents() => Text.Split("---\n", StringSplitOptions.RemoveEmptyEntries);
 
@@ -354,6 +367,28 @@ internal static class MinimalObjects
         metadata: {name: typed-class}
         driverName: typed.example.com
         parameters: {a: b}
+        ---
+        apiVersion: certificates.k8s.io/v1
+        kind: ClusterTrustBundle
+        metadata: {name: typed-bundle}
+        spec: {trustBundle: "$ANCHOR"}
+        ---
+        apiVersion: certificates.k8s.io/v1
+        kind: PodCertificateRequest
+        metadata: {name: a}
+        spec:
+          {signerName: a.io/b, stubPKCS10Request: $STUB, podName: a, podUID: a, nodeName: a, nodeUID: a, serviceAccountName: a,
+           serviceAccountUID: a}
+        ---
+        apiVersion: resource.k8s.io/v1
+        kind: DeviceTaintRule
+        metadata: {name: typed-rule}
+        spec: {taint: {key: a, effect: None}}
+        ---
+        apiVersion: storagemigration.k8s.io/v1
+        kind: StorageVersionMigration
+        metadata: {name: typed-migration}
+        spec: {resource: {group: apps, resource: deployments}}
 
         """;
 }

@@ -68,12 +68,12 @@ public sealed class PodCertificateTests(TwoVersions servers) : IClassFixture<Two
     [InlineData("podCertificate: {signerName: a.b/c, keyType: RSA1024, keyPath: k}", ".podCertificate.keyType")]
     [InlineData("podCertificate: {signerName: a.b/c, keyType: ED25519, keyPath: ../k}", ".podCertificate.keyPath")]
     [InlineData("podCertificate: {signerName: a.b/c, keyType: ED25519}", ".podCertificate")]
-    [InlineData("clusterTrustBundle: {name: n, signerName: a.b/c, path: p}", ".clusterTrustBundle")]
-    [InlineData("clusterTrustBundle: {name: n, path: /p}", ".clusterTrustBundle.path")]
+    [InlineData("clusterTrustBundle: {name: b, signerName: a.b/c, path: p}", ".clusterTrustBundle")]
+    [InlineData("clusterTrustBundle: {name: b, path: /p}", ".clusterTrustBundle.path")]
     public async Task A_pod_is_refused_for(string source, string field) =>
         Assert.Equal(
             "422 spec.volumes[0].projected.sources[0]" + field,
-            (await Server.CreateAsync("pods", PodWith(source, "n"))).Answer.Verdict
+            (await Server.CreateAsync("pods", PodWith(source, "node"))).Answer.Verdict
         );
 
     [Theory]

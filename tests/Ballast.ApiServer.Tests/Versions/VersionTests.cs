@@ -237,12 +237,12 @@ public sealed class VersionTests(TwoVersions servers) : IClassFixture<TwoVersion
                 (
                     await server.Admin.PostYamlAsync(
                         ns + "/pods?dryRun=All",
-                        "{metadata: {name: y}, spec: {hostPID: true, " + Containers + "}}"
+                        "{metadata: {name: z}, spec: {hostPID: true, " + Containers + "}}"
                     )
                 ).Code == 403,
             "the label"
         );
-        Assert.Equal(sysctl, (await server.Admin.PostYamlAsync(ns + "/pods", "{metadata: {name: y}, spec: {" + Tuned + "}}")).Code);
+        Assert.Equal(sysctl, (await server.Admin.PostYamlAsync(ns + "/pods", "{metadata: {name: z}, spec: {" + Tuned + "}}")).Code);
 
         var webhook = await server.Admin.PostYamlAsync(
             "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations?dryRun=All",

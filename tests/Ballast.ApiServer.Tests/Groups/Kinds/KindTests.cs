@@ -19,6 +19,7 @@ public sealed class KindTests
         "deviceclasses",
         "endpointslices",
         "flowschemas",
+        "horizontalpodautoscalers",
         "ingressclasses",
         "ingresses",
         "jobs",
