@@ -71,7 +71,7 @@ internal static partial class ClusterDocument
             ["virtualAddress"] = cluster.VirtualAddress?.ToString(),
             [LoadBalancerServices.Field] = cluster.LoadBalancerServices?.ToJson(),
             ["encryptionAlgorithm"] = cluster.KeyAlgorithm.Name(),
-            ["kubernetesVersion"] = cluster.ServedVersion.GitVersion,
+            ["kubernetesVersion"] = cluster.KubernetesVersion?.GitVersion,
             ["networking"] = Map(
                 ("dnsDomain", cluster.DnsDomain),
                 ("podSubnet", cluster.PodSubnet),

@@ -1,6 +1,7 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Apply.Facts;
+using Ballast.ComponentBase.Flags;
 
 namespace Ballast.Apply.Plans;
 
@@ -178,9 +179,19 @@ internal sealed class Planner
             if (!Has(StepAction.UpgradeControlPlane) && Running.FirstOrDefault(h => h.Role == ClusterFileRole.ControlPlane) is { } first)
                 Add(first, StepAction.UpgradeControlPlane, "Store the file's configuration");
         }
+        FinishVersionChange();
         Upgrade(ClusterFileRole.Witness, StepAction.UpgradeEtcd);
         foreach (var host in _joining.Where(h => h.Role == ClusterFileRole.Witness && cluster.HasOtherConfiguration))
             Add(host, StepAction.UpgradeEtcd, "Take the file's flags");
+    }
+
+    /// <summary>The rules for version skew let only the last control plane change all its components at once.</summary>
+    private void FinishVersionChange()
+    {
+        var planes = Running.Where(h => h.Role == ClusterFileRole.ControlPlane).ToList();
+        var changing = planes.FindAll(h => h.Facts!.Changes.Any(c => c.Contains(EmulatedVersionFlag.Name, StringComparison.Ordinal)));
+        foreach (var host in changing.SkipLast(_joining.Any(h => h.Role == ClusterFileRole.ControlPlane) ? 0 : 1))
+            Add(host, StepAction.UpgradeControlPlane, "Finish the change of the version of Kubernetes");
     }
 
     private void Upgrade(ClusterFileRole role, StepAction action)

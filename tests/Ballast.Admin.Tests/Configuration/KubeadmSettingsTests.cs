@@ -9,6 +9,7 @@ using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Upgrades;
 using Ballast.ApiMachinery.Yaml;
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Configuration;
 using Ballast.Testing.Files;
 using k8s.Models;
@@ -244,7 +245,7 @@ public sealed class KubeadmSettingsTests : IDisposable
     {
         var upgrade = new UpgradedManifests(
             Host,
-            ClusterConfiguration.Parse(init.Cluster.Render(), "stored"),
+            ClusterConfiguration.Parse((init.Cluster with { KubernetesVersion = KubernetesVersion.Latest }).Render(), "stored"),
             "/new",
             null,
             TimeProvider.System

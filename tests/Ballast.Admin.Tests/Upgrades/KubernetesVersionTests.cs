@@ -35,6 +35,10 @@ public sealed class KubernetesVersionTests
     }
 
     [Fact]
+    public void A_file_without_a_version_names_none_to_its_hosts() =>
+        Assert.Null(ClusterConfiguration.Parse(new ClusterConfiguration().Render(), "sent").KubernetesVersion);
+
+    [Fact]
     public void An_upgrade_changes_the_version_only_if_it_is_told()
     {
         var current = new ClusterConfiguration { KubernetesVersion = Old };

@@ -103,6 +103,10 @@ public sealed class PlannerTests
             Five.WithCluster(c => c with { HasOtherConfiguration = true }),
             "UpgradeControlPlane cp1"
         ),
+        ["another version of Kubernetes"] = (
+            "cp1 cp2 cp3".Split(' ').Aggregate(Five, (all, name) => all.Facts(name, f => f with { Changes = ["--emulated-version=1.37"] })),
+            "UpgradeControlPlane cp1 cp2 cp3 cp1 cp2"
+        ),
         ["a kubelet's settings"] = (Five.Facts("w2", f => f with { KubeletChanges = ["maxPods"] }), "ConfigureKubelet w2"),
         ["a new label"] = (Five.Host("w1", h => h with { Metadata = Ssd }), "Label w1"),
         ["a label that left the file"] = (Five.InCluster("w1", k => k with { Node = new(true, false, Ssd, Ssd) }), "Label w1"),
