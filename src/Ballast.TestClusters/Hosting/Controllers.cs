@@ -123,5 +123,11 @@ internal sealed class Controllers(ClusterEnvironment environment, ApiServerHost 
 
     /// <summary>The API server warns of the gates that it does not know, so every name is taken here.</summary>
     private static FeatureGates ParseGates(IReadOnlyList<string> items) =>
-        FeatureGates.Parse(items, [.. KubernetesVersion.Latest.DefaultGates, .. items.Select(item => item.Split('=')[0].Trim())], [], KubernetesVersion.Latest, NullLogger.Instance);
+        FeatureGates.Parse(
+            items,
+            [.. KubernetesVersion.Latest.DefaultGates, .. items.Select(item => item.Split('=')[0].Trim())],
+            [],
+            KubernetesVersion.Latest,
+            NullLogger.Instance
+        );
 }
