@@ -133,6 +133,9 @@ public sealed record ClusterSpec
     /// <summary>In the order they are started.</summary>
     public required IReadOnlyList<ClusterHost> Hosts { get; init; }
 
+    /// <summary>Like <c>1.37</c>, as <c>up</c> or the last <c>upgrade</c> left it. The builds that did not write it were 1.36.</summary>
+    public string KubernetesVersion { get; init; } = ComponentBase.KubernetesVersion.Unstated.ToString();
+
     /// <summary>Extra flags by component, as the last <c>upgrade</c> left them; null if there was none.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<KeyValuePair<string, string>>>? ExtraArguments { get; init; }
 
@@ -248,6 +251,7 @@ public sealed record ClusterSpec
             Described with
             {
                 ClusterName = Name,
+                KubernetesVersion = ClusterConfiguration.ParseVersion(KubernetesVersion),
                 ServiceSubnet = InEachFamily(
                     Described.ServiceSubnet == ClusterConfiguration.DefaultServiceSubnet
                         ? ServiceSubnet ?? Described.ServiceSubnet
@@ -280,6 +284,7 @@ public sealed record ClusterSpec
         return new()
         {
             Name = options.Name,
+            KubernetesVersion = options.KubernetesVersion.ToString(),
             ControlPlanes = options.ControlPlanes,
             Workers = options.Workers,
             Topology = options.Topology,

@@ -15,6 +15,7 @@ public sealed class UpFile
     private static readonly string[] Flags =
     [
         "name",
+        "kubernetesVersion",
         "controlPlanes",
         "workers",
         "zones",
@@ -57,6 +58,7 @@ public sealed class UpFile
             {
                 Name = _file.Name
                     ?? (_file.Cluster.ClusterName is var name && name != new ClusterConfiguration().ClusterName ? name : defaults.Name),
+                KubernetesVersion = _file.Cluster.KubernetesVersion ?? defaults.KubernetesVersion,
                 ControlPlanes = own.ControlPlanes ?? defaults.ControlPlanes,
                 Workers = own.Workers ?? defaults.Workers,
                 Zones = own.Zones ?? defaults.Zones,
