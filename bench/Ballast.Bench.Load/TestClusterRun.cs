@@ -6,7 +6,7 @@ using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Bench.Load;
 
-/// <summary>How long test clusters take to start, beside etcd with kube-apiserver. They take turns, so that all meet the same load.</summary>
+/// <summary>How long test clusters take to start, beside etcd with kube-apiserver. They take turns, to meet the same load.</summary>
 internal static class TestClusterRun
 {
     private const int Rounds = 5;

@@ -85,7 +85,7 @@ public sealed class ClusterFaults
         );
 
     /// <summary>
-    /// Silences a node, as a power cut does. As in every cluster, it is not ready 50 s later, and its pods are evicted 5 minutes after that,
+    /// Silences a node, as a power cut does. As in every cluster, it is not ready 50 s later, and its pods are evicted 5 minutes later,
     /// unless all nodes are down. <see cref="AdvanceClockAsync"/> shortens both waits.
     /// </summary>
     /// <param name="name">One of <see cref="TestCluster.Nodes"/>.</param>
