@@ -11,7 +11,7 @@ namespace Ballast.Backups;
 /// <param name="host">The control plane whose PKI is taken.</param>
 /// <param name="key">The operator's key.</param>
 /// <param name="scratch">A folder with room for a snapshot.</param>
-public sealed class BackupTaking(BackupStore store, EtcdClient etcd, HostPaths host, BackupKey key, string scratch, TimeProvider time)
+internal sealed class BackupTaking(BackupStore store, EtcdClient etcd, HostPaths host, BackupKey key, string scratch, TimeProvider time)
 {
     /// <exception cref="ClusterException">
     /// There is one of this name already, no member is healthy, or the target cannot be used.

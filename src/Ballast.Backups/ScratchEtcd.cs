@@ -16,7 +16,7 @@ namespace Ballast.Backups;
 /// etcd exits too, and the folder is left for <see cref="RemoveLeftovers"/>. Keys that are attached to leases go when those expire, as they
 /// would in the cluster.
 /// </summary>
-public sealed class ScratchEtcd : IAsyncDisposable
+internal sealed class ScratchEtcd : IAsyncDisposable
 {
     private const string FolderPrefix = "etcd-scratch-";
     private const string Member = "scratch";

@@ -10,7 +10,7 @@ namespace Ballast.Backups;
 /// What a snapshot holds, read from its bytes alone, so that what etcd makes of it can be compared with it. Every change is an entry of the
 /// bucket <c>key</c>, under its revision (8 bytes, <c>_</c>, 8 bytes for its place in the transaction, and a <c>t</c> if it is a deletion).
 /// </summary>
-public sealed class SnapshotContents
+internal sealed class SnapshotContents
 {
     private const string Keys = "key";
     private const string Meta = "meta";

@@ -16,7 +16,6 @@ using Ballast.Kubelet.Serving;
 using Ballast.Kubelet.StaticPods;
 using Ballast.Kubelet.Stats;
 using Ballast.Kubelet.Volumes;
-using k8s.Models;
 
 namespace Ballast.Kubelet;
 

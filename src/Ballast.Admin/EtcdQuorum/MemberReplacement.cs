@@ -14,7 +14,7 @@ namespace Ballast.Admin.EtcdQuorum;
 /// <param name="clusterAgain">
 /// The flags that a follow-up command needs to find the cluster on this machine; null on a machine of its own.
 /// </param>
-public sealed class MemberReplacement(
+internal sealed class MemberReplacement(
     EtcdClient etcd,
     Host host,
     HostFiles files,

@@ -1,7 +1,7 @@
 namespace Ballast.Admin.Hosts;
 
 /// <summary>Keeps a second command from changing the machine that it runs on.</summary>
-public static class HostLock
+internal static class HostLock
 {
     /// <exception cref="ClusterException">Another command holds the lock, or a restore has to be finished first.</exception>
     public static IDisposable Take(HostPaths paths)

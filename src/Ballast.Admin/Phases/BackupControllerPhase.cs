@@ -5,7 +5,7 @@ using Ballast.Admin.Setup;
 namespace Ballast.Admin.Phases;
 
 /// <summary>If backups are scheduled, this control plane takes part in them. The key has come with the shared certificates.</summary>
-public sealed class BackupControllerPhase : IPhase
+internal sealed class BackupControllerPhase : IPhase
 {
     public string Name => BackupSettings.Component;
 

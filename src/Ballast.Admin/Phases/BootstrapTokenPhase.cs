@@ -4,7 +4,7 @@ using Ballast.Admin.Tokens;
 namespace Ballast.Admin.Phases;
 
 /// <summary>What a host needs to join: the roles, how to find the cluster, and a token.</summary>
-public sealed class BootstrapTokenPhase : IPhase
+internal sealed class BootstrapTokenPhase : IPhase
 {
     public string Name => "bootstrap-token";
 

@@ -6,7 +6,7 @@ namespace Ballast.Admin.Phases;
 /// <summary>
 /// The CAs, if they are missing, and every certificate that the host needs: a control plane's, an etcd member's, or both.
 /// </summary>
-public sealed class CertsPhase : IPhase
+internal sealed class CertsPhase : IPhase
 {
     public string Name => "certs";
 

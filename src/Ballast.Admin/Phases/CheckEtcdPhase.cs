@@ -5,7 +5,7 @@ using Ballast.Etcd;
 namespace Ballast.Admin.Phases;
 
 /// <summary>Stops a join that etcd would not survive or accept, before the host has a Node or a learner.</summary>
-public sealed class CheckEtcdPhase : IPhase
+internal sealed class CheckEtcdPhase : IPhase
 {
     public string Name => "check-etcd";
 

@@ -6,7 +6,7 @@ namespace Ballast.Admin.Phases;
 /// The manifests of API server, controller manager and scheduler. The API server connects to this host's etcd member and those that can be
 /// reached from here, or the external ones.
 /// </summary>
-public sealed class ControlPlanePhase : IPhase
+internal sealed class ControlPlanePhase : IPhase
 {
     private const string ApiServer = "kube-apiserver";
 

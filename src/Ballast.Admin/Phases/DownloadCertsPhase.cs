@@ -7,7 +7,7 @@ namespace Ballast.Admin.Phases;
 /// Fetches the shared certificates for a joining control plane. They come from the cluster, unless all were copied here already or another
 /// control plane is directly reachable.
 /// </summary>
-public sealed class DownloadCertsPhase : IPhase
+internal sealed class DownloadCertsPhase : IPhase
 {
     public string Name => "download-certs";
 

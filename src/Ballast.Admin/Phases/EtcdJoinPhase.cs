@@ -6,7 +6,7 @@ using Ballast.Etcd;
 namespace Ballast.Admin.Phases;
 
 /// <summary>Makes this host's etcd a member of the quorum, under the change lock; hosts that join at once wait for each other.</summary>
-public sealed class EtcdJoinPhase : IPhase
+internal sealed class EtcdJoinPhase : IPhase
 {
     public string Name => "etcd-join";
 

@@ -3,7 +3,7 @@ using Ballast.Admin.EtcdQuorum;
 namespace Ballast.Admin.Phases;
 
 /// <summary>The manifest of the first etcd member, or of one of several that bootstrap together.</summary>
-public sealed class EtcdPhase : IPhase
+internal sealed class EtcdPhase : IPhase
 {
     public string Name => "etcd";
 

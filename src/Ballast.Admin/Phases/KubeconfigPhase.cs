@@ -4,7 +4,7 @@ using Ballast.Admin.Setup;
 namespace Ballast.Admin.Phases;
 
 /// <summary>The kubeconfigs of the administrators and of the control plane's components.</summary>
-public sealed class KubeconfigPhase : IPhase
+internal sealed class KubeconfigPhase : IPhase
 {
     public string Name => "kubeconfig";
 

@@ -7,7 +7,7 @@ namespace Ballast.Admin.Phases;
 /// Points the kubelet's kubeconfig at the certificate that the kubelet renews itself, once there is one:
 /// <c>pki/kubelet-client-current.pem</c>. Ballast's kubelet also does so when it renews.
 /// </summary>
-public sealed class KubeletFinalizePhase : IPhase
+internal sealed class KubeletFinalizePhase : IPhase
 {
     public string Name => "kubelet-finalize";
 

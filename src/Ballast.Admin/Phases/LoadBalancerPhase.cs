@@ -7,7 +7,7 @@ namespace Ballast.Admin.Phases;
 /// The manifest of the host's own load balancer. Unless all API servers are known here, it is seeded with the endpoint and, on a control
 /// plane, the local API server. It discovers the rest from the cluster.
 /// </summary>
-public sealed class LoadBalancerPhase : IPhase
+internal sealed class LoadBalancerPhase : IPhase
 {
     public string Name => "load-balancer";
 

@@ -3,7 +3,7 @@ using Ballast.Admin.Setup;
 namespace Ballast.Admin.Phases;
 
 /// <summary>Labels the node as a control plane; its kubelet registered the taint.</summary>
-public sealed class MarkControlPlanePhase : IPhase
+internal sealed class MarkControlPlanePhase : IPhase
 {
     public string Name => "mark-control-plane";
 

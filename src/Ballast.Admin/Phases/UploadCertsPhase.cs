@@ -7,7 +7,7 @@ namespace Ballast.Admin.Phases;
 /// <summary>
 /// Leaves the shared certificates in the cluster for two hours, encrypted, for control planes that join. Without a key it does nothing.
 /// </summary>
-public sealed class UploadCertsPhase : IPhase
+internal sealed class UploadCertsPhase : IPhase
 {
     public string Name => "upload-certs";
 

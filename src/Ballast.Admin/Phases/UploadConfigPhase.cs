@@ -3,7 +3,7 @@ using Ballast.Admin.Setup;
 namespace Ballast.Admin.Phases;
 
 /// <summary>The administrators' role, and the configuration of the cluster and of its kubelets for a joining host.</summary>
-public sealed class UploadConfigPhase : IPhase
+internal sealed class UploadConfigPhase : IPhase
 {
     public string Name => "upload-config";
 

@@ -4,7 +4,7 @@ using Ballast.Client;
 namespace Ballast.Admin.Phases;
 
 /// <summary>Waits until the kubelet stays up, and has made its Node Ready. Fails if a component does not stay up.</summary>
-public sealed class WaitNodePhase : IPhase
+internal sealed class WaitNodePhase : IPhase
 {
     /// <summary>A runtime that the machine had before may get its network from an add-on that is not installed yet.</summary>
     private static readonly TimeSpan ForeignNetworkTimeout = TimeSpan.FromSeconds(20);

@@ -15,7 +15,7 @@ namespace Ballast.Admin.Pki;
 /// does not match, and retries.
 /// Files that are not links yet become links to copies of themselves first. The caller ensures that nobody else replaces the same pair.
 /// </summary>
-public static class KeyPairFiles
+internal static class KeyPairFiles
 {
     private const string Certificate = "certificate.pem";
     private const string Key = "key.pem";

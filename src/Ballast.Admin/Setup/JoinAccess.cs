@@ -5,7 +5,7 @@ using k8s.Models;
 namespace Ballast.Admin.Setup;
 
 /// <summary>kubeadm's roles and bindings for join tokens and node certificates.</summary>
-public static class JoinAccess
+internal static class JoinAccess
 {
     private static readonly Rbacv1Subject Joining = ClusterAccess.Group(BootstrapToken.JoinGroup);
     private static readonly Rbacv1Subject Nodes = ClusterAccess.Group("system:nodes");

@@ -14,7 +14,7 @@ namespace Ballast.Admin.Status;
 /// A cluster of machines, as one of its control planes sees it: nodes and static pods from the API, etcd's members from etcd itself.
 /// Per-host load balancers are checked; the external front load balancer is not.
 /// </summary>
-public sealed class HostsOfApi : IStatusSource
+internal sealed class HostsOfApi : IStatusSource
 {
     private readonly Host _host;
     private readonly TimeProvider _time;

@@ -14,7 +14,7 @@ namespace Ballast.Admin.Tokens;
 /// <param name="endpoint"><c>HOST:PORT</c>.</param>
 /// <param name="token">The token whose signature is trusted.</param>
 /// <param name="pins">Hashes of CAs that are expected; empty takes any that the token vouches for.</param>
-public sealed class TokenDiscovery(string endpoint, BootstrapToken token, IReadOnlyList<string> pins, TimeProvider time)
+internal sealed class TokenDiscovery(string endpoint, BootstrapToken token, IReadOnlyList<string> pins, TimeProvider time)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
 

@@ -12,7 +12,7 @@ namespace Ballast.Admin.Tokens;
 /// and is deleted with it.
 /// </summary>
 /// <param name="kind">Which set of files.</param>
-public sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClient client, TimeProvider time)
+internal sealed class UploadedCertificates(UploadedCertificates.Kind kind, ApiClient client, TimeProvider time)
 {
     /// <param name="Name">The Secret's name.</param>
     /// <param name="Files">A human-readable description of its contents.</param>

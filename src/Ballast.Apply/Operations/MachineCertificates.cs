@@ -1,4 +1,3 @@
-using Ballast.Admin;
 using Ballast.Admin.Certificates;
 using Ballast.Apply.Ssh;
 

@@ -1,7 +1,7 @@
 namespace Ballast.Apply.Ssh;
 
 /// <summary>Text that stays one word when <c>sh</c> reads it.</summary>
-public static class ShellWords
+internal static class ShellWords
 {
     public static string Quote(string word) =>
         word.Length > 0 && word.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '/' or ':' or '@' or ',' or '+')

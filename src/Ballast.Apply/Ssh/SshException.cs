@@ -1,12 +1,12 @@
 namespace Ballast.Apply.Ssh;
 
 /// <summary>A host cannot be used over SSH. The message names it. A command that had begun may have done its work.</summary>
-public sealed class SshException(SshFailure failure, string message) : IOException(message)
+internal sealed class SshException(SshFailure failure, string message) : IOException(message)
 {
     public SshFailure Failure { get; } = failure;
 }
 
-public enum SshFailure
+internal enum SshFailure
 {
     /// <summary>It does not answer, or has stopped answering. All other failures show a host that is alive.</summary>
     Unreachable,

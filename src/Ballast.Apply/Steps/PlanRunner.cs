@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Ballast.Admin;
-using Ballast.Admin.Configuration;
 using Ballast.Admin.Tokens;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;

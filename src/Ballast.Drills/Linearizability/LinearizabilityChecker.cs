@@ -1,7 +1,7 @@
 namespace Ballast.Drills.Linearizability;
 
 /// <summary>What is wrong with a history, and the part that shows it.</summary>
-public sealed record Violation(string Reason, IReadOnlyList<Operation> Window)
+internal sealed record Violation(string Reason, IReadOnlyList<Operation> Window)
 {
     public override string ToString() =>
         Window.Count == 0 ? Reason : string.Join('\n', [Reason, Operation.Heads, .. Window.Select(o => $"{o}")]);
@@ -10,7 +10,7 @@ public sealed record Violation(string Reason, IReadOnlyList<Operation> Window)
 /// <summary>
 /// Checks that an object's history is linearizable: each operation appears to take effect atomically between its request and its response.
 /// </summary>
-public static class LinearizabilityChecker
+internal static class LinearizabilityChecker
 {
     private const int MaxSteps = 1_000_000;
 

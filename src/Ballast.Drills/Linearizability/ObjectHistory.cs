@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Ballast.Drills.Linearizability;
 
 /// <summary>Records client requests and responses, with a separate history for each object. Thread-safe.</summary>
-public sealed class ObjectHistory(TimeProvider time)
+internal sealed class ObjectHistory(TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, ConcurrentQueue<Operation>> _objects = new();
     private readonly long _started = time.GetTimestamp();

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Ballast.Drills.Linearizability;
 
-public enum ObjectVerb
+internal enum ObjectVerb
 {
     Create,
     Get,
@@ -24,7 +24,7 @@ public enum ObjectVerb
 /// <param name="Finalizer">Whether a created object has a finalizer.</param>
 /// <param name="Version">The resourceVersion of an update, or a delete's precondition; 0 for none.</param>
 /// <param name="Uid">A delete's precondition; empty for none.</param>
-public sealed record ObjectRequest(ObjectVerb Verb, string Value = "", bool Finalizer = false, long Version = 0, string Uid = "")
+internal sealed record ObjectRequest(ObjectVerb Verb, string Value = "", bool Finalizer = false, long Version = 0, string Uid = "")
 {
     public override string ToString()
     {
@@ -42,7 +42,7 @@ public sealed record ObjectRequest(ObjectVerb Verb, string Value = "", bool Fina
 }
 
 /// <summary>The object as an answer shows it.</summary>
-public sealed record SeenObject(long Version, string Uid, string Value, bool Finalizer = false, bool Deleting = false)
+internal sealed record SeenObject(long Version, string Uid, string Value, bool Finalizer = false, bool Deleting = false)
 {
     public override string ToString() =>
         string.Create(
@@ -57,7 +57,7 @@ public sealed record SeenObject(long Version, string Uid, string Value, bool Fin
 /// <param name="Code">200, 201, 404 or 409; 429 or 503 if nothing was done.</param>
 /// <param name="Object">The object in the answer, if there was one.</param>
 /// <param name="Uid">The uid of a deleted object, which is all that the delete response reveals.</param>
-public sealed record Answer(int Code, SeenObject? Object = null, string Uid = "")
+internal sealed record Answer(int Code, SeenObject? Object = null, string Uid = "")
 {
     public override string ToString() => $"{Code} {Object?.ToString() ?? (Uid.Length > 0 ? SeenObject.Short(Uid) : "")}".TrimEnd();
 }
@@ -68,7 +68,7 @@ public sealed record Answer(int Code, SeenObject? Object = null, string Uid = ""
 /// <param name="Answer">Null if nobody knows the outcome: it may take effect at any time after the start, or never.</param>
 /// <param name="Start">When it was sent.</param>
 /// <param name="End">When it was answered; without meaning if it was not.</param>
-public sealed record Operation(string Client, string Server, ObjectRequest Request, Answer? Answer, TimeSpan Start, TimeSpan End)
+internal sealed record Operation(string Client, string Server, ObjectRequest Request, Answer? Answer, TimeSpan Start, TimeSpan End)
 {
     /// <summary>False for a rejected request, and for a read without an answer.</summary>
     internal bool TellsSomething => Answer is { Code: not (429 or 503) } || (Answer is null && Request.Verb != ObjectVerb.Get);

@@ -1,4 +1,3 @@
-using Ballast.Admin.Hosts;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Stages;
 using k8s.Models;

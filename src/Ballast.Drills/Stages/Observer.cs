@@ -1,5 +1,4 @@
 using Ballast.Admin;
-using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Drills.Recordings;
 using Ballast.Drills.Workloads;

@@ -4,7 +4,6 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 using Ballast.ComponentBase;
-using Ballast.Laboratory.Network;
 using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Laboratory.Clusters;

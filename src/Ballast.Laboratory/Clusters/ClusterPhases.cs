@@ -12,7 +12,7 @@ namespace Ballast.Laboratory.Clusters;
 /// Hosts run in parallel; <see cref="WriteAsync"/>, <see cref="StartAsync"/>, <see cref="ReadyAsync"/> and <see cref="FinishAsync"/> are
 /// the parts between which they wait for each other.
 /// </summary>
-public sealed class ClusterPhases : IDisposable
+internal sealed class ClusterPhases : IDisposable
 {
     private readonly IReadOnlyList<(IReadOnlyList<IPhase> Phases, PhaseContext Context)> _hosts;
     private readonly TimeProvider _time;

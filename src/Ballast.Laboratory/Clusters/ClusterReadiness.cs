@@ -12,7 +12,7 @@ namespace Ballast.Laboratory.Clusters;
 /// Waits until the parts of a cluster are ready. Each wait returns a few words on what it found; <see cref="Waiting"/> names what is still
 /// missing.
 /// </summary>
-public sealed class ClusterReadiness : IDisposable
+internal sealed class ClusterReadiness : IDisposable
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(200);
 

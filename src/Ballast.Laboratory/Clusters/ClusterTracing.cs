@@ -1,4 +1,3 @@
-using Ballast.Admin;
 using Ballast.Admin.Files;
 
 namespace Ballast.Laboratory.Clusters;

@@ -1,4 +1,3 @@
-using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Setup;

@@ -12,7 +12,7 @@ namespace Ballast.Laboratory.Clusters;
 /// </summary>
 /// <param name="host">The load balancer's host.</param>
 /// <param name="paths">Its files.</param>
-public sealed class HAProxyFront(ClusterSpec spec, ClusterHost host, HostPaths paths)
+internal sealed class HAProxyFront(ClusterSpec spec, ClusterHost host, HostPaths paths)
 {
     /// <summary>When a replaced process exits, even with open connections. A watch would otherwise keep it alive for hours.</summary>
     private static readonly TimeSpan UntilReplaced = TimeSpan.FromSeconds(15);

@@ -1,4 +1,3 @@
-using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Laboratory.Network;
@@ -6,7 +5,7 @@ using Ballast.Laboratory.Network;
 namespace Ballast.Laboratory.Clusters;
 
 /// <summary>A host's daemons: the load balancer and the virtual IP holder on load balancer hosts, the kubelet on all others.</summary>
-public sealed class HostDaemons(ClusterSpec spec, ClusterHost host, HostPaths paths, string program)
+internal sealed class HostDaemons(ClusterSpec spec, ClusterHost host, HostPaths paths, string program)
 {
     /// <summary>Starts it if it is not running, and plugs the host in. True if it was started.</summary>
     public bool EnsureRunning()

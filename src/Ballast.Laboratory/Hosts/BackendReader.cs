@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Net.Http.Json;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
@@ -14,7 +13,7 @@ namespace Ballast.Laboratory.Hosts;
 /// Reads backend state from the front load balancer or, if that is external, from a control plane's own. If that one is unreachable, probes
 /// the API servers directly.
 /// </summary>
-public sealed class BackendReader(ClusterSpec spec, ClusterDirectory directory)
+internal sealed class BackendReader(ClusterSpec spec, ClusterDirectory directory)
 {
     /// <summary>The load balancer in front to ask; null for any that answers.</summary>
     public ClusterHost? Asked { get; init; }

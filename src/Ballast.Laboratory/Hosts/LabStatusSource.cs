@@ -16,7 +16,7 @@ using k8s.Models;
 namespace Ballast.Laboratory.Hosts;
 
 /// <summary>A cluster of <c>up</c>: processes are inspected directly on its hosts, whether the API answers or not.</summary>
-public sealed class LabStatusSource(ClusterDirectory directory, TimeProvider time) : IStatusSource
+internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider time) : IStatusSource
 {
     private readonly ClusterSpec _spec = directory.Load();
     private readonly IReadOnlyList<HostFault> _faults = FaultsOf(directory.Load());

@@ -16,7 +16,7 @@ namespace Ballast.Laboratory.Network;
 /// The hosts have no route to anywhere else. With <see cref="RoutedZones"/>, a router is one more namespace on that switch.
 /// </summary>
 /// <param name="spec">The cluster, which has a network.</param>
-public sealed class ClusterNetwork(ClusterSpec spec)
+internal sealed class ClusterNetwork(ClusterSpec spec)
 {
     private const string Prefix = "ballast-";
 

@@ -1,4 +1,3 @@
-using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Laboratory.Clusters;
 

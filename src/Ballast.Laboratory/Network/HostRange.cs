@@ -1,5 +1,4 @@
 using System.Net;
-using Ballast.Admin;
 
 namespace Ballast.Laboratory.Network;
 

@@ -1,5 +1,4 @@
 using System.Net;
-using Ballast.Admin;
 using Ballast.Admin.Files;
 using Ballast.Laboratory.Clusters;
 

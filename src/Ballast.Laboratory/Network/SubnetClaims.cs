@@ -10,7 +10,7 @@ namespace Ballast.Laboratory.Network;
 /// Machine-wide subnet allocation: one exclusively created file per subnet, naming the cluster's folder. A claim whose folder is gone is
 /// free again.
 /// </summary>
-public sealed class SubnetClaims(string folder)
+internal sealed class SubnetClaims(string folder)
 {
     internal const int First = 10;
 

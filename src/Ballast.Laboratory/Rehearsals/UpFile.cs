@@ -4,7 +4,6 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Laboratory.Clusters;
-using Ballast.Laboratory.Network;
 
 namespace Ballast.Laboratory.Rehearsals;
 

@@ -1,4 +1,3 @@
-using Ballast.Admin;
 using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Laboratory.Tests.Clusters;

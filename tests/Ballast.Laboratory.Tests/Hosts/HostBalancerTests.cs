@@ -2,7 +2,6 @@ using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
-using Ballast.Admin.Status;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Hosts;
 

@@ -1,4 +1,3 @@
-using Ballast.Admin;
 using Ballast.Laboratory.Network;
 
 namespace Ballast.Laboratory.Tests.Network;

@@ -1,4 +1,3 @@
-using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Network;
