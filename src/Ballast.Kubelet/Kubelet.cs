@@ -218,7 +218,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         var workers = new PodWorkers(runtimes, prober, environment, statuses, stop.Token);
         try
         {
-            await FollowApiAsync(api!, volumes: null, recorder, workers, statuses, stop.Token);
+            await FollowApiAsync(api!, environment, recorder, workers, statuses, stop.Token);
         }
         finally
         {

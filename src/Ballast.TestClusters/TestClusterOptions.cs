@@ -33,6 +33,9 @@ public sealed record TestClusterOptions
     /// <summary>How many hollow nodes there are, up to 250. Their pods become Ready, but nothing runs in them.</summary>
     public int Nodes { get; init; } = 1;
 
+    /// <summary>The version of Kubernetes that all components are: <c>1.36</c>. Null for the latest that the package has.</summary>
+    public string? KubernetesVersion { get; init; }
+
     /// <summary>As the components' <c>--feature-gates</c>: <c>["HPAScaleToZero=true"]</c>.</summary>
     public IReadOnlyList<string> FeatureGates { get; init; } = [];
 
@@ -54,8 +57,17 @@ public sealed record TestClusterOptions
     /// <summary>The longest wait for the start, a restart, a node or a CustomResourceDefinition.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
 
+    internal ComponentBase.KubernetesVersion Version =>
+        KubernetesVersion is null
+            ? ComponentBase.KubernetesVersion.Latest
+            : ComponentBase.Flags.EmulatedVersionFlag.Parse(KubernetesVersion)
+                ?? throw new TestClusterException(
+                    $"KubernetesVersion is \"{KubernetesVersion}\", and must be {ComponentBase.KubernetesVersion.Choices}"
+                );
+
     internal void Validate()
     {
+        _ = Version;
         if (Nodes is < 0 or > Hosting.HollowNodes.Max)
             throw new TestClusterException($"Nodes is {Nodes}, and must be from 0 to {Hosting.HollowNodes.Max}");
         if (WebhookPort is < 0 or > ushort.MaxValue)

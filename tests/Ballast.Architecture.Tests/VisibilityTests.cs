@@ -19,7 +19,7 @@ public sealed partial class VisibilityTests
         var needed = projects
             .Where(p => p.Name != name && p.Name != $"{name}.Tests")
             .SelectMany(p => p.Sources)
-            .Where(source => source.Text.Contains(name, StringComparison.Ordinal))
+            .Where(source => source.Text.Contains(name["Ballast.".Length..], StringComparison.Ordinal))
             .SelectMany(source => WordsOf(source.Text))
             .ToHashSet();
 

@@ -9,10 +9,10 @@ namespace Ballast.TestClusters.Tests;
 public sealed class IsolationTests : ClusterTest
 {
     [Fact]
-    public async Task Clusters_share_no_object_clock_fault_gate_or_credential()
+    public async Task Clusters_share_no_object_clock_fault_version_or_credential()
     {
-        await StartAsync(ApiOnly with { RuntimeConfig = ["storagemigration.k8s.io/v1beta1=true"] });
-        await using var other = await TestCluster.StartAsync(ApiOnly, Cancel);
+        await StartAsync(ApiOnly);
+        await using var other = await TestCluster.StartAsync(ApiOnly with { KubernetesVersion = "1.36" }, Cancel);
         using var others = new Kubernetes(other.ClientConfiguration);
         await Cluster.ApplyAsync(WidgetCrd, Cancel);
         await Cluster.Faults.AdvanceClockAsync(TimeSpan.FromDays(1), Cancel);
@@ -21,6 +21,7 @@ public sealed class IsolationTests : ClusterTest
 
         Assert.True((await CreateAsync("same", others)).Metadata.CreationTimestamp < DateTime.UtcNow.AddHours(1));
         Assert.Equal(["example.com", "storagemigration.k8s.io"], (await GroupsAsync(Client)).Except(await GroupsAsync(others)).Order());
+        Assert.Equal("36", (await others.Version.GetCodeAsync(Cancel)).Minor);
         var mixed = Cluster.ClientConfiguration;
         (mixed.Host, mixed.SslCaCerts) = (other.ClientConfiguration.Host, other.ClientConfiguration.SslCaCerts);
         using var stranger = new Kubernetes(mixed);

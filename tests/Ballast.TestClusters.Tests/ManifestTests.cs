@@ -19,7 +19,7 @@ public sealed class ManifestTests : ClusterTest
         var kubectl = await new ProcessStartInfo(
             "kubectl",
             ["--kubeconfig", Cluster.KubeconfigPath, "--cache-dir", Folder, "get", "widgets"]
-        ).RunAsync();
+        ).RunAsync(cancel: Cancel);
         Assert.Equal((0, "No resources found in default namespace."), (kubectl.ExitCode, kubectl.Error.Trim()));
     }
 

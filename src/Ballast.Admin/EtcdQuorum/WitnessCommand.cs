@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.Admin.EtcdQuorum;
 
 /// <summary><c>ballast etcd-witness</c>.</summary>
-internal static class WitnessCommand
+public static class WitnessCommand
 {
     /// <summary>A dead member is the usual reason for an election, and is asked too.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);

@@ -34,7 +34,7 @@ internal sealed class HostsOfApi : IStatusSource
 
     public IEnumerable<(string Name, HostPaths Paths)> Files => [(_host.Name, _host.Paths)];
 
-    public async Task<ClusterStatus> LookAsync(Probes probes, CancellationToken cancel)
+    public async Task<ClusterStatus> LookAsync(StatusProbes probes, CancellationToken cancel)
     {
         using var api = ClientFactory.Create(Kubeconfig, "ballast");
         // Without a quorum the endpoint may have no backend left, but this host's API server still answers from its cache.
@@ -59,10 +59,10 @@ internal sealed class HostsOfApi : IStatusSource
     public Task<IReadOnlyList<BackendStatus>> BackendsAsync(string? front, CancellationToken cancel) =>
         BalancerBackends.ReadAsync(_host.Loopback, cancel);
 
-    private async Task<ClusterStatus> LookAsync(ApiClient api, Probes probes, CancellationToken cancel)
+    private async Task<ClusterStatus> LookAsync(ApiClient api, StatusProbes probes, CancellationToken cancel)
     {
         // If it does not answer, its pod reports that.
-        var backends = new Probes(_time, cancel).RunAsync("the load balancer", token => BackendsAsync(null, token), []);
+        var backends = new StatusProbes(_time, cancel).RunAsync("the load balancer", token => BackendsAsync(null, token), []);
         var kubelets = probes.RunAsync("the kubelets' events", token => KubeletSigns.ReadAsync(api, _time, token), null);
         var cluster = await AskAsync(token => ClusterObjects.CachedConfigurationAsync(api, token));
         var nodes = await AskAsync(token => api.Resources<V1Node>().ListCachedAsync(ListScope.All, token));

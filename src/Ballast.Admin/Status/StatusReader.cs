@@ -18,7 +18,7 @@ public interface IStatusSource
 
     /// <summary>Reads the cluster's hosts, etcd members and load balancers, and any host problems.</summary>
     /// <exception cref="ClusterException">Too little of the cluster responds to report a status.</exception>
-    Task<ClusterStatus> LookAsync(Probes probes, CancellationToken cancel);
+    Task<ClusterStatus> LookAsync(StatusProbes probes, CancellationToken cancel);
 
     /// <summary>The API servers as a load balancer sees them. Cheap enough to ask every second.</summary>
     /// <param name="front">The host of the load balancer to ask; null for any.</param>
@@ -35,7 +35,7 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
 {
     public async Task<ClusterStatus> ReadAsync(CancellationToken cancel)
     {
-        var probes = new Probes(time, cancel);
+        var probes = new StatusProbes(time, cancel);
         var leases = probes.RunAsync("the leader leases", LeasesAsync, null);
         var local = LocalProblems.OfAsync([.. source.Files], time, cancel);
         var seen = await source.LookAsync(probes, cancel);

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Json;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;

@@ -27,7 +27,7 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
 
     public IEnumerable<(string Name, HostPaths Paths)> Files => _spec.Hosts.Select(h => (h.Name, directory.Paths(h)));
 
-    public async Task<ClusterStatus> LookAsync(Probes probes, CancellationToken cancel)
+    public async Task<ClusterStatus> LookAsync(StatusProbes probes, CancellationToken cancel)
     {
         var seen = _spec.Hosts.AsParallel().AsOrdered().Select(HostOf).ToList();
         var nodes = probes.RunAsync("the API", NodesAsync, null);

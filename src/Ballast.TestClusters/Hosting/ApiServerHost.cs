@@ -169,6 +169,7 @@ internal sealed class ApiServerHost(ClusterEnvironment environment) : IAsyncDisp
             AuthorizationModes = ["Node", "RBAC"],
             EnableAdmissionPlugins = ["NodeRestriction"],
             AllowPrivileged = true,
+            KubernetesVersion = environment.Options.Version,
             FeatureGates = environment.Options.FeatureGates,
             RuntimeConfig = environment.Options.RuntimeConfig,
         };

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Ballast.Client;
-using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager;
@@ -122,12 +121,10 @@ internal sealed class Controllers(ClusterEnvironment environment, ApiServerHost 
         environment.WriteKubeconfig($"{component}.conf", server.Address, environment.Authority.Client($"system:{component}"));
 
     /// <summary>The API server warns of the gates that it does not know, so every name is taken here.</summary>
-    private static FeatureGates ParseGates(IReadOnlyList<string> items) =>
-        FeatureGates.Parse(
-            items,
-            [.. KubernetesVersion.Latest.DefaultGates, .. items.Select(item => item.Split('=')[0].Trim())],
-            [],
-            KubernetesVersion.Latest,
-            NullLogger.Instance
-        );
+    private FeatureGates ParseGates(IReadOnlyList<string> items)
+    {
+        var version = environment.Options.Version;
+        string[] known = [.. version.DefaultGates, .. items.Select(item => item.Split('=')[0].Trim())];
+        return FeatureGates.Parse(items, known, [], version, NullLogger.Instance);
+    }
 }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
-using Ballast.ComponentBase;
 using Ballast.Kubelet;
 
 namespace Ballast.TestClusters.Hosting;
@@ -97,7 +96,7 @@ internal sealed class HollowNodes(ClusterEnvironment environment, ApiServerHost 
                 environment.Authority.Client($"system:node:{name}", "system:nodes")
             );
         var (address, pods) = (IPAddress.Parse($"198.19.0.{number}"), IPNetwork.Parse($"198.18.{number}.0/24"));
-        return new HollowNode(name, address, pods, KubernetesVersion.Latest.GitVersion, environment.PathOf(name)).RunAsync(
+        return new HollowNode(name, address, pods, environment.Options.Version.GitVersion, environment.PathOf(name)).RunAsync(
             kubeconfig,
             environment.Context,
             stop

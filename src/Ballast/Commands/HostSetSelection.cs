@@ -4,7 +4,6 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Hosts;
-using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Commands;
 

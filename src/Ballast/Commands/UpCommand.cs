@@ -8,7 +8,6 @@ using Ballast.ComponentBase.Flags;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Network;
 using Ballast.Laboratory.Rehearsals;
-using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Commands;
 

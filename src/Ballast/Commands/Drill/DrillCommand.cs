@@ -5,7 +5,6 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Apply.Faults;
 using Ballast.Apply.Operations;
-using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.Drills;
 using Ballast.Drills.Reports;

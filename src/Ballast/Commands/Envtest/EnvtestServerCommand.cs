@@ -4,6 +4,7 @@ using Ballast.ApiServer;
 using Ballast.ApiServer.Server;
 using Ballast.Client;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Serving;
 using Ballast.ControllerManager;
 
@@ -44,9 +45,10 @@ internal static class EnvtestServerCommand
                 authority: null,
                 user
             );
+            var gates = FeatureGates.DefaultsOf(options.KubernetesVersion);
             var controllers = new ControllerSet(
-                KnownControllers.Select(["garbagecollector", "namespace"], new()),
-                new(),
+                KnownControllers.Select(["garbagecollector", "namespace"], gates),
+                new() { Gates = gates },
                 kubeconfig,
                 context
             )

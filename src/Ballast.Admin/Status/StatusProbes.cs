@@ -5,7 +5,7 @@ using k8s.Autorest;
 namespace Ballast.Admin.Status;
 
 /// <summary>Asks the parts of a cluster, and remembers who did not answer.</summary>
-public sealed class Probes(TimeProvider time, CancellationToken cancel)
+public sealed class StatusProbes(TimeProvider time, CancellationToken cancel)
 {
     private readonly List<string> _unanswered = [];
 
