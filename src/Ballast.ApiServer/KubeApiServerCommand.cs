@@ -19,7 +19,11 @@ public static class KubeApiServerCommand
             flags =>
             {
                 var options = DeclareFlags(flags);
-                return (context, stop) => RunAsync(options(), context, companion: null, stop);
+                return (context, stop) =>
+                {
+                    CpuPolicy.UseBatch();
+                    return RunAsync(options(), context, companion: null, stop);
+                };
             }
         );
 
@@ -38,7 +42,6 @@ public static class KubeApiServerCommand
         CancellationToken stop
     )
     {
-        CpuPolicy.UseBatch();
         BuildInfoMetric.Version = options.KubernetesVersion;
         await using var server = new Server.ApiServer(options, context);
         await using var beside = new Supervisor(context.Logs.CreateLogger<Server.ApiServer>(), stop);

@@ -13,7 +13,7 @@ namespace Ballast.Drills;
 public sealed record DrillPlan(IReadOnlyList<Scenario> Scenarios, int Rounds, int Seed, TimeSpan Hold, string? Image, string Flags)
 {
     /// <summary>What is played, in order. Rounds are counted from 1.</summary>
-    internal IEnumerable<(int Round, Scenario Scenario)> Turns =>
+    internal IEnumerable<(int Round, Scenario Scenario)> Sequence =>
         from round in Enumerable.Range(1, Rounds)
         from scenario in Scenarios
         select (round, scenario);

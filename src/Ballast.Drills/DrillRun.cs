@@ -44,7 +44,7 @@ public sealed class DrillRun(IDrillTarget cluster, DrillPlan plan, IDrillProgres
         try
         {
             await SetUpAsync(target, cancel);
-            foreach (var (round, scenario) in plan.Turns)
+            foreach (var (round, scenario) in plan.Sequence)
             {
                 var result = await PlayAsync(target, scenario, round, $"s{report.Scenarios.Count + 1}", cancel);
                 progress.Reported(report = report with { Scenarios = [.. report.Scenarios, result] });

@@ -13,7 +13,7 @@ public sealed class DrillPlanTests
 
         Assert.Equal("ballast drill apiserver-killed --seed 42 --name other", plan.RepeatOf(3, scenario));
         Assert.Equal(plan.RandomOf(3, scenario).Next(), again.RandomOf(1, scenario).Next());
-        var choices = plan.Turns.Select(turn => plan.RandomOf(turn.Round, turn.Scenario).Next()).ToList();
+        var choices = plan.Sequence.Select(turn => plan.RandomOf(turn.Round, turn.Scenario).Next()).ToList();
         Assert.Distinct(choices);
     }
 }

@@ -12,7 +12,6 @@ namespace Ballast.Admin.ApplySets;
 /// <param name="api">An administrator's client.</param>
 /// <param name="manifests">For one run: they keep what the API refuses.</param>
 /// <param name="steps">Is warned of what is left in place.</param>
-/// <param name="time">The clock.</param>
 public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps steps, TimeProvider time)
 {
     internal const string FieldManager = "ballast";

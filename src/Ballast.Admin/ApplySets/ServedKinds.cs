@@ -29,7 +29,6 @@ internal sealed class ServedKinds(ApiClient api)
 
     /// <summary>In any version; null if there is none.</summary>
     /// <param name="groupKind"><c>Deployment.apps</c>.</param>
-    /// <param name="cancel">Cancels the operation.</param>
     public async Task<ServedKind?> FindAsync(string groupKind, CancellationToken cancel)
     {
         if (groupKind.Split('.', 2) is not [var kind, var group])

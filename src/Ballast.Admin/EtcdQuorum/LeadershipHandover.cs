@@ -9,7 +9,6 @@ namespace Ballast.Admin.EtcdQuorum;
 /// </summary>
 /// <param name="etcd">A client of the witness's own member.</param>
 /// <param name="random">Picks the successor. If that is a witness too, it does the same.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Is told of each handover, and of what prevents one.</param>
 internal sealed class LeadershipHandover(EtcdClient etcd, Random random, TimeProvider time, ILogger logger)
 {

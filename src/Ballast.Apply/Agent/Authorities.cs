@@ -9,13 +9,15 @@ namespace Ballast.Apply.Agent;
 internal static class Authorities
 {
     /// <summary>The hash of each CA in a file; none if there is no such file.</summary>
-    public static IReadOnlyList<string> In(string file)
+    public static IReadOnlyList<string> In(string file) => File.Exists(file) ? In(File.ReadAllText(file), file) : [];
+
+    /// <param name="file">Where the text is from, for messages.</param>
+    public static IReadOnlyList<string> In(string pem, string file)
     {
         var certificates = new X509Certificate2Collection();
         try
         {
-            if (File.Exists(file))
-                certificates.ImportFromPemFile(file);
+            certificates.ImportFromPem(pem);
         }
         catch (CryptographicException damaged)
         {

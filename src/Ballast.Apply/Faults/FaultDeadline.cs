@@ -30,6 +30,9 @@ internal static class FaultDeadline
             "--timer-property=AccuracySec=1",
             "--property=Restart=on-failure",
             "--property=RestartSec=5",
+            // Not for ever: it starts the host's daemons, and an operator may have stopped them to recover etcd.
+            "--property=StartLimitIntervalSec=1h",
+            "--property=StartLimitBurst=12",
             "--collect",
         ];
         // Two requests may find it stopped at the same moment.

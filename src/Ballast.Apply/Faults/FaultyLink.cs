@@ -39,7 +39,7 @@ internal static class FaultyLink
                     "rate",
                     $"{kilobitsPerSecond}kbit",
                     "burst",
-                    "4kb",
+                    "16kb",
                     "latency",
                     "200ms",
                 ]

@@ -1,5 +1,7 @@
+using System.Text;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Ssh;
 
 namespace Ballast.Apply.Operations;
@@ -16,6 +18,7 @@ public sealed class MachineReset(ClusterMachines machines, ISteps steps, TimePro
     {
         var dead = await ClusterMachines.ConnectAsync(machines.Hosts, cancel);
         var alive = machines.Hosts.Except(dead.Keys).ToLookup(host => host.Entry.Role);
+        await RefuseStrangersAsync([.. machines.Hosts.Except(dead.Keys).Except(alive[ClusterFileRole.Etcd])], cancel);
         if (alive.Count > 0 && !confirm([.. machines.Hosts.Except(dead.Keys)]))
             return null;
         List<string> left = [.. dead.Values];
@@ -23,6 +26,21 @@ public sealed class MachineReset(ClusterMachines machines, ISteps steps, TimePro
         foreach (var host in Order.SelectMany(role => alive[role].Reverse()))
             await ResetAsync([host], left, cancel);
         return left;
+    }
+
+    /// <summary>An address in an old file may be that of another cluster's member by now.</summary>
+    private static async Task RefuseStrangersAsync(IReadOnlyList<SshHost> hosts, CancellationToken cancel)
+    {
+        var answers = await ClusterMachines.OnEachAsync(hosts, AuthoritiesAsync, cancel);
+        var known = answers.Where(answer => answer.Value is [_, ..]).ToList();
+        if (known.Find(answer => !answer.Value!.Intersect(known[0].Value!).Any()) is { } stranger)
+            throw new ClusterException($"{known[0].Host.Name} and {stranger.Host.Name} belong to different clusters; nothing was touched")
+            {
+                Hint = "take the hosts of the other cluster out of the file",
+            };
+
+        static async Task<IReadOnlyList<string>> AuthoritiesAsync(SshHost host, CancellationToken cancel) =>
+            Authorities.In(Encoding.UTF8.GetString(await host.ReadFileAsync(host.Paths.Pki("ca.crt"), cancel) ?? []), host.Name);
     }
 
     private async Task ResetAsync(IReadOnlyList<SshHost> hosts, List<string> left, CancellationToken cancel)

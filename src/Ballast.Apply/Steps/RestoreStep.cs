@@ -15,6 +15,8 @@ internal sealed class RestoreStep(Inputs inputs, Fleet fleet, Survey survey)
     {
         var (entry, machine, _, _) = fleet[name];
         var (begun, setup) = (survey.Hosts.First(h => h.Name == name).Facts!.Unfinished, HostSetup.Init(inputs.File, entry));
+        // Until the data is back the cluster is empty, and their kubelets would take that as the order to stop every pod.
+        await ControlSurvivorsAsync("stop", cancel);
         if (begun <= Unfinished.RestoreInit)
         {
             await machine.NoteAsync(Unfinished.RestoreInit, cancel);
@@ -34,7 +36,18 @@ internal sealed class RestoreStep(Inputs inputs, Fleet fleet, Survey survey)
         await machine.AskAsync(new AdoptRestored(ClusterDocuments.Of(inputs.File.Cluster), survivors), cancel);
         // Stores the new endpoint, and the roles that the backup of an older build lacks.
         await machine.RunWithAsync(setup.Arguments, setup.Yaml, cancel);
+        await ControlSurvivorsAsync("start", cancel);
         await machine.NoteAsync(Unfinished.Nothing, cancel);
         fleet.ControlPlane = machine;
+    }
+
+    /// <summary>Stops or starts the kubelets of the workers that have outlived the control planes. Their containers run on.</summary>
+    private async Task ControlSurvivorsAsync(string verb, CancellationToken cancel)
+    {
+        foreach (var worker in survey.Hosts.Where(host => host is { Role: ClusterFileRole.Worker, Facts.IsFinished: true }))
+        {
+            if ((await fleet[worker.Name].Machine.Host.RunAsync(new("systemctl", verb, "kubelet"), cancel)).Failure is { } failure)
+                throw new ClusterException($"cannot {verb} the kubelet of {worker.Name}: {failure}");
+        }
     }
 }

@@ -13,7 +13,6 @@ namespace Ballast.Backups.Restore;
 /// </summary>
 /// <param name="api">An administrator's client.</param>
 /// <param name="restoredAt">The first revision of the restored store.</param>
-/// <param name="time">The clock.</param>
 internal sealed class RestoredLeases(ApiClient api, long restoredAt, TimeProvider time)
 {
     private static readonly string[] Components = ["kube-controller-manager", "kube-scheduler"];

@@ -77,13 +77,11 @@ internal static class ResetCommand
     private static bool ConfirmAll(string hosts)
     {
         Console.WriteLine($"This deletes the whole cluster, with its certificates and its etcd data, from {hosts}.");
+        Console.WriteLine("It deletes /etc/kubernetes/backup/key too, without which no backup can be restored.");
         if (Console.IsInputRedirected)
             throw new ClusterException("this was not confirmed; nothing was touched", 2) { Hint = "run the same command with --yes" };
         return Prompt.Confirm("Delete it?");
     }
 
-    private static bool Confirm(HostPaths paths)
-    {
-        return Prompt.Confirm($"Delete the host below {paths.Root}, its certificates and its etcd data?");
-    }
+    private static bool Confirm(HostPaths paths) => Prompt.Confirm($"Delete the host below {paths.Root}, its certificates and its etcd data?");
 }

@@ -1,4 +1,6 @@
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Ballast.Admin;
 using Ballast.Apply.Operations;
 
@@ -98,6 +100,25 @@ public sealed class HostOrderTests : IAsyncDisposable
         Assert.Equal(["cp2: it is busy"], await reset.RunAsync(_ => true, Cancel));
 
         Assert.Equal(["w1 reset --yes --force", "cp2 reset --yes --force", "cp1 reset --yes --force"], _hosts.Log);
+    }
+
+    [Fact]
+    public async Task A_reset_touches_nothing_if_the_hosts_are_of_two_clusters()
+    {
+        await _hosts.StartAsync("echo $me $words >>log", Cancel);
+        foreach (var host in _hosts.Machines.ControlPlanes)
+        {
+            using var key = ECDsa.Create();
+            using var ca = new CertificateRequest("CN=kubernetes", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
+            using var pem = new MemoryStream(Encoding.UTF8.GetBytes(ca.ExportCertificatePem()));
+            await host.WriteFileAsync(host.Paths.Pki("ca.crt"), pem, UnixFileMode.UserRead, Cancel);
+        }
+        var reset = new MachineReset(_hosts.Machines, new NoSteps(), TimeProvider.System);
+
+        var refused = await Assert.ThrowsAsync<ClusterException>(() => reset.RunAsync(_ => true, Cancel));
+
+        Assert.Equal("cp1 and cp2 belong to different clusters; nothing was touched", refused.Message);
+        Assert.False(File.Exists(_hosts.PathOf("log")));
     }
 
     public ValueTask DisposeAsync() => _hosts.DisposeAsync();

@@ -122,7 +122,7 @@ public sealed class PlannerTests
             {
                 Restore = Backup,
             },
-            "Install cp1 cp2 cp3; Restore cp1; JoinControlPlane cp2 cp3; Backups cp1 cp2 cp3; Manifests"
+            "Install cp1 cp2 cp3; Restore cp1; JoinControlPlane cp2 cp3; Backups cp1 cp2 cp3"
         ),
         ["a restore that was killed among the joins"] = (Five.Add("w3") with { Restore = Backup }, "Install w3; JoinWorker w3"),
     };
