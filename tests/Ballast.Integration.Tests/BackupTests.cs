@@ -58,7 +58,7 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
             "the backup is proven"
         );
         Assert.Equal($"snapshot-{DateTime.UtcNow.Year}0101T023000Z", (string)backup["name"]!);
-        Assert.Equal("proven", (string)backup["verdict"]!);
+        Assert.True((string)backup["verdict"]! == "proven", backup.ToJsonString());
         Assert.True((int)backup["keys"]! > 100 && (long)backup["revision"]! > 100, backup.ToJsonString());
         await TestCluster.EventuallyAsync(
             async () =>

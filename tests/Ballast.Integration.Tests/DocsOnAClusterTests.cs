@@ -36,7 +36,7 @@ public sealed class DocsOnAClusterTests(ClusterFixture fixture) : ClusterTest(fi
             ("kubectl", "describe" or "explain" or "api-resources" or "logs") => true,
             ("etcdctl", "get" or "endpoint") => true,
             ("etcdctl", "member") => command.Words.Contains("list"),
-            ("ballast", "status" or "kubeconfig" or "logs") => true,
+            ("ballast", "status" or "kubeconfig" or "logs") => !command.Flags.Any(f => f is "-f" or "--file"),
             _ => false,
         };
 

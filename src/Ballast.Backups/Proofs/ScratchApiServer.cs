@@ -147,6 +147,8 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
                 new("etcd-keyfile", etcd.Tls.KeyFile),
                 new("etcd-prefix", prefix),
                 new("shutdown-delay-duration", "0s"),
+                // Objects are compared in the version that they are stored in, which may be a beta that is off by default.
+                new("runtime-config", "api/all=true"),
             ])
             .Command;
         // Use a new session, so that Ctrl-C reaches only the command, which then stops the server itself.
