@@ -234,7 +234,9 @@ internal sealed class Planner
         if (_survey.Cluster is { ManifestChanges: [_, ..] changes })
             _steps.Add(new("", StepAction.Manifests, $"Apply the manifests: {string.Join(", ", changes)}"));
         else if (_survey.Cluster is null && _survey.Manifests > 0)
-            _steps.Add(new("", StepAction.Manifests, $"Apply the manifests{(_survey.Restore is null ? "" : ", and prune what has left them")}"));
+            _steps.Add(
+                new("", StepAction.Manifests, $"Apply the manifests{(_survey.Restore is null ? "" : ", and prune what has left them")}")
+            );
     }
 
     private void CheckQuorum()

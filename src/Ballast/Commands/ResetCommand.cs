@@ -83,5 +83,6 @@ internal static class ResetCommand
         return Prompt.Confirm("Delete it?");
     }
 
-    private static bool Confirm(HostPaths paths) => Prompt.Confirm($"Delete the host below {paths.Root}, its certificates and its etcd data?");
+    private static bool Confirm(HostPaths paths) =>
+        Prompt.Confirm($"Delete the host below {paths.Root}, its certificates and its etcd data?");
 }

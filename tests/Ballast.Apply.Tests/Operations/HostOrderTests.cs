@@ -109,7 +109,10 @@ public sealed class HostOrderTests : IAsyncDisposable
         foreach (var host in _hosts.Machines.ControlPlanes)
         {
             using var key = ECDsa.Create();
-            using var ca = new CertificateRequest("CN=kubernetes", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
+            using var ca = new CertificateRequest("CN=kubernetes", key, HashAlgorithmName.SHA256).CreateSelfSigned(
+                DateTimeOffset.UtcNow,
+                DateTimeOffset.UtcNow.AddDays(1)
+            );
             using var pem = new MemoryStream(Encoding.UTF8.GetBytes(ca.ExportCertificatePem()));
             await host.WriteFileAsync(host.Paths.Pki("ca.crt"), pem, UnixFileMode.UserRead, Cancel);
         }
