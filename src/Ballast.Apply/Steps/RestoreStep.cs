@@ -1,3 +1,4 @@
+using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
