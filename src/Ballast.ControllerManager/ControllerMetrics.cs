@@ -3,9 +3,10 @@ using Prometheus;
 namespace Ballast.ControllerManager;
 
 /// <summary>Where controllers declare their metrics, under upstream's names and with its labels and buckets.</summary>
-internal sealed class ControllerMetrics(CollectorRegistry registry)
+/// <param name="registry">Null if nobody scrapes them.</param>
+internal sealed class ControllerMetrics(CollectorRegistry? registry)
 {
-    private readonly MetricFactory _factory = Metrics.WithCustomRegistry(registry);
+    private readonly MetricFactory _factory = Metrics.WithCustomRegistry(registry ?? Metrics.NewCustomRegistry());
 
     public Counter Counter(string name, string help, params string[] labels) => _factory.CreateCounter(name, help, labels);
 
@@ -23,7 +24,8 @@ internal sealed class ControllerMetrics(CollectorRegistry registry)
     public void Gauge(string name, string help, string[] labels, Func<IEnumerable<Sample>> read)
     {
         var (gauge, turn) = (_factory.CreateGauge(name, help, labels), new Lock());
-        registry.AddBeforeCollectCallback(() =>
+        // Even a registry of our own would not let go of it: callbacks are in a ConcurrentBag, whose items the adding thread holds.
+        registry?.AddBeforeCollectCallback(() =>
         {
             lock (turn)
             {

@@ -24,8 +24,8 @@ public sealed class ControllerSet(
 
     public WriteFence? Fence { get; init; }
 
-    /// <summary>Keeps the controllers' caches alive for as long as it lives.</summary>
-    public CollectorRegistry Registry { get; init; } = Metrics.DefaultRegistry;
+    /// <summary>Their metrics are in the default registry, which keeps their caches alive for as long as the process lives.</summary>
+    public bool IsScraped { get; init; } = true;
 
     /// <summary>Runs every controller until cancelled; when it returns, none acts any more.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -33,7 +33,7 @@ public sealed class ControllerSet(
         using var client = ClientFactory.Create(kubeconfig, ControllerDescriptor.Manager, Fence);
         using var clients = new ControllerClients(client, kubeconfig, UsesServiceAccounts, Fence, context.Time);
         var informers = new SharedInformerFactory(client, context.Time, context.Logs) { Version = options.Gates.Version };
-        var metrics = new ControllerMetrics(Registry);
+        var metrics = new ControllerMetrics(IsScraped ? Metrics.DefaultRegistry : null);
         DrillMetrics.Expose(informers, metrics);
         var recorders = new List<EventRecorder>();
         var controllers = new List<(string, Func<CancellationToken, Task>)>();

@@ -3,7 +3,6 @@ using Ballast.Client.Events;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Microsoft.Extensions.Logging;
-using Prometheus;
 
 namespace Ballast.Scheduler;
 
@@ -20,9 +19,7 @@ public static class EmbeddedScheduler
             context.Time,
             context.Logs.CreateLogger<EventRecorder>()
         );
-        // The default registry would keep the scheduler alive for as long as the process lives.
-        var metrics = Metrics.NewCustomRegistry();
-        using var scheduler = new KubeScheduler(new(), client, events, Random.Shared, context.Time, context.Logs, gates, metrics);
+        using var scheduler = new KubeScheduler(new(), client, events, Random.Shared, context.Time, context.Logs, gates, isScraped: false);
         await scheduler.StartAsync(cancel);
         await scheduler.LeadAsync(cancel);
     }

@@ -38,7 +38,7 @@ internal sealed class KubeScheduler : IDisposable
         TimeProvider time,
         ILoggerFactory logs,
         FeatureGates? gates = null,
-        CollectorRegistry? metrics = null
+        bool isScraped = true
     )
     {
         _logger = logs.CreateLogger<KubeScheduler>();
@@ -105,7 +105,9 @@ internal sealed class KubeScheduler : IDisposable
             time,
             logs.CreateLogger<SchedulingLoop>()
         );
-        (metrics ?? Metrics.DefaultRegistry).AddBeforeCollectCallback(() => Report(_queue, cache));
+        // The registry keeps the scheduler alive for as long as the process lives.
+        if (isScraped)
+            Metrics.DefaultRegistry.AddBeforeCollectCallback(() => Report(_queue, cache));
     }
 
     /// <summary>Whether bindings or other writes are under way.</summary>

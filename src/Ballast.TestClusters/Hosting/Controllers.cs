@@ -109,7 +109,7 @@ internal sealed class Controllers(ClusterEnvironment environment, ApiServerHost 
         };
         var controllers = new ControllerSet(Selected, options, KubeconfigOf("kube-controller-manager"), environment.Context)
         {
-            Registry = Prometheus.Metrics.NewCustomRegistry(),
+            IsScraped = false,
         };
         return controllers.RunAsync(stop);
     }
