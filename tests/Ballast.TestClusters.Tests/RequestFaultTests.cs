@@ -145,12 +145,16 @@ public sealed class RequestFaultTests : ClusterTest
             new(new LeaseLock(Client, Default, "operator", "me"))
             {
                 LeaseDuration = TimeSpan.FromSeconds(50),
-                RenewDeadline = TimeSpan.FromSeconds(3),
-                RetryPeriod = TimeSpan.FromMilliseconds(100),
+                RenewDeadline = TimeSpan.FromSeconds(5),
+                // The elector leaves an attempt running that takes much longer than this, and starts another beside it.
+                RetryPeriod = TimeSpan.FromSeconds(1),
             }
         );
+        // Not IsLeader: an attempt that it has given up makes that true too, while it is still trying to acquire the Lease.
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        elector.OnStartedLeading += started.SetResult;
         var leading = elector.RunUntilLeadershipLostAsync(Cancel);
-        await UntilAsync("it leads", () => Task.FromResult(elector.IsLeader()));
+        await started.Task.WaitAsync(TimeSpan.FromSeconds(30), Cancel);
 
         await Cluster.Faults.TakeLeaseAsync(Default, "operator", "rival", Cancel);
 
