@@ -18,6 +18,8 @@ namespace Ballast.TestClusters;
 /// </example>
 public sealed class TestCluster : IAsyncDisposable
 {
+    private const string Kubeconfig = "kubeconfig";
+
     private readonly ClusterEnvironment _environment;
     private readonly ApiServerHost _server;
     private readonly Controllers _controllers;
@@ -41,7 +43,7 @@ public sealed class TestCluster : IAsyncDisposable
     public string KubeconfigPath { get; private set; } = "";
 
     /// <summary>The same for <see cref="Kubernetes"/>. Each call makes a new one, which the caller may change.</summary>
-    public KubernetesClientConfiguration ClientConfiguration => KubeconfigReader.Load(KubeconfigPath);
+    public KubernetesClientConfiguration ClientConfiguration => KubeconfigReader.Load(_environment.PathOf(Kubeconfig));
 
     /// <summary>The names of the hollow nodes: <c>node-1</c> and so on.</summary>
     public IReadOnlyList<string> Nodes => _nodes.Names;
@@ -77,6 +79,8 @@ public sealed class TestCluster : IAsyncDisposable
             await cluster._disposal.Value.ConfigureAwait(false);
             if (failure is UsageException)
                 throw new TestClusterException(failure.Message, failure);
+            if (failure is OperationCanceledException { InnerException: TimeoutException })
+                throw new TestClusterException($"a request of the start was not answered within the Timeout of {options.Timeout}", failure);
             throw;
         }
     }
@@ -128,7 +132,7 @@ public sealed class TestCluster : IAsyncDisposable
         var crds = ManifestFiles.ReadCrds(options.CrdPaths);
         var manifests = ManifestFiles.Read(options.ManifestPaths);
         await _server.StartAsync(_controllers.PluginsToDisable(), cancel);
-        KubeconfigPath = _environment.WriteKubeconfig("kubeconfig", Address, _server.AdminCertificate);
+        KubeconfigPath = _environment.WriteKubeconfig(Kubeconfig, Address, _server.AdminCertificate);
         // Before the controllers, so that the garbage collector knows these kinds from its start.
         await InstallAsync(crds, cancel);
         _controllers.Start();

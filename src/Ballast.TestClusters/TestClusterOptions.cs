@@ -72,7 +72,9 @@ public sealed record TestClusterOptions
             throw new TestClusterException($"Nodes is {Nodes}, and must be from 0 to {Hosting.HollowNodes.Max}");
         if (WebhookPort is < 0 or > ushort.MaxValue)
             throw new TestClusterException($"WebhookPort is {WebhookPort}, and must be from 0 to {ushort.MaxValue}");
-        if (Timeout <= TimeSpan.Zero)
-            throw new TestClusterException("Timeout must be greater than zero");
+        if (Timeout <= TimeSpan.Zero || Timeout > TimeSpan.FromDays(24)) // HttpClient takes no more
+            throw new TestClusterException($"Timeout is {Timeout}, and must be greater than zero and at most 24 days");
+        if (EtcdPath is "")
+            throw new TestClusterException("EtcdPath is empty: name a program, or use null for the store in memory");
     }
 }

@@ -58,6 +58,30 @@ public sealed class IsolationTests : ClusterTest
     }
 
     [Fact]
+    public async Task A_cluster_that_is_disposed_of_says_so_and_starts_nothing()
+    {
+        await StartAsync(ApiOnly with { Nodes = 1 });
+        await Cluster.DisposeAsync();
+
+        Assert.Throws<ObjectDisposedException>(() => Cluster.ClientConfiguration);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => Cluster.Faults.StartNodeAsync("node-1", Cancel));
+        await Cluster.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Options_that_cannot_work_are_refused_by_name()
+    {
+        await RefusesAsync("Timeout is ", ApiOnly with { Timeout = TimeSpan.MaxValue });
+        await RefusesAsync("EtcdPath is empty", ApiOnly with { EtcdPath = "" });
+
+        static async Task RefusesAsync(string start, TestClusterOptions options)
+        {
+            var refusal = await Assert.ThrowsAsync<TestClusterException>(() => TestCluster.StartAsync(options, Cancel));
+            Assert.StartsWith(start, refusal.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task The_log_has_every_component_and_no_warning()
     {
         var log = new ConcurrentQueue<string>();

@@ -18,6 +18,7 @@ internal sealed class ClusterEnvironment : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("ballast-test-cluster-").FullName;
     private readonly Lazy<WebhookEndpoint> _webhooks;
     private volatile Action<string>? _log;
+    private volatile bool _isDisposed;
     private TestClusterException? _failure;
 
     public ClusterEnvironment(TestClusterOptions options)
@@ -51,7 +52,11 @@ internal sealed class ClusterEnvironment : IDisposable
         return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
-    public string PathOf(string name) => Path.Combine(_folder, name);
+    public string PathOf(string name)
+    {
+        ThrowIfDisposed();
+        return Path.Combine(_folder, name);
+    }
 
     public string WriteKubeconfig(string name, Uri server, PemPair user) =>
         InlineKubeconfig.Create(PathOf(name), server, Authority.Own.Certificate, user);
@@ -62,6 +67,8 @@ internal sealed class ClusterEnvironment : IDisposable
             Context.Logs.CreateLogger<TestCluster>().LogCritical(failure, "{Component} failed", name);
             Interlocked.CompareExchange(ref _failure, new($"{name} failed: {failure.Message}", failure), null);
         });
+
+    public void ThrowIfDisposed() => ObjectDisposedException.ThrowIf(_isDisposed, typeof(TestCluster));
 
     public void ThrowIfFailed()
     {
@@ -83,7 +90,7 @@ internal sealed class ClusterEnvironment : IDisposable
 
     public void Dispose()
     {
-        _log = null;
+        (_isDisposed, _log) = (true, null);
         Clock.CancelTimers();
         Authority.Dispose();
         Directory.Delete(_folder, recursive: true);

@@ -38,6 +38,7 @@ internal sealed class HollowNodes(ClusterEnvironment environment, ApiServerHost 
 
     public Task StartAsync(string name, CancellationToken cancel)
     {
+        environment.ThrowIfDisposed();
         Start(Known(name));
         return environment.WaitAsync(name, () => NotReadyBecauseAsync(name, cancel), cancel);
     }
