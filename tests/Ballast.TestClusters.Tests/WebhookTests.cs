@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
@@ -35,6 +36,25 @@ public sealed class WebhookTests : ClusterTest
     }
 
     [Fact]
+    public async Task A_url_with_two_slashes_as_envtest_writes_it_is_called_with_one()
+    {
+        await StartAsync(ApiOnly);
+        var authority = Convert.ToBase64String(Encoding.ASCII.GetBytes(Cluster.Webhooks.CaBundle));
+        await Cluster.ApplyAsync(ConfigurationOf("Validating", $"url: '{Cluster.Webhooks.Address}/a//b', caBundle: {authority}"), Cancel);
+        var called = "";
+        await using var server = await ServeAsync(
+            (path, _) =>
+            {
+                called = path;
+                return new() { ["allowed"] = true };
+            }
+        );
+
+        await CreateAsync("good");
+        Assert.Equal("/a/b", called);
+    }
+
+    [Fact]
     public async Task A_conversion_webhook_is_called_at_the_tests_server()
     {
         const string Second = """
@@ -65,6 +85,9 @@ public sealed class WebhookTests : ClusterTest
     }
 
     private static string Configuration(string kind, string path) =>
+        ConfigurationOf(kind, $"service: {{namespace: system, name: operator, path: '{path}'}}");
+
+    private static string ConfigurationOf(string kind, string clientConfig) =>
         $$$"""
             apiVersion: admissionregistration.k8s.io/v1
             kind: {{{kind}}}WebhookConfiguration
@@ -73,7 +96,7 @@ public sealed class WebhookTests : ClusterTest
               - name: operator.example.com
                 admissionReviewVersions: [v1]
                 sideEffects: None
-                clientConfig: {service: {namespace: system, name: operator, path: "{{{path}}}"}}
+                clientConfig: { {{{clientConfig}}} }
                 rules: [{apiGroups: [""], apiVersions: [v1], resources: [configmaps], operations: [CREATE]}]
             """;
 

@@ -32,7 +32,7 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
         field ??=
             (
                 Service is null
-                    ? config.Text("url")
+                    ? WithSingleSlashes(config.Text("url"))
                     : $"https://{Service.Host}:{Service.Port}{new PathString("/" + config.Text("service", "path").TrimStart('/'))}"
             ) + $"?timeout={timeout.TotalSeconds}s";
 
@@ -114,6 +114,12 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
             throw InvalidResponse(failure.Message);
         }
     }
+
+    /// <summary>As client-go does. envtest registers <c>https://host//path</c>, which Go's server would answer with a redirect.</summary>
+    private static string WithSingleSlashes(string url) =>
+        url.Split("://", 2) is [var scheme, var rest]
+            ? $"{scheme}://{string.Join('/', rest.Split('/', StringSplitOptions.RemoveEmptyEntries))}{(rest.EndsWith('/') ? "/" : "")}"
+            : url;
 
     private static WebhookException Refusal(HttpStatusCode code, byte[] body)
     {
