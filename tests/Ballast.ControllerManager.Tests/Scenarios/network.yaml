@@ -79,3 +79,16 @@ An unused ServiceCIDR can go:
   - until servicecidrs/extra: {status: {conditions: *ready}}
   - delete servicecidrs/extra:
   outcome: [until servicecidrs: []]
+
+No two Services get the same address of the pool:
+  controllers: [load-balancer-address]
+  namespace: kube-system
+  given:
+  - create configmaps/kubeadm-config: {data: {LoadBalancerServices: "pool: [192.0.2.1-192.0.2.2]"}}
+  - create services/a: {spec: {<<: *service, type: LoadBalancer}}
+  steps:
+  - until services/a: {status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}
+  - create services/b: {spec: {<<: *service, type: LoadBalancer}}
+  outcome:
+  - until services/a: {status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}
+  - until services/b: {status: {loadBalancer: {ingress: [{ip: 192.0.2.2}]}}}
