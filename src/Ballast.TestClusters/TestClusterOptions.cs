@@ -74,6 +74,10 @@ public sealed record TestClusterOptions
             throw new TestClusterException($"WebhookPort is {WebhookPort}, and must be from 0 to {ushort.MaxValue}");
         if (Timeout <= TimeSpan.Zero || Timeout > TimeSpan.FromDays(24)) // HttpClient takes no more
             throw new TestClusterException($"Timeout is {Timeout}, and must be greater than zero and at most 24 days");
+        if (FeatureGates.FirstOrDefault(gate => !gate.Contains('=', StringComparison.Ordinal)) is { } bare)
+            throw new TestClusterException($"FeatureGates has \"{bare}\", which is not like NAME=true or NAME=false");
+        if (Controllers.Count > 0 && Controllers.All(name => name.StartsWith('-')))
+            throw new TestClusterException("Controllers only leaves some out, so none would run: put \"*\" first");
         if (EtcdPath is "")
             throw new TestClusterException("EtcdPath is empty: name a program, or use null for the store in memory");
     }

@@ -64,6 +64,7 @@ public sealed class IsolationTests : ClusterTest
         await Cluster.DisposeAsync();
 
         Assert.Throws<ObjectDisposedException>(() => Cluster.ClientConfiguration);
+        Assert.Throws<ObjectDisposedException>(() => Cluster.Webhooks);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => Cluster.Faults.StartNodeAsync("node-1", Cancel));
         await Cluster.DisposeAsync();
     }
@@ -72,6 +73,8 @@ public sealed class IsolationTests : ClusterTest
     public async Task Options_that_cannot_work_are_refused_by_name()
     {
         await RefusesAsync("Timeout is ", ApiOnly with { Timeout = TimeSpan.MaxValue });
+        await RefusesAsync("FeatureGates has ", ApiOnly with { FeatureGates = ["HPAScaleToZero"] });
+        await RefusesAsync("Controllers only leaves some out", new() { Controllers = ["-deployment"] });
         await RefusesAsync("EtcdPath is empty", ApiOnly with { EtcdPath = "" });
 
         static async Task RefusesAsync(string start, TestClusterOptions options)

@@ -43,7 +43,15 @@ internal sealed class ClusterEnvironment : IDisposable
 
     public ComponentContext Context { get; }
 
-    public WebhookEndpoint Webhooks => _webhooks.Value;
+    public WebhookEndpoint Webhooks
+    {
+        get
+        {
+            if (!_webhooks.IsValueCreated)
+                ThrowIfDisposed();
+            return _webhooks.Value;
+        }
+    }
 
     public static int FreePort()
     {
