@@ -181,9 +181,9 @@ internal sealed class StandaloneServer : IAsyncDisposable
                 if (await isReady())
                     return;
             }
-            catch (Exception notYet) when (notYet is HttpRequestException or ApiException)
+            catch (Exception notYet) when (notYet is HttpRequestException or ApiException or { InnerException: TimeoutException })
             {
-                // it is starting
+                // It is starting. Upstream listens long before it answers a handshake.
             }
             if (_children[^1].HasExited || Stopwatch.GetElapsedTime(started) > StartTimeout)
                 throw new WorkloadException($"{component} did not become ready; its log ends:\n{_children[^1].LogTail()}");
