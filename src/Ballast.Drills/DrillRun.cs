@@ -64,10 +64,10 @@ public sealed class DrillRun(IDrillTarget cluster, DrillPlan plan, IDrillProgres
 
     private async Task<Application?> ApplicationOnAsync(ApiClient api, ClusterStatus layout, CancellationToken cancel)
     {
-        var (image, reachesWorkers) = (plan.Image ?? await cluster.LoadImageAsync(cancel), cluster.Faults is not null);
+        var (image, mayBeHollow) = (plan.Image ?? await cluster.LoadImageAsync(cancel), cluster.Local is { IsWhole: true });
         if (image is null)
-            steps.Warn($"no application is asked, because {(reachesWorkers ? "pods are hollow" : "--image is not given")}");
-        return layout.Hosts.Where(h => h.Role == "worker").ToList() is { Count: > 0 } workers && (reachesWorkers || image is not null)
+            steps.Warn($"no application is asked, because {(mayBeHollow ? "pods are hollow" : "--image is not given")}");
+        return layout.Hosts.Where(h => h.Role == "worker").ToList() is { Count: > 0 } workers && (mayBeHollow || image is not null)
             ? new(api, _namespace, image, workers)
             : null;
     }

@@ -19,11 +19,12 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
     private readonly AdminKubeconfig _kubeconfig;
     private readonly Dictionary<string, SshHost> _hosts = [];
     private readonly SshFaultInjector _faults;
+    private readonly ISteps _steps;
     private readonly TimeProvider _time;
     private IReadOnlyList<Uri> _members = [];
 
     private SshTarget(ClusterMachines machines, AdminKubeconfig kubeconfig, ISteps steps, TimeProvider time) =>
-        (_machines, _kubeconfig, _faults, _time) = (machines, kubeconfig, new(_hosts, steps, time), time);
+        (_machines, _kubeconfig, _faults, _steps, _time) = (machines, kubeconfig, new(_hosts, steps, time), steps, time);
 
     public string Flags => _machines.Flags;
 
@@ -92,11 +93,8 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
             cancel
         );
         if (answers.FirstOrDefault(answer => answer.Failure is not null) is { } failed)
-            throw new ClusterException($"the application's image cannot be made: {failed.Failure!.Message}")
-            {
-                Hint = "name one with busybox that the workers have or can pull: --image IMAGE",
-            };
-        return answers.Count > 0 && answers.All(answer => answer.Value!.Done) ? DrillImage.Name : null;
+            _steps.Warn($"the application's image cannot be made: {failed.Failure!.Message}");
+        return answers.Count > 0 && answers.All(answer => answer.Value is { Done: true }) ? DrillImage.Name : null;
     }
 
     public Task UpdateMonitoringAsync(ISteps steps, CancellationToken cancel) => Task.CompletedTask;

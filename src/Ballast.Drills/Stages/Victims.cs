@@ -42,6 +42,7 @@ internal static class Victims
         {
             _ = stage.Hosts;
             Stage.Require(stage.Target.Workers.Count > 1, "it needs at least two workers");
+            Stage.Require(stage.Target.Application is not null, "it needs the application: give --image");
             return [.. (await stage.Target.Application!.ReadyPodsAsync(stage.Cancel)).Select(pod => pod.Spec.NodeName)];
         }
 

@@ -83,10 +83,14 @@ public sealed class TypedClientTests(ApiServerFixture fixture) : IClassFixture<A
         var deleted = await operations.DeleteAsync(made.Name(), Cancel);
         if (IsHeld(made))
             return;
-        Assert.Equal(
-            made.Metadata.Uid,
-            deleted is V1Status { Status: "Success" } status ? status.Details.Uid : ((IMetadata<V1ObjectMeta>)deleted).Metadata.Uid
-        );
+        // Upstream answers with the deleted DeviceTaintRule, as we do, but this client's method reads every answer as a Status.
+        if (made is V1DeviceTaintRule)
+            Assert.Equal(V1DeviceTaintRule.KubeKind, ((V1Status)deleted).Kind);
+        else
+            Assert.Equal(
+                made.Metadata.Uid,
+                deleted is V1Status { Status: "Success" } status ? status.Details.Uid : ((IMetadata<V1ObjectMeta>)deleted).Metadata.Uid
+            );
         var gone = await Assert.ThrowsAsync<HttpOperationException>(() => operations.ReadAsync(made.Name(), Cancel));
         Assert.Equal(HttpStatusCode.NotFound, gone.Response.StatusCode);
 

@@ -20,6 +20,8 @@ public sealed class FileDrillTests
             $"\n- {{address: {machines[^1].Address}}}\n",
             TestContext.Current.CancellationToken
         );
+        foreach (var worker in machines[3..])
+            File.Copy("/bin/busybox", worker.PathOf("/usr/bin/busybox"));
         await cluster.NothingIsWrongAsync();
 
         var played = await PlayAsync(
