@@ -102,7 +102,9 @@ public sealed class KubernetesVersion
             .FirstOrDefault(api => api.Group == group && api.Resource == resource)
             ?.Beta;
 
-    /// <summary>Whether the resource has become <c>v1</c>, and served by default, in this version or an earlier one of <see cref="All"/>.</summary>
+    /// <summary>
+    /// Whether the resource has become <c>v1</c>, and served by default, in this version or an earlier one of <see cref="All"/>.
+    /// </summary>
     public bool HasGraduated(string group, string resource) =>
         Unstated.BetaOf(group, resource) is not null && BetaOf(group, resource) is null;
 

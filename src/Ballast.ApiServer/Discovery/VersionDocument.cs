@@ -4,7 +4,9 @@ using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Discovery;
 
-/// <summary><c>/version</c>. Unlike upstream's it names the emulated version throughout, since Helm and others go by <c>gitVersion</c>.</summary>
+/// <summary>
+/// <c>/version</c>. Unlike upstream's it names the emulated version throughout, since Helm and others go by <c>gitVersion</c>.
+/// </summary>
 internal static class VersionDocument
 {
     public static JsonObject Of(KubernetesVersion version) =>

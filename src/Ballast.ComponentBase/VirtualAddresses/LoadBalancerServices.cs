@@ -11,7 +11,9 @@ public sealed record LoadBalancerServices(bool Enabled, IReadOnlyList<AddressRan
 {
     public const string Field = "loadBalancerServices";
 
-    /// <summary>Its key in <c>kubeadm-config</c>. It stands beside the ClusterConfiguration, which older builds can then still read.</summary>
+    /// <summary>
+    /// Its key in <c>kubeadm-config</c>. It stands beside the ClusterConfiguration, which older builds can then still read.
+    /// </summary>
     public const string Key = nameof(LoadBalancerServices);
 
     /// <summary>The text under <see cref="Key"/>.</summary>

@@ -3,7 +3,9 @@ using Ballast.ComponentBase.Linux;
 
 namespace Ballast.ComponentBase.VirtualAddresses;
 
-/// <summary>Has the kernel drop what is about other addresses. Without it, each of N addresses would read the announcements of all.</summary>
+/// <summary>
+/// Has the kernel drop what is about other addresses. Without it, each of N addresses would read the announcements of all.
+/// </summary>
 internal static class PacketFilter
 {
     private const int SOL_SOCKET = 1;

@@ -31,7 +31,9 @@ internal static class Addresses
 
     public static string NameOf(AddressFamily family) => family == AddressFamily.InterNetworkV6 ? "IPv6" : "IPv4";
 
-    /// <summary>Its primary address in each IP family, as kube-proxy chooses it: the first internal one, or else the first external.</summary>
+    /// <summary>
+    /// Its primary address in each IP family, as kube-proxy chooses it: the first internal one, or else the first external.
+    /// </summary>
     public static IEnumerable<IPAddress> Of(V1Node node) =>
         Parse(
                 node.Status?.Addresses?.Where(a => a.Type is "InternalIP" or "ExternalIP")

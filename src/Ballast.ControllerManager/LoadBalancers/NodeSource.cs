@@ -64,7 +64,9 @@ internal sealed class NodeSource(
             ? new("PortInUse", $"Another Service has port {taken} on the nodes' addresses: {Advice}")
         : null;
 
-    /// <summary>Each wish counts only if some node fulfils it, so a Service keeps an address while its pods start or nodes are away.</summary>
+    /// <summary>
+    /// Each wish counts only if some node fulfils it, so a Service keeps an address while its pods start or nodes are away.
+    /// </summary>
     private List<V1Node> Best(V1Service service, List<V1Node> offered)
     {
         var serving = service.Spec.ExternalTrafficPolicy == "Local" ? nodesWithEndpoints(service).ToHashSet() : [];

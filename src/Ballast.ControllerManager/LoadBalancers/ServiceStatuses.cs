@@ -65,7 +65,9 @@ internal sealed class ServiceStatuses(ControllerContext context)
         };
     }
 
-    /// <summary>The nodes' addresses have the mode Proxy, so that no node intercepts what is sent to another. They list their ports.</summary>
+    /// <summary>
+    /// The nodes' addresses have the mode Proxy, so that no node intercepts what is sent to another. They list their ports.
+    /// </summary>
     private static List<V1LoadBalancerIngress>? Ingress(V1Service service, Assignment? assignment, string origin) =>
         assignment is not { Addresses.Count: > 0 }
             ? null

@@ -47,7 +47,9 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
     public IFaultInjector Hosts =>
         target.Cluster.Faults ?? throw new UnplayableException("it needs a cluster of up, or -f with the cluster's file");
 
-    /// <summary>The cluster of <c>up</c>, for faults in the hosts' files and clocks, which could not undo themselves on a machine.</summary>
+    /// <summary>
+    /// The cluster of <c>up</c>, for faults in the hosts' files and clocks, which could not undo themselves on a machine.
+    /// </summary>
     public IHostSet Up => target.Cluster.Local is { IsWhole: true } all ? all : throw new UnplayableException("it needs a cluster of up");
 
     public static void Require(bool possible, string otherwise)

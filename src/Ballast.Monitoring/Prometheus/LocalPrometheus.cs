@@ -7,7 +7,9 @@ using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Monitoring.Prometheus;
 
-/// <summary>A Prometheus on this machine. It scrapes often and its alerts have no delay, because a drill's fault lasts only seconds.</summary>
+/// <summary>
+/// A Prometheus on this machine. It scrapes often and its alerts have no delay, because a drill's fault lasts only seconds.
+/// </summary>
 /// <param name="paths">A folder of its own.</param>
 /// <param name="url">It has no TLS, so this has to be a loopback address, which pods cannot reach.</param>
 public sealed class LocalPrometheus(HostPaths paths, Uri url, TimeProvider time)

@@ -4,7 +4,9 @@ using Ballast.Integration.Tests.Hosts.Platforms;
 
 namespace Ballast.Integration.Tests.Hosts.Remote;
 
-/// <summary><c>drill -f</c> on machines with sshd and systemd. These judge the faults and the guarantees; the limits need a quiet machine.</summary>
+/// <summary>
+/// <c>drill -f</c> on machines with sshd and systemd. These judge the faults and the guarantees; the limits need a quiet machine.
+/// </summary>
 [Trait("Category", "Long")]
 [Trait("Category", "Correctness")]
 public sealed class FileDrillTests
