@@ -13,7 +13,12 @@ public sealed class ClockTests : ClusterTest
         var victim = (await ReadyPodsAsync(2))[0].Spec.NodeName;
 
         await Cluster.Faults.KillNodeAsync(victim, Cancel);
-        await Cluster.Faults.AdvanceClockAsync(TimeSpan.FromMinutes(10), Cancel);
+        await Cluster.Faults.AdvanceClockAsync(TimeSpan.FromMinutes(2), Cancel);
+        // The pods' 5 minutes count from the taint, and on a busy machine that can come after the jump.
+        await UntilAsync("the node is tainted", async () =>
+            (await Client.CoreV1.ReadNodeAsync(victim, cancellationToken: Cancel)).Spec.Taints?.Any(t => t.Effect == "NoExecute") == true
+        );
+        await Cluster.Faults.AdvanceClockAsync(TimeSpan.FromMinutes(8), Cancel);
 
         await ReadyPodsAsync(2, pod => pod.Spec.NodeName != victim);
         Assert.Equal("Unknown", await ReadinessAsync(victim));
