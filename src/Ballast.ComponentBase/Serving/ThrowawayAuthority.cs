@@ -23,9 +23,12 @@ public sealed class ThrowawayAuthority : IDisposable
 {
     private readonly X509Certificate2 _ca;
     private readonly DateTimeOffset _from = DateTimeOffset.UtcNow.AddHours(-1);
+    private readonly DateTimeOffset _until;
 
-    public ThrowawayAuthority()
+    /// <param name="lifetime">Null for <see cref="Lifetime"/>.</param>
+    public ThrowawayAuthority(TimeSpan? lifetime = null)
     {
+        _until = _from + (lifetime ?? Lifetime);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=kubernetes", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
@@ -33,7 +36,7 @@ public sealed class ThrowawayAuthority : IDisposable
             new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.DigitalSignature, true)
         );
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-        _ca = request.CreateSelfSigned(_from, _from + Lifetime);
+        _ca = request.CreateSelfSigned(_from, _until);
         Own = new(_ca.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 
@@ -70,7 +73,7 @@ public sealed class ThrowawayAuthority : IDisposable
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], false));
         // Python's TLS demands it.
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_ca, true, false));
-        using var certificate = request.Create(_ca, _from, _from + Lifetime, RandomNumberGenerator.GetBytes(8));
+        using var certificate = request.Create(_ca, _from, _until, RandomNumberGenerator.GetBytes(8));
         return new(certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 

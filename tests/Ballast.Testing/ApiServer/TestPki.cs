@@ -7,7 +7,7 @@ namespace Ballast.Testing.ApiServer;
 /// <summary>A throw-away cluster CA in a folder: the files that a server's flags name, and certificates for any client.</summary>
 public sealed class TestPki : IDisposable
 {
-    private readonly ThrowawayAuthority _ca = new();
+    private readonly ThrowawayAuthority _ca = new(TimeSpan.FromDays(1));
 
     public TestPki(string folder)
     {
