@@ -234,11 +234,12 @@ public sealed class ApplyTests
             spec:
               nodeName: w1
               serviceAccountName: traefik
-              volumes: [{name: program, hostPath: {path: /srv/traefik}}]
+              # conda-forge's build names the loader, which busybox's image lacks.
+              volumes: [{name: program, hostPath: {path: /srv/traefik}}, {name: loader, hostPath: {path: /lib64/ld-linux-x86-64.so.2}}]
               containers:
               - name: traefik
                 image: "{{{ContainerCluster.Image}}}"
                 command: [/traefik, "--entrypoints.web.address=:8000", --providers.kubernetesingress, --global.checknewversion=false]
-                volumeMounts: [{name: program, mountPath: /traefik}]
+                volumeMounts: [{name: program, mountPath: /traefik}, {name: loader, mountPath: /lib64/ld-linux-x86-64.so.2}]
             """;
 }
