@@ -119,7 +119,7 @@ internal sealed class FileCluster(SshDatacenter laptop, DebianMachine[] machines
               timeout server 1h
               option redispatch 1
               option httpchk GET /readyz
-              default-server check check-ssl verify none inter 2s fall 2 rise 1
+              default-server check check-ssl verify none inter 2s fall 2 rise 1 on-marked-down shutdown-sessions
               {string.Join("\n  ", Planes.Select(plane => $"server {plane.Name} {plane.Address}:6443"))}
 
             """
