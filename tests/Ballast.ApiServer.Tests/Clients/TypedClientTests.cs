@@ -85,7 +85,7 @@ public sealed class TypedClientTests(ApiServerFixture fixture) : IClassFixture<A
             return;
         // Upstream answers with the deleted DeviceTaintRule, as we do, but this client's method reads every answer as a Status.
         if (made is V1DeviceTaintRule)
-            Assert.Equal(V1DeviceTaintRule.KubeKind, ((V1Status)deleted).Kind);
+            Assert.Equal(made.Metadata.Uid, ((V1Status)deleted).ObjectView<V1DeviceTaintRule>().Metadata.Uid);
         else
             Assert.Equal(
                 made.Metadata.Uid,
