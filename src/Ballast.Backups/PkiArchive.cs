@@ -64,7 +64,7 @@ public static class PkiArchive
         return [.. files.Select(f => f.Path)];
     }
 
-    private static List<(string Name, string Text)> Entries(byte[] archive)
+    internal static List<(string Name, string Text)> Entries(byte[] archive)
     {
         var entries = new List<(string, string)>();
         using var tar = new TarReader(new MemoryStream(archive));

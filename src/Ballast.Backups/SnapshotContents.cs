@@ -82,21 +82,26 @@ internal sealed class SnapshotContents
     public IReadOnlyCollection<string> EncryptionKeysBelow(string prefix)
     {
         var (names, below) = (new SortedSet<string>(StringComparer.Ordinal), prefix.TrimEnd('/') + "/");
-        OnDatabase(_path, file =>
+        Visit(
+            (key, value) =>
+            {
+                if (StoredValue.KeyNameOf(value.Span) is { } name && key.StartsWith(below, StringComparison.Ordinal))
+                    names.Add(name);
+            }
+        );
+        return names;
+    }
+
+    /// <summary>Each key that exists, with its current value.</summary>
+    public void Visit(Action<string, ReadOnlyMemory<byte>> visit) => OnDatabase(_path, file =>
         {
             foreach (var stored in file.Entries(Keys))
             {
                 var entry = KeyValue.Parser.ParseFrom(stored.Value.Span);
-                if (
-                    StoredValue.KeyNameOf(entry.Value.Span) is { } name
-                    && NameOf(entry).StartsWith(below, StringComparison.Ordinal)
-                    && stored.Key.Span.SequenceEqual(_revisions.GetValueOrDefault(NameOf(entry)))
-                )
-                    names.Add(name);
+                if (stored.Key.Span.SequenceEqual(_revisions.GetValueOrDefault(NameOf(entry))))
+                    visit(NameOf(entry), entry.Value.Memory);
             }
         });
-        return names;
-    }
 
     private static string NameOf(KeyValue entry) => Encoding.Latin1.GetString(entry.Key.Span);
 

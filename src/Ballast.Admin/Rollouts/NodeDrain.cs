@@ -74,7 +74,7 @@ public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
         return "";
     }
 
-    private async Task CordonAsync(CancellationToken cancel)
+    public async Task CordonAsync(CancellationToken cancel)
     {
         if ((await _nodes.GetAsync(null, node, cancel)).Spec?.Unschedulable != true)
             await _nodes.MergePatchAsync(
@@ -87,12 +87,8 @@ public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
 
     private async Task<IReadOnlyList<V1Pod>> EvictableAsync(CancellationToken cancel)
     {
-        var there = (await _pods.ListAsync(new ListScope(FieldSelector: $"spec.nodeName={node}"), cancel))
-            .Items.Where(p => !IsMirror(p) && ControllerOf(p)?.Kind != "DaemonSet")
-            .ToList();
-        var orphans = there
-            .Where(p => ControllerOf(p) is null && p.Metadata.DeletionTimestamp is null && p.Status?.Phase is not ("Succeeded" or "Failed"))
-            .ToList();
+        var there = (await _pods.ListAsync(new ListScope(FieldSelector: $"spec.nodeName={node}"), cancel)).Items.Where(Evicts).ToList();
+        var orphans = there.Where(WouldBeLost).ToList();
         if (orphans.Count > 0)
         {
             throw new ClusterException(
@@ -137,6 +133,13 @@ public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
             return budget.Words;
         }
     }
+
+    /// <summary>Static pods and those of DaemonSets stay.</summary>
+    public static bool Evicts(V1Pod pod) => !IsMirror(pod) && ControllerOf(pod)?.Kind != "DaemonSet";
+
+    /// <summary>It runs, and nobody would recreate it.</summary>
+    public static bool WouldBeLost(V1Pod pod) =>
+        ControllerOf(pod) is null && pod.Metadata.DeletionTimestamp is null && pod.Status?.Phase is not ("Succeeded" or "Failed");
 
     private static bool IsMirror(V1Pod pod) => pod.Metadata.Annotations?.ContainsKey("kubernetes.io/config.mirror") == true;
 

@@ -329,6 +329,10 @@ public sealed class ApiServer : IAsyncDisposable
         yield return new("/version", request => Answer.DocumentAsync(request, 200, version));
         if (_catalog.Version != KubernetesVersion.All[0])
             yield return new(DowngradeReport.Path, new DowngradeReport(_options, _catalog, _context.Time).ServeAsync);
+        yield return new(
+            StoredObjectsReport.Path,
+            new StoredObjectsReport(_etcd.KeyValues, _storage.Root, _storage.Format, _catalog, _context.Time).ServeAsync
+        );
         yield return new(IssuerDiscovery.ConfigurationPath, request => Answer.RawAsync(request, MediaTypes.Json, issuer.Configuration));
         yield return new(IssuerDiscovery.KeysPath, request => Answer.RawAsync(request, "application/jwk-set+json", issuer.Keys));
         var openApi = new OpenApiEndpoints(_catalog, _extensions.Aggregator.Apis);

@@ -61,6 +61,7 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
     /// <param name="encryptionConfig">The file with the keys of encrypted objects; null for none.</param>
     /// <param name="parent">The folder to make its own folder in.</param>
     /// <param name="cancel">Cancels the operation and cleans up.</param>
+    /// <param name="needsReady">If false, it only has to answer. It never becomes ready with an object that it cannot read.</param>
     /// <exception cref="ClusterException">It exits, or is not ready in time.</exception>
     public static async Task<ScratchApiServer> StartAsync(
         string program,
@@ -69,7 +70,8 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
         string? encryptionConfig,
         string parent,
         TimeProvider time,
-        CancellationToken cancel
+        CancellationToken cancel,
+        bool needsReady = true
     )
     {
         var folder = Path.Combine(Path.GetFullPath(parent), $"apiserver-scratch-{Guid.NewGuid():N}");
@@ -83,7 +85,7 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
                     await File.ReadAllTextAsync(encryptionConfig, cancel),
                     AtomicFile.Secret
                 );
-            await scratch.StartAsync(program, etcd, prefix, cancel);
+            await scratch.StartAsync(program, etcd, prefix, needsReady, cancel);
             return scratch;
         }
         catch
@@ -118,7 +120,7 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
         process.Dispose();
     }
 
-    private async Task StartAsync(string program, ScratchEtcd etcd, string prefix, CancellationToken cancel)
+    private async Task StartAsync(string program, ScratchEtcd etcd, string prefix, bool needsReady, CancellationToken cancel)
     {
         var port = LoopbackPort.Free();
         var names = new PkiNames("scratch", IPAddress.Loopback) { FirstServiceAddress = IPAddress.Parse("10.96.0.1") };
@@ -146,6 +148,7 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
                 new("etcd-certfile", etcd.Tls.CertFile),
                 new("etcd-keyfile", etcd.Tls.KeyFile),
                 new("etcd-prefix", prefix),
+                new("etcd-compaction-interval", "0s"),
                 new("shutdown-delay-duration", "0s"),
                 // Objects are compared in the version that they are stored in, which may be a beta that is off by default.
                 new("runtime-config", "api/all=true"),
@@ -157,17 +160,19 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
             WorkingDirectory = _folder,
             CapturesOutput = false,
         }.Start();
-        await ReadyAsync(port, cancel);
+        await ReadyAsync(port, needsReady, cancel);
         _client = ClientFactory.Create(Paths.Kubeconfig("admin.conf"), "ballast");
     }
 
-    private async Task ReadyAsync(int port, CancellationToken cancel)
+    private async Task ReadyAsync(int port, bool needsReady, CancellationToken cancel)
     {
         using var http = Readyz.TrustingClient(Paths.Pki("ca.crt"));
         var poll = new Poll(PollEvery, StartTimeout, _time);
         for (var polls = 1; !_process!.HasExited && !poll.IsOver; polls++)
         {
-            if (polls % PollsPerLook == 0 && UnreadableObject() is { } why)
+            if (!needsReady && ListeningPort.Answers(IPAddress.Loopback, port))
+                return;
+            if (needsReady && polls % PollsPerLook == 0 && UnreadableObject() is { } why)
                 throw new ClusterException(why);
             if (await Readyz.AnswersAsync(http, new Uri($"https://127.0.0.1:{port}/readyz"), cancel))
                 return;

@@ -84,6 +84,10 @@ public sealed partial class CachedStorage : IStorage
 
     internal Freshness Freshness { get; }
 
+    internal string Root => _root;
+
+    internal StorageFormat Format => _format;
+
     public string? NotReadyBecause
     {
         get

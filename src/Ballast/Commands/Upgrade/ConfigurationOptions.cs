@@ -23,19 +23,18 @@ internal sealed class ConfigurationOptions
         DefaultValueFactory = _ => [],
     };
 
-    private readonly Option<string?> _version = new("--kubernetes-version")
-    {
-        Description = $"Move the cluster to this version of Kubernetes, forward or back: {KubernetesVersion.Choices}. Default: it stays.",
-        HelpName = "VERSION",
-    };
+    private readonly Option<string?> _version = new("--kubernetes-version") { HelpName = "VERSION" };
 
     private readonly Option<bool> _force = new("--force")
     {
         Description = "Go back to an earlier version of Kubernetes even if objects use what it lacks.",
     };
 
-    public ConfigurationOptions(Command command)
+    /// <param name="byDefault">What becomes of the version if none is named.</param>
+    public ConfigurationOptions(Command command, string byDefault = "it stays")
     {
+        _version.Description =
+            $"Move the cluster to this version of Kubernetes, forward or back: {KubernetesVersion.Choices}. Default: {byDefault}.";
         command.Options.Add(_config);
         command.Options.Add(_arguments);
         command.Options.Add(_version);

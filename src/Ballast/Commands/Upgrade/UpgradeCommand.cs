@@ -9,6 +9,7 @@ internal static class UpgradeCommand
         new("upgrade", "Upgrade a cluster to this build or another version of Kubernetes, or change flags, one host at a time.")
         {
             PlanCommand.Create(),
+            RehearseCommand.Create(),
             ApplyCommand.Create(),
             UpgradeNodeCommand.Create(),
         };

@@ -1,0 +1,120 @@
+using System.CommandLine;
+using Ballast.Admin;
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Apply.Operations;
+using Ballast.Backups;
+using Ballast.Backups.Copies;
+using Ballast.Backups.Targets;
+using Ballast.Commands.Etcd;
+using Ballast.Laboratory.Rehearsals.Upgrades;
+
+namespace Ballast.Commands.Upgrade;
+
+/// <summary>The options that say what is rehearsed with: a file, a backup in a target, or a new snapshot of a cluster.</summary>
+internal sealed class RehearsalOptions
+{
+    private readonly Option<string?> _backup = new("--backup")
+    {
+        Description = "A snapshot file, or the name of a backup. Default: the newest in --target, or else a new snapshot of the cluster.",
+        HelpName = "FILE|NAME",
+    };
+
+    private readonly Option<string?> _keys = new("--encryption-provider-config")
+    {
+        Description = "The file with the keys of encrypted objects. Default: the one in the backup, or else the cluster's own.",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<string> _key = SnapshotPkiCommand.KeyOption();
+    private readonly HostSetSelection _cluster;
+    private readonly BackupTargetSelection _target;
+
+    public RehearsalOptions(Command command)
+    {
+        command.Options.Add(_backup);
+        _cluster = new(command);
+        _target = new(command, _cluster);
+        command.Options.Add(_key);
+        command.Options.Add(_keys);
+    }
+
+    /// <param name="machines">Those of <c>-f</c>; null without it.</param>
+    /// <exception cref="ClusterException">An option names a file that does not exist, or nothing says what to rehearse with.</exception>
+    public IRehearsalSource Source(ParseResult result, ClusterMachines? machines)
+    {
+        var backup = result.GetValue(_backup);
+        if (backup is not null && !File.Exists(backup) && !MachineSnapshots.IsName(backup))
+            throw new ClusterException($"--backup: \"{backup}\" is neither a file nor a name like snapshot-20261125T060000Z", 2)
+            {
+                Hint = "for the newest backup in a folder or bucket: --target TARGET",
+            };
+        if (result.GetValue(_keys) is { } keys && !File.Exists(keys))
+            throw new ClusterException($"--encryption-provider-config: there is no file {keys}", 2);
+        if (backup is null && machines is null && _target.Named(result) is null && _cluster.Find(result) is null)
+            throw new ClusterException("there is no cluster here to take a snapshot of", 2)
+            {
+                Hint = "ballast upgrade rehearse --backup FILE, or -f cluster.yaml",
+            };
+        return new Chosen(this, result, machines);
+    }
+
+    private sealed class Chosen(RehearsalOptions options, ParseResult result, ClusterMachines? machines) : IRehearsalSource
+    {
+        private readonly string? _backup = result.GetValue(options._backup);
+
+        private BackupKey? Key =>
+            (result.GetValue(options._key) ?? machines?.File.Backups.KeyFile) is { } file ? BackupKey.Read(file) : null;
+
+        public async Task<string> FetchSnapshotAsync(RehearsalFolder folder, CancellationToken cancel)
+        {
+            if (File.Exists(_backup))
+                return await FromFileAsync(Path.GetFullPath(_backup), folder, cancel);
+            if (machines is not null && options._target.Named(result) is null)
+                return await new MachineCopy(machines).FetchSnapshotAsync(_backup, folder.Snapshot, cancel);
+            var found = "";
+            if (_backup is null && options._target.Named(result) is null)
+                await EtcdCommand.WithEtcdAsync(
+                    options._cluster,
+                    result,
+                    async etcd =>
+                    {
+                        var (_, member) = await new SnapshotSave(etcd, TimeProvider.System).RunAsync(folder.Snapshot, cancel);
+                        found = $"a new snapshot from {member.Called}";
+                    },
+                    cancel
+                );
+            else
+                await options._target.WithStoreAsync(result, async store =>
+                {
+                    found = await CopiedBackup.FetchAsync(store, _backup, Key, folder.Snapshot, folder.Keys, cancel);
+                    return 0;
+                });
+            return found;
+        }
+
+        public async Task<string?> FetchKeysAsync(RehearsalFolder folder, CancellationToken cancel)
+        {
+            if (result.GetValue(options._keys) is { } named)
+                return named;
+            if (machines is not null && !File.Exists(folder.Keys))
+                await new MachineCopy(machines).FetchKeysAsync(folder.Keys, cancel);
+            return File.Exists(folder.Keys) ? folder.Keys
+                : machines is null && options._cluster.Find(result) is { } cluster ? ClusterEtcd.EncryptionConfigOf(cluster.First)
+                : null;
+        }
+
+        /// <summary>Any file of a backup stands for the whole of it, if its manifest is in the same folder.</summary>
+        private async Task<string> FromFileAsync(string file, RehearsalFolder folder, CancellationToken cancel)
+        {
+            var beside = Path.GetDirectoryName(file)!;
+            if (Backup.NameOf(Path.GetFileName(file)) is { } name && File.Exists(Path.Combine(beside, Backup.ManifestOf(name))))
+            {
+                using var target = BackupTarget.Open(beside, null);
+                return await CopiedBackup.FetchAsync(new(target, TimeProvider.System), name, Key, folder.Snapshot, folder.Keys, cancel);
+            }
+            await SnapshotFile.CheckAsync(file, cancel);
+            File.Copy(file, folder.Snapshot);
+            return file;
+        }
+    }
+}
