@@ -1,5 +1,6 @@
 using Ballast.Drills.Reports;
 using Ballast.Drills.Scenarios;
+using Ballast.Drills.Soaks;
 
 namespace Ballast.Drills;
 
@@ -12,10 +13,16 @@ namespace Ballast.Drills;
 /// <param name="Flags">The other options that repeat a scenario, with a leading space.</param>
 public sealed record DrillPlan(IReadOnlyList<Scenario> Scenarios, int Rounds, int Seed, TimeSpan Hold, string? Image, string Flags)
 {
-    /// <summary>What is played, in order. Rounds are counted from 1.</summary>
+    /// <summary>For how long rounds of random faults are begun, in place of the scenarios; null for no soak.</summary>
+    public TimeSpan? Soak { get; init; }
+
+    /// <summary>Where the report and the evidence of failures go; null for nowhere.</summary>
+    public string? Folder { get; init; }
+
+    /// <summary>What is played, in order. Rounds are counted from 1. A soak has no last one.</summary>
     internal IEnumerable<(int Round, Scenario Scenario)> Sequence =>
-        from round in Enumerable.Range(1, Rounds)
-        from scenario in Scenarios
+        from round in Enumerable.Range(1, Soak is null ? Rounds : int.MaxValue)
+        from scenario in Soak is null ? Scenarios : [new SoakRound()]
         select (round, scenario);
 
     /// <summary>Does not depend on what was played before, so that a scenario can be repeated alone.</summary>
@@ -23,7 +30,8 @@ public sealed record DrillPlan(IReadOnlyList<Scenario> Scenarios, int Rounds, in
         new(scenario.Name.Aggregate(SeedOf(round), (mixed, letter) => mixed * 31 + letter));
 
     /// <summary>The command that plays this turn again.</summary>
-    internal string RepeatOf(int round, Scenario scenario) => $"ballast drill {scenario.Name} --seed {SeedOf(round)}{Flags}";
+    internal string RepeatOf(int round, Scenario scenario) =>
+        $"ballast drill {(Soak is null ? scenario.Name : "--soak 1s")} --seed {SeedOf(round)}{Flags}";
 
     private int SeedOf(int round) => Seed + round - 1;
 }

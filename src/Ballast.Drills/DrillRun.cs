@@ -4,8 +4,10 @@ using Ballast.Admin.Rollouts;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Client.Events;
+using Ballast.Drills.Recordings;
 using Ballast.Drills.Reports;
 using Ballast.Drills.Scenarios;
+using Ballast.Drills.Soaks;
 using Ballast.Drills.Stages;
 using Ballast.Drills.Targets;
 using Ballast.Drills.Workloads;
@@ -18,9 +20,16 @@ namespace Ballast.Drills;
 public sealed class DrillRun(IDrillTarget cluster, DrillPlan plan, IDrillProgress progress, ISteps steps, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>Nobody watches a soak, so it waits longer for a cluster that is unwell, or is being changed.</summary>
+    private static readonly TimeSpan SoakTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(45);
     private readonly string _namespace = $"ballast-drill-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
     private readonly string _owner = cluster.Hosts[0];
+    private readonly Soak? _soak = plan.Soak is { } length ? new(cluster, length, steps, time) : null;
+    private readonly Evidence? _evidence = plan.Folder is { } folder
+        ? new(folder, cluster.Local is { IsWhole: true } up ? [.. up.Hosts.Select(h => h.Host)] : [])
+        : null;
 
     /// <param name="cancel">Ends the drill once the current fault is repaired.</param>
     /// <exception cref="ClusterException">The cluster is not healthy, or someone else is changing it.</exception>
@@ -39,18 +48,27 @@ public sealed class DrillRun(IDrillTarget cluster, DrillPlan plan, IDrillProgres
         {
             Hosts = string.Join(", ", layout.Hosts.CountBy(h => h.Role).Select(role => $"{role.Value} × {role.Key}")),
             Planned = plan.Rounds * plan.Scenarios.Count,
+            Soak = plan.Soak is { } length ? new(length.TotalSeconds) : null,
         };
         progress.Reported(report);
         try
         {
             await SetUpAsync(target, cancel);
-            foreach (var (round, scenario) in plan.Sequence)
+            foreach (var (turn, (round, scenario)) in plan.Sequence.Index())
             {
-                var result = await PlayAsync(target, scenario, round, $"s{report.Scenarios.Count + 1}", cancel);
-                progress.Reported(report = report with { Scenarios = [.. report.Scenarios, result] });
+                var result = await PlayAsync(target, scenario, round, $"s{turn + 1}", cancel);
+                report = _soak is null
+                    ? report with
+                    {
+                        Scenarios = [.. report.Scenarios, result],
+                    }
+                    : await _soak.AddAsync(report, result, cancel);
+                progress.Reported(report);
                 if (result.Verdict != Verdict.Skipped)
                     await TryAsync("record the result", token => PublishAsync(api, report.OutcomeOf(scenario.Name), token));
-                RefuseUnhealthy(await Outage.WaitOutAsync(target.ProblemAsync, Timeout, time, cancel));
+                if (_soak is not null && (result.Verdict == Verdict.Skipped || result.Finished - started >= plan.Soak))
+                    break;
+                RefuseUnhealthy(await Outage.WaitOutAsync(target.ProblemAsync, _soak is null ? Timeout : SoakTimeout, time, cancel));
             }
 
             return report;
@@ -103,12 +121,31 @@ public sealed class DrillRun(IDrillTarget cluster, DrillPlan plan, IDrillProgres
                     Random = plan.RandomOf(round, scenario),
                     Hold = plan.Hold,
                 };
-                return await new ScenarioRun(scenario, stage).RunAsync() with { Round = round, Repeat = plan.RepeatOf(round, scenario) };
+                var result = await new ScenarioRun(scenario, stage).RunAsync() with
+                {
+                    Round = round,
+                    Repeat = plan.RepeatOf(round, scenario),
+                };
+                KeepEvidence(result, stage.Seen);
+                return result;
 
-                void Tell(string what) => progress.Doing($"{scenario.Name}: {what}");
+                void Tell(string what) => progress.Doing($"{scenario.Name}{_soak?.Left}: {what}");
             },
-            cancel
+            cancel,
+            _soak is null ? default : SoakTimeout
         );
+
+    private void KeepEvidence(ScenarioResult result, Recording seen)
+    {
+        try
+        {
+            _evidence?.Keep(result, seen);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            steps.Warn($"could not keep the logs of {result.Title}: {failure.Message}");
+        }
+    }
 
     private async Task PublishAsync(ApiClient api, LastDrill result, CancellationToken cancel)
     {

@@ -107,6 +107,7 @@ internal sealed class ScenarioRun(Scenario scenario, Stage stage)
             Breaches = breaches,
             FaultAt = Round(_seen.FaultAt),
             RepairedAt = Round(_seen.RepairedAt),
+            Faults = _seen.Faults,
             Requests = _seen.Attempts.Count,
             WatchEvents = _seen.Sightings.Count,
             Measurements =

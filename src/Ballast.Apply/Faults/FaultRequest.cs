@@ -1,4 +1,5 @@
 using Ballast.Admin.Hosts;
+using Ballast.Drills.Targets;
 
 namespace Ballast.Apply.Faults;
 
@@ -14,6 +15,7 @@ internal enum FaultAction
     End,
     LoadImage,
     ListProcesses,
+    MeasureUsage,
     Signal,
     Freeze,
     PowerOff,
@@ -47,4 +49,6 @@ internal sealed record FaultRequest(FaultAction Action)
 internal sealed record FaultAnswer(bool Done)
 {
     public IReadOnlyList<int> Processes { get; init; } = [];
+
+    public HostUsage? Usage { get; init; }
 }

@@ -52,6 +52,8 @@ public sealed class MachineFaults(string program, DrillImage image, TimeProvider
                 return new(false);
             case FaultAction.ListProcesses:
                 return new(true) { Processes = [.. Processes.List().Where(p => p.Component == request.Component).Select(p => p.Id)] };
+            case FaultAction.MeasureUsage:
+                return new(true) { Usage = await HostUsage.ReadAsync(_paths, cancel) };
             case FaultAction.LoadImage:
                 return new(await image.LoadAsync([_paths], "", cancel) is not null);
             case FaultAction.End:

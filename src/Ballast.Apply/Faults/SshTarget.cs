@@ -82,6 +82,9 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
     public async Task<IReadOnlyList<int>> ProcessesAsync(string host, string component, CancellationToken cancel) =>
         (await SshFaultInjector.AskAsync(_hosts[host], new(FaultAction.ListProcesses) { Component = component }, cancel)).Processes;
 
+    public async Task<HostUsage> UsageAsync(string host, CancellationToken cancel) =>
+        (await SshFaultInjector.AskAsync(_hosts[host], new(FaultAction.MeasureUsage), cancel)).Usage!;
+
     public async Task<bool> SignalAsync(string host, string component, ComponentSignal signal) =>
         (await _faults.InjectAsync(host, new(FaultAction.Signal) { Component = component, Signal = signal })).Done;
 

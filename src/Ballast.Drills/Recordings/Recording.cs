@@ -34,6 +34,9 @@ internal sealed class Recording(TimeProvider time)
     /// <summary>The resourceVersion of each object at the end; null if the scenario did not get that far.</summary>
     public IReadOnlyDictionary<string, long>? Stored { get; set; }
 
+    /// <summary>How many were injected.</summary>
+    public int Faults { get; set; }
+
     /// <summary>When the injection began.</summary>
     public double? FaultAt { get; set; }
 

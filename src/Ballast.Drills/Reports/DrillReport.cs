@@ -25,14 +25,25 @@ public sealed record DrillReport(string Cluster, string Version, DateTimeOffset 
     /// <summary>How many results the finished drill has. There are fewer while it runs, or if it was cut short.</summary>
     public int Planned { get; init; }
 
+    /// <summary>Null unless it is one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SoakSummary? Soak { get; init; }
+
     public string Summary =>
         $"{Count(Verdict.Passed)} passed, {Count(Verdict.Failed)} failed, {Count(Verdict.Skipped)} skipped "
         + $"in {(int)Duration.TotalMinutes} min {Duration.Seconds} s"
-        + (Planned > Scenarios.Count ? $"; unfinished, with {Planned - Scenarios.Count} to go" : "");
+        + (Planned > Scenarios.Count ? $"; unfinished, with {Planned - Scenarios.Count} to go" : "")
+        + (Soak?.Seconds - Duration.TotalSeconds is > 0 and var left ? $"; unfinished, with {Math.Ceiling(left / 60)} min to go" : "");
 
     private TimeSpan Duration => Scenarios is [.., var last] ? last.Finished - Started : TimeSpan.Zero;
 
-    public int Count(Verdict verdict) => Scenarios.Count(s => s.Verdict == verdict);
+    public int Count(Verdict verdict) =>
+        (Soak, verdict) switch
+        {
+            ({ } soak, Verdict.Passed) => soak.Passed,
+            ({ } soak, Verdict.Failed) => soak.Failed,
+            _ => Scenarios.Count(s => s.Verdict == verdict),
+        };
 
     /// <summary>A scenario's outcome over its rounds so far. A later pass does not hide a failure.</summary>
     internal LastDrill OutcomeOf(string scenario)

@@ -22,6 +22,7 @@ internal static class HtmlReport
             <p>Each scenario breaks something while clients keep using the cluster, and then repairs it.
             It passes if it stays within its own limits, and if these guarantees hold:</p>
             <ul>{Each(Guarantees.All, g => $"<li><b>{g.Name}</b>: {g.Meaning}")}</ul>
+            {(report.Soak is { } soak ? Soak(soak) : "")}
             <p>Each cell is <i>measured / limit</i>. A single number has no limit in that scenario:
             without a quorum, for example, writes are meant to fail.</p>
             <div class="wide"><table>
@@ -34,6 +35,23 @@ internal static class HtmlReport
             {Each(report.Scenarios.Index(), s => Section(s.Index, s.Item))}
             </html>
             """;
+
+    private static string Soak(SoakSummary soak) =>
+        $"""
+            <p>{string.Join("<br>", soak.Lines().Select(Text))}</p>
+            <details><summary>Memory, handles and disk of every host and component</summary><div class="wide"><table>
+            <tr><th>owner<th>resource<th>verdict<th class=number>from<th class=number>to<th class=number>an hour
+            <th class=number>minutes judged<th class=number>latest<th class=number>restarts
+            {Each(soak.Trends, Developed)}
+            </table></div></details>
+            <p>Below are the first {Soaks.Soak.KeptRounds} rounds that failed, and the latest {Soaks.Soak.KeptRounds}.</p>
+            """;
+
+    private static string Developed(Trend t) =>
+        $"<tr{(t.Growth == Growth.Grows ? " class=Degraded" : "")}><td>{Text(t.Owner)}<td>{Text(t.Resource)}<td>{t.Growth}"
+        + Each([t.Format(t.From), t.Format(t.To), t.Format(t.PerHour), $"{t.Minutes}", t.Format(t.Latest), $"{t.Restarts}"], number =>
+            $"<td class=number>{number}"
+        );
 
     private static string Heading(Measure measure) => $"<th class=number title='{Text(measure.Meaning)}'>{measure.Name}";
 

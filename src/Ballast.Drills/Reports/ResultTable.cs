@@ -36,6 +36,13 @@ public static class ResultTable
                 yield return $"    {line}";
         }
 
+        if (result is { Verdict: Verdict.Failed, Faults: > 1 })
+        {
+            yield return $"  what was done, from {result.Started.UtcDateTime:HH:mm:ss.f} UTC on:";
+            foreach (var note in result.Notes)
+                yield return $"    {note.At, 8:0.00} s  {note.Text}";
+        }
+
         if (result.Verdict == Verdict.Failed)
             yield return $"  repeat it: {result.Repeat}";
     }

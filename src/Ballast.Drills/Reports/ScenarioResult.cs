@@ -28,6 +28,9 @@ public sealed record ScenarioResult(string Scenario, string Description, Verdict
 
     public double? RepairedAt { get; init; }
 
+    /// <summary>How many were injected.</summary>
+    public int Faults { get; init; }
+
     /// <summary>How many requests and watch events the verdict rests on.</summary>
     public int Requests { get; init; }
 

@@ -10,8 +10,7 @@ internal sealed class SlowDisk()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var host = stage.EtcdLeader();
-        await stage.ImpairAsync(host, "waits 20 ms for each write to its disk", new() { DiskDelay = TimeSpan.FromMilliseconds(20) });
+        await stage.SlowDiskAsync(stage.EtcdLeader());
         await stage.HoldAsync();
         stage.TellSlowdown();
     }

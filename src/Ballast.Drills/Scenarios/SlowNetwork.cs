@@ -10,12 +10,7 @@ internal sealed class SlowNetwork()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var host = stage.EtcdLeader();
-        await stage.ImpairAsync(
-            host,
-            "loses 2% of its packets, receives at most 2000 kbit/s",
-            new() { LostPerMille = 20, KilobitsPerSecond = 2000 }
-        );
+        await stage.SlowNetworkAsync(stage.EtcdLeader());
         await stage.HoldAsync(seconds: 11);
         stage.TellSlowdown();
     }

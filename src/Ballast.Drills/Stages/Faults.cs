@@ -16,9 +16,24 @@ internal static class Faults
         public async Task EndAsync(string component, string host, ComponentSignal signal)
         {
             var ended = await stage.EndOfAsync(component, host);
-            stage.Fault($"{(signal == ComponentSignal.Kill ? "kill" : "stop")} {component} on {host}");
-            await stage.SendAsync(component, host, signal);
+            await stage.SignalAsync(component, host, signal);
             await stage.UntilAsync($"{component} has exited", ended);
+        }
+
+        /// <summary>As above, without waiting.</summary>
+        public Task SignalAsync(string component, string host, ComponentSignal signal)
+        {
+            stage.Fault($"{(signal == ComponentSignal.Kill ? "kill" : "stop")} {component} on {host}");
+            return stage.SendAsync(component, host, signal);
+        }
+
+        public async Task FreezeHostAsync(string host)
+        {
+            var hosts = stage.Hosts;
+            stage.Fault($"freeze {host}");
+            stage.Repairs.Add($"resume {host}", () => hosts.HealAsync(host));
+            await hosts.FreezeAsync(host);
+            stage.Struck();
         }
 
         public Task FreezeAsync(string component, string host)
@@ -56,6 +71,16 @@ internal static class Faults
                 throw new UnplayableException(refused.Message);
             }
         }
+
+        public Task SlowDiskAsync(string host) =>
+            stage.ImpairAsync(host, "waits 20 ms for each write to its disk", new() { DiskDelay = TimeSpan.FromMilliseconds(20) });
+
+        public Task SlowNetworkAsync(string host) =>
+            stage.ImpairAsync(
+                host,
+                "loses 2% of its packets, receives at most 2000 kbit/s",
+                new() { LostPerMille = 20, KilobitsPerSecond = 2000 }
+            );
 
         /// <summary>Tells later whether the component's present processes have ended.</summary>
         public async Task<Func<CancellationToken, Task<bool>>> EndOfAsync(string component, string host)

@@ -3,24 +3,36 @@ using Ballast.Client;
 
 namespace Ballast.Drills.Stages;
 
+internal sealed class Repair(string what, Func<Task> run)
+{
+    public string What => what;
+
+    public Func<Task> Run => run;
+}
+
 /// <summary>What has to be undone, last thing first. Nothing cancels a repair, and one that fails does not stop the others.</summary>
 internal sealed class Repairs(Action<string> note)
 {
-    private readonly Stack<(string What, Func<Task> Run)> _pending = new();
+    private readonly List<Repair> _pending = [];
 
     /// <summary>Names the repairs that last failed; null if none has.</summary>
     public ClusterException? Failure { get; private set; }
 
+    public IReadOnlyList<Repair> Pending => [.. _pending];
+
     /// <summary>Call it before the damage is done. The repair must cope with damage that was done only in part.</summary>
-    public void Add(string what, Func<Task> repair) => _pending.Push((what, repair));
+    public void Add(string what, Func<Task> repair) => _pending.Add(new(what, repair));
 
     public void Add(string what, Action repair) => Add(what, () => Task.Run(repair));
 
     /// <exception cref="ClusterException">Names the repairs that are left to the operator.</exception>
-    public async Task RunAsync()
+    public Task RunAsync() => RunAsync(Pending);
+
+    /// <summary>Runs some before the others are due.</summary>
+    public async Task RunAsync(IReadOnlyList<Repair> repairs)
     {
         List<string> failed = [];
-        while (_pending.TryPop(out var repair))
+        foreach (var repair in repairs.Reverse().Where(_pending.Remove))
         {
             note(repair.What);
             try

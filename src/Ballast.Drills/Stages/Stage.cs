@@ -63,6 +63,7 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
     {
         cancel.ThrowIfCancellationRequested();
         seen.FaultAt ??= seen.Now;
+        seen.Faults++;
         Tell(what);
     }
 

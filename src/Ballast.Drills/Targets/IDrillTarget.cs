@@ -38,6 +38,8 @@ public interface IDrillTarget
     /// <summary>The ids of a component's processes.</summary>
     Task<IReadOnlyList<int>> ProcessesAsync(string host, string component, CancellationToken cancel);
 
+    Task<HostUsage> UsageAsync(string host, CancellationToken cancel);
+
     /// <returns>False if the component is not running.</returns>
     Task<bool> SignalAsync(string host, string component, ComponentSignal signal);
 

@@ -31,6 +31,8 @@ public class LocalTarget(IHostSet hostSet, TimeProvider time) : IDrillTarget
     public Task<IReadOnlyList<int>> ProcessesAsync(string host, string component, CancellationToken cancel) =>
         Task.FromResult<IReadOnlyList<int>>([.. ProcessesOf(host).List().Where(p => p.Component == component).Select(p => p.Id)]);
 
+    public Task<HostUsage> UsageAsync(string host, CancellationToken cancel) => HostUsage.ReadAsync(PathsOf(host), cancel);
+
     public Task<bool> SignalAsync(string host, string component, ComponentSignal signal) =>
         Task.FromResult(ProcessesOf(host).Signal(component, signal));
 
@@ -38,5 +40,7 @@ public class LocalTarget(IHostSet hostSet, TimeProvider time) : IDrillTarget
 
     public virtual Task UpdateMonitoringAsync(ISteps steps, CancellationToken cancel) => Task.CompletedTask;
 
-    private HostProcesses ProcessesOf(string host) => new(hostSet.Hosts.Single(h => h.Host.Name == host).Host.Paths);
+    private HostProcesses ProcessesOf(string host) => new(PathsOf(host));
+
+    private HostPaths PathsOf(string host) => hostSet.Hosts.Single(h => h.Host.Name == host).Host.Paths;
 }

@@ -28,6 +28,7 @@ internal sealed record Sandbox(string Kubeconfig, string Namespace, string Prefi
         foreach (var held in (await maps.ListAsync(new(ns), cancel)).Items.Where(m => m.Metadata.Finalizers?.Count > 0))
             await maps.MergePatchAsync(ns, held.Metadata.Name, """{"metadata":{"finalizers":null}}""", cancel);
         await maps.DeleteCollectionAsync(new(ns, FieldSelector: "metadata.name!=kube-root-ca.crt"), null, cancel);
+        await api.Resources<V1Lease>().DeleteCollectionAsync(new(ns), null, cancel);
         await api.Resources<V1ReplicaSet>().DeleteCollectionAsync(new(ns, "!app"), null, cancel);
         await api.Resources<V1Pod>().DeleteCollectionAsync(new(ns, "!app"), null, cancel);
     }

@@ -24,6 +24,11 @@ internal sealed class DrillCommand
         Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly Option<bool> _all = new("--all") { Description = "Play every scenario." };
+    private readonly Option<string?> _soak = new("--soak")
+    {
+        Description = "Play random faults that overlap for this long, and report what grows.",
+        HelpName = "DURATION",
+    };
     private readonly Option<int> _rounds = new("--rounds")
     {
         Description = "How often to play each scenario.",
@@ -66,7 +71,7 @@ internal sealed class DrillCommand
     private DrillCommand(Command command)
     {
         command.Arguments.Add(_scenarios);
-        foreach (var option in new Option[] { _all, _rounds, _seed, _report, _hold, _schedule, _image, _consent })
+        foreach (var option in new Option[] { _all, _soak, _rounds, _seed, _report, _hold, _schedule, _image, _consent })
             command.Options.Add(option);
         (_selection, _output) = (new(command), new(command));
     }
@@ -81,6 +86,7 @@ internal sealed class DrillCommand
         }.WithExamples(
             "ballast drill etcd-leader-killed",
             "ballast drill --all --report drill-report",
+            "ballast drill --soak 1h --report soak-report",
             "ballast drill -f cluster.yaml --all",
             "ballast drill control-plane-lost --schedule \"0 10 * * TUE\""
         );
@@ -104,7 +110,7 @@ internal sealed class DrillCommand
             && !all.Hosts.Any(h => KubeletDaemon.RunsContainers(h.Host.Paths))
         )
             throw new ClusterException("--image cannot be used, because this cluster's pods are hollow: leave it out", 2);
-        return RunAsync(result, plan, (day, folder, cancel) => DrillAsync(result, TargetOf(result), day, folder, cancel), interrupt);
+        return RunAsync(result, plan, (day, cancel) => DrillAsync(result, TargetOf(result), day, cancel), interrupt);
     }
 
     private Task<int> OnMachinesAsync(ClusterMachines machines, ParseResult result, CancellationToken interrupt)
@@ -115,10 +121,10 @@ internal sealed class DrillCommand
             throw new ClusterException("the drill was not confirmed: nothing was touched", 2);
         return RunAsync(result, plan, ConnectAndDrillAsync, interrupt);
 
-        async Task<int> ConnectAndDrillAsync(DrillPlan day, string? folder, CancellationToken cancel)
+        async Task<int> ConnectAndDrillAsync(DrillPlan day, CancellationToken cancel)
         {
             await using var target = await SshTarget.OpenAsync(machines, _steps, TimeProvider.System, cancel);
-            return await DrillAsync(result, target, day, folder, cancel);
+            return await DrillAsync(result, target, day, cancel);
         }
     }
 
@@ -126,7 +132,7 @@ internal sealed class DrillCommand
     private async Task<int> RunAsync(
         ParseResult result,
         DrillPlan plan,
-        Func<DrillPlan, string?, CancellationToken, Task<int>> drill,
+        Func<DrillPlan, CancellationToken, Task<int>> drill,
         CancellationToken interrupt
     )
     {
@@ -143,11 +149,10 @@ internal sealed class DrillCommand
             stop.Cancel();
         });
         using var told = interrupt.Register(() => _steps.Warn("stopping; what is broken is repaired first"));
-        var folder = result.GetValue(_report);
         try
         {
             if (schedule is null)
-                return await drill(plan, folder, stop.Token);
+                return await drill(plan, stop.Token);
             await new GameDays(schedule, _steps, TimeProvider.System).RunAsync(GameDayAsync, stop.Token);
             return 0;
         }
@@ -162,33 +167,47 @@ internal sealed class DrillCommand
                 plan with
                 {
                     Seed = SeedOf(result),
+                    Folder = plan.Folder is null ? null : Path.Combine(plan.Folder, $"{due:yyyyMMdd'T'HHmm'Z'}"),
                 },
-                folder is null ? null : Path.Combine(folder, $"{due:yyyyMMdd'T'HHmm'Z'}"),
                 stop.Token
             );
     }
 
-    private async Task<int> DrillAsync(ParseResult result, IDrillTarget target, DrillPlan plan, string? folder, CancellationToken cancel)
+    private async Task<int> DrillAsync(ParseResult result, IDrillTarget target, DrillPlan plan, CancellationToken cancel)
     {
         var table = _output.IsJson(result) ? Console.Error : Console.Out;
-        DrillReport report;
-        using (var progress = new DrillProgress(table, folder))
-            report = await ApiFailures.TranslateAsync(() =>
+        using var progress = new DrillProgress(table, plan.Folder);
+        try
+        {
+            var report = await ApiFailures.TranslateAsync(() =>
                 new DrillRun(target, plan, progress, _steps, TimeProvider.System).RunAsync(cancel)
             );
-        var next = folder is null ? "For timelines, add --report DIR." : $"Timelines: {Path.Combine(folder, "report.html")}";
-        await table.WriteLineAsync($"\n{report.Summary}. {next}");
-        if (_output.IsJson(result))
-            Console.WriteLine(report.ToJson());
-        return report.Count(Verdict.Failed) > 0 ? 3
-            : report.Count(Verdict.Passed) > 0 ? 0
-            : 1;
+            Conclude(report);
+            return report.Count(Verdict.Failed) > 0 ? 3
+                : report.Count(Verdict.Passed) > 0 ? 0
+                : 1;
+        }
+        catch (Exception cut)
+            when (cut is OperationCanceledException or ClusterException && progress.Last is { Soak: not null, Scenarios.Count: > 0 })
+        {
+            // Hours of a soak are worth telling, however it ends.
+            Conclude(progress.Last);
+            throw;
+        }
+
+        void Conclude(DrillReport report)
+        {
+            progress.Conclude(report);
+            if (_output.IsJson(result))
+                Console.WriteLine(report.ToJson());
+        }
     }
 
     private DrillPlan PlanOf(ParseResult result, string selection)
     {
         var named = (result.GetValue(_scenarios) ?? []).Select(Scenario.Named).ToList();
-        if (result.GetValue(_all) == named.Count > 0)
+        var soak = SoakOf(result);
+        if (soak is null && result.GetValue(_all) == named.Count > 0)
             throw new ClusterException("name the scenarios to play, or give --all instead", 2) { Hint = "ballast drill list" };
         if (result.GetValue(_rounds) is < 1 or > 1000)
             throw new ClusterException($"--rounds {result.GetValue(_rounds)} is not a number from 1 to 1000", 2);
@@ -196,9 +215,27 @@ internal sealed class DrillCommand
             throw new ClusterException($"--hold {result.GetValue(_hold)} is not a duration of up to 30m, like 90s", 2);
 
         var flags = Again(_hold) + Again(_image) + (result.GetValue(_consent) ? $" {_consent.Name}" : "") + selection;
-        return new(named.Count > 0 ? named : Scenario.All, result.GetValue(_rounds), SeedOf(result), hold, result.GetValue(_image), flags);
+        var scenarios = result.GetValue(_all) ? Scenario.All : named;
+        return new(scenarios, result.GetValue(_rounds), SeedOf(result), hold, result.GetValue(_image), flags)
+        {
+            Soak = soak,
+            Folder = result.GetValue(_report),
+        };
 
         string Again(Option<string?> option) => result.GetValue(option) is { } value ? $" {option.Name} {value}" : "";
+    }
+
+    private TimeSpan? SoakOf(ParseResult result)
+    {
+        if (result.GetValue(_soak) is not { } text)
+            return null;
+        if (!GoDuration.TryParse(text, out var length) || length <= TimeSpan.Zero || length > TimeSpan.FromDays(30))
+            throw new ClusterException($"--soak {text} is not a duration of up to 720h, like 1h", 2);
+        if (new Option[] { _all, _rounds, _hold }.FirstOrDefault(option => result.GetResult(option) is { Implicit: false }) is { } other)
+            throw new ClusterException($"--soak chooses its own faults, and how long they last: leave out {other.Name}", 2);
+        return result.GetValue(_scenarios) is [var scenario, ..]
+            ? throw new ClusterException($"--soak chooses its own faults: leave out {scenario}", 2)
+            : length;
     }
 
     private int SeedOf(ParseResult result) => result.GetValue(_seed) ?? Random.Shared.Next(100_000);

@@ -6,6 +6,8 @@ namespace Ballast.Commands.Drill;
 /// <summary>Prints a row and saves the report after each scenario. On a terminal, the last line says what is happening.</summary>
 internal sealed class DrillProgress(TextWriter table, string? folder) : IDrillProgress, IDisposable
 {
+    public DrillReport? Last { get; private set; }
+
     public void Doing(string what)
     {
         if (Console.IsErrorRedirected)
@@ -23,11 +25,22 @@ internal sealed class DrillProgress(TextWriter table, string? folder) : IDrillPr
 
     public void Reported(DrillReport report)
     {
+        Last = report;
         if (folder is not null)
             report.Save(folder);
         Doing("");
         foreach (var line in report.Scenarios is [.., var last] ? ResultTable.Lines(last) : [ResultTable.Head])
             table.WriteLine(line);
+    }
+
+    public void Conclude(DrillReport report)
+    {
+        Doing("");
+        table.WriteLine();
+        foreach (var line in report.Soak?.Lines() ?? [])
+            table.WriteLine(line);
+        var next = folder is null ? "For timelines, add --report DIR." : $"Timelines: {Path.Combine(folder, "report.html")}";
+        table.WriteLine($"{report.Summary}. {next}");
     }
 
     public void Dispose() => Doing("");

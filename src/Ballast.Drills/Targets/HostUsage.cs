@@ -1,0 +1,52 @@
+using System.Globalization;
+using Ballast.Admin.Hosts;
+using Ballast.ComponentBase.Processes;
+
+namespace Ballast.Drills.Targets;
+
+/// <summary>What Ballast uses on a host, without the containers of its pods.</summary>
+/// <param name="DiskBytes">By what the folder is for.</param>
+public sealed record HostUsage(IReadOnlyList<ProcessUsage> Processes, IReadOnlyDictionary<string, long> DiskBytes)
+{
+    public static async Task<HostUsage> ReadAsync(HostPaths paths, CancellationToken cancel)
+    {
+        var folders = new Dictionary<string, string>
+        {
+            [paths.EtcdData] = "etcd",
+            [paths.KubeletData] = "kubelet",
+            [paths.Logs] = "logs",
+        };
+        // It fails for a folder that this host does not have, or a file that goes meanwhile, and still tells the rest.
+        var sizes = await new ProcessSpec("du", ["-sxk", "--", .. folders.Keys]).RunAsync(cancel);
+        return new(
+            [.. new HostProcesses(paths).List().Select(p => ProcessUsage.Of(p.Component, p.Id, p.StartTicks)).Where(p => p.Handles > 0)],
+            sizes
+                .Output.Split('\n')
+                .Select(line => line.Split('\t'))
+                .Where(row => row is [_, var folder] && folders.ContainsKey(folder))
+                .ToDictionary(row => folders[row[1]], row => long.Parse(row[0], CultureInfo.InvariantCulture) << 10)
+        );
+    }
+}
+
+/// <param name="StartTicks">With the id, it tells a process from its successors.</param>
+/// <param name="MemoryBytes">Its own, resident or swapped out. Mapped files do not count: the kernel takes those back.</param>
+/// <param name="Handles">Open file descriptors; 0 if the process has ended.</param>
+public sealed record ProcessUsage(string Component, int Id, long StartTicks, long MemoryBytes, int Handles)
+{
+    internal static ProcessUsage Of(string component, int id, long startTicks)
+    {
+        try
+        {
+            var kibibytes = File.ReadLines($"/proc/{id}/status")
+                .Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+                .Where(row => row is ["RssAnon:" or "VmSwap:", _, _])
+                .Sum(row => long.Parse(row[1], CultureInfo.InvariantCulture));
+            return new(component, id, startTicks, kibibytes << 10, Directory.EnumerateFileSystemEntries($"/proc/{id}/fd").Count());
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            return new(component, id, startTicks, 0, 0);
+        }
+    }
+}
