@@ -131,7 +131,7 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
             if (!tried.Add(endpoint) || tried.Count == pool.Endpoints.Count)
             {
                 tried.Clear(); // a whole round failed: an election takes a moment
-                await Task.Delay(TimeSpan.FromMilliseconds(200), time, cancel).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), time, cancel).ConfigureAwait(false);
             }
         }
     }

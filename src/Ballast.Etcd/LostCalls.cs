@@ -9,7 +9,10 @@ namespace Ballast.Etcd;
 /// </summary>
 internal sealed class LostCalls(EndpointPool pool, TimeProvider time)
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Late = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A new leader is known within two of these: one to ask the members, one to see their answer.</summary>
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(1.5);
 
     /// <summary>The status request under way to each member, shared by all calls that wait. Locked while it is used.</summary>
@@ -22,9 +25,9 @@ internal sealed class LostCalls(EndpointPool pool, TimeProvider time)
     public async Task<T> WaitAsync<T>(Endpoint member, Task<T> answer)
     {
         var sentInTerm = Volatile.Read(ref _term);
-        while (pool.Endpoints.Count > 1)
+        for (var wait = Late; pool.Endpoints.Count > 1; wait = LookEvery)
         {
-            await ((Task)answer).WaitAsync(LookEvery, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)answer).WaitAsync(wait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (answer.IsCompleted)
                 break;
             if (member.Silent)
