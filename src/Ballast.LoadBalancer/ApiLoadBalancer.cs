@@ -20,7 +20,12 @@ namespace Ballast.LoadBalancer;
 /// </summary>
 public sealed class ApiLoadBalancer : IDisposable
 {
+    /// <summary>What <c>lb vip</c> needs to notice that this balancer has departed, and to hand the address on.</summary>
+    private static readonly TimeSpan UntilAddressMoved = TimeSpan.FromSeconds(1);
+
     private readonly LoadBalancerOptions _options;
+    private readonly TimeProvider _time;
+    private readonly Departure _departure;
     private readonly BackendPool _pool;
     private readonly HealthMonitor _health;
     private readonly ReadyzProbe _probe;
@@ -33,7 +38,7 @@ public sealed class ApiLoadBalancer : IDisposable
     /// <summary>Binds its address. Throws <see cref="UsageException"/> when it cannot do its work.</summary>
     public ApiLoadBalancer(LoadBalancerOptions options, CollectorRegistry registry, TimeProvider time, ILoggerFactory logs)
     {
-        _options = options;
+        (_options, _time) = (options, time);
         var state = new EndpointsState(options.StateFile, logs.CreateLogger<EndpointsState>());
         var remembered = state.Load();
         if (options.Backends.Count == 0 && remembered.Count == 0)
@@ -43,6 +48,7 @@ public sealed class ApiLoadBalancer : IDisposable
         _pool = new BackendPool(time);
         _pool.Start(options.Backends, remembered);
         var metrics = new LoadBalancerMetrics(registry, _pool);
+        _departure = new(_pool, trust, time, logs.CreateLogger<Departure>());
         var policy = new LeastConnectionsPolicy();
         _probe = new ReadyzProbe(trust, time);
         _health = new HealthMonitor(
@@ -72,7 +78,7 @@ public sealed class ApiLoadBalancer : IDisposable
                 logs.CreateLogger<EndpointsFollower>()
             );
         if (options.StatusBind is { } statusBind)
-            _status = new StatusServer(statusBind, new StatusReport(_pool, policy, _listener), registry, logs);
+            _status = new StatusServer(statusBind, new StatusReport(_pool, policy, _listener), () => _departure.IsOver, registry, logs);
 
         ProxyListener Listen(IPEndPoint bind, bool isVirtual)
         {
@@ -97,7 +103,7 @@ public sealed class ApiLoadBalancer : IDisposable
 
     internal BackendPool Pool => _pool;
 
-    /// <summary>Serves until the token fires, then drains.</summary>
+    /// <summary>Serves until the token fires, then sends its clients away, and drains.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         if (_status is not null)
@@ -105,10 +111,12 @@ public sealed class ApiLoadBalancer : IDisposable
         using var checking = new CancellationTokenSource();
         var health = _health.RunAsync(checking.Token);
         var following = _follower?.RunAsync(cancel) ?? Task.CompletedTask;
+        using var departed = new CancellationTokenSource();
         await Supervisor.RunAsync(
             [
-                stop => _listener.RunAsync(_options.DrainTimeout, stop),
-                stop => _front?.RunAsync(_options.DrainTimeout, stop) ?? Task.CompletedTask,
+                stop => DepartAsync(departed, stop),
+                _ => _listener.RunAsync(_options.DrainTimeout, departed.Token),
+                _ => _front?.RunAsync(_options.DrainTimeout, departed.Token) ?? Task.CompletedTask,
             ],
             cancel
         );
@@ -117,6 +125,22 @@ public sealed class ApiLoadBalancer : IDisposable
         await Task.WhenAll(health, following);
         if (_status is not null)
             await _status.StopAsync();
+    }
+
+    private async Task DepartAsync(CancellationTokenSource departed, CancellationToken stop)
+    {
+        await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await _departure.RunAsync(_front is null ? [_listener] : [_listener, _front.Listener]);
+            // On all addresses, it may be serving one that another process holds. A closed port would refuse what still arrives there.
+            if (_status is not null && !Reachable(Endpoint).Equals(Endpoint))
+                await Task.Delay(UntilAddressMoved, _time, CancellationToken.None);
+        }
+        finally
+        {
+            await departed.CancelAsync();
+        }
     }
 
     /// <summary>As the pool is at each enumeration.</summary>

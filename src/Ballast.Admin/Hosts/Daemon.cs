@@ -14,6 +14,7 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
     private const string CaFolder = "/etc/ssl/certs";
     private const string CaBundle = $"{CaFolder}/ca-certificates.crt";
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AnnouncersLead = TimeSpan.FromSeconds(1);
 
     /// <summary>Another daemon, which is started and restarted with this one.</summary>
     public Daemon? Requires { get; init; }
@@ -23,6 +24,9 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
 
     /// <summary>Extra variables for this start alone, which its children inherit. Ignored under systemd.</summary>
     public IReadOnlyList<(string Name, string Value)> Variables { get; init; } = [];
+
+    /// <summary>Enough to send the clients away and hand the address on. Streams that stay open must not hold up the replacement.</summary>
+    private TimeSpan BalancersGrace => TimeSpan.FromSeconds(Announcer is null ? 1 : 3);
 
     /// <summary>Its script or unit as another build wrote it; null for this build's own.</summary>
     internal string? Definition { get; init; }
@@ -90,10 +94,11 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
             new SystemdUnit(this).Restart();
             return;
         }
-        if (Announcer is not null)
-            await Announcer.StopAsync(paths, time, cancel);
-        // On SIGTERM a load balancer stops accepting and drains. Here clients are better served by starting its replacement immediately.
-        await new HostProcesses(paths).StopDaemonAsync(Name, Name == "load-balancer" ? TimeSpan.Zero : Grace, time, cancel);
+        // Beside a load balancer that can send its clients away, the announcer waits for that. Beside any other it leaves at once.
+        var handedOn = Announcer?.StopAsync(paths, time, cancel) ?? Task.CompletedTask;
+        await Task.WhenAny(handedOn, Task.Delay(AnnouncersLead, time, cancel));
+        await new HostProcesses(paths).StopDaemonAsync(Name, Name == "load-balancer" ? BalancersGrace : Grace, time, cancel);
+        await handedOn;
         EnsureRunning(paths);
         Announcer?.EnsureRunning(paths);
     }

@@ -101,7 +101,9 @@ public sealed class HostProcesses(HostPaths paths)
     /// <param name="grace">How long it may take to exit gracefully.</param>
     public async Task StopDaemonAsync(string daemon, TimeSpan grace, TimeProvider time, CancellationToken cancel)
     {
-        SignalAll(Sigterm, IsDaemon);
+        // A supervisor passes the signal on, and a second one would end the daemon at once.
+        if (SignalAll(Sigterm, p => p.Supervises(daemon)) == 0)
+            SignalAll(Sigterm, IsDaemon);
         while (!await GoneAsync(IsDaemon, grace, time, cancel))
             SignalAll(Sigkill, IsDaemon);
 

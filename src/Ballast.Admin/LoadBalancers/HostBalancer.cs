@@ -41,7 +41,7 @@ public sealed class HostBalancer(Host host)
                 $"--secure-port={Port}",
                 $"--backends={string.Join(',', seeds)}",
                 // Each host probes every API server: half as often as a front does, because there are many hosts.
-                "--health-check-interval=2s",
+                $"--health-check-interval={(Front is null ? 2 : 1)}s",
                 $"--kubeconfig={host.Paths.Kubeconfig("kubelet.conf")}",
                 $"--state-file={host.Paths.LoadBalancerState}",
                 $"--status-bind-address={new IPEndPoint(host.Loopback, StatusPort)}",
@@ -51,8 +51,8 @@ public sealed class HostBalancer(Host host)
         )
         {
             Tier = "node",
-            // Start the replacement quickly: a draining balancer accepts no new connections.
-            TerminationGracePeriodSeconds = 1,
+            // Start the replacement quickly: a draining balancer accepts no new connections. One in front also has its address to hand on.
+            TerminationGracePeriodSeconds = Front is null ? 2 : 3,
             Liveness = StaticPod.QuickLiveness(host.Loopback.ToString(), StatusPort),
             Readiness = StaticPod.HttpProbe("HTTP", host.Loopback.ToString(), StatusPort, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTP", host.Loopback.ToString(), StatusPort, "/livez", 1, 240),

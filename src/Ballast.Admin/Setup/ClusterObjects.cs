@@ -66,7 +66,10 @@ public static class ClusterObjects
         return data;
     }
 
-    /// <summary>A load balancer watches the API server list. A per-host balancer uses its node's identity.</summary>
+    /// <summary>
+    /// A load balancer watches the API server list, and has its clients sent away before it stops. A per-host balancer uses its node's
+    /// identity.
+    /// </summary>
     private static async Task EnsureLoadBalancerRolesAsync(ClusterAccess access, CancellationToken cancel)
     {
         var front = ClusterAccess.User(FrontCredentials.User.CommonName);
@@ -77,6 +80,9 @@ public static class ClusterObjects
             [front, ClusterAccess.Group("system:nodes")],
             cancel
         );
+        const string goAway = "ballast:goaway";
+        await access.AllowAsync(goAway, [new() { NonResourceURLs = ["/goaway"], Verbs = ["post"] }], front, cancel);
+        await access.BindAsync($"{goAway}:nodes", goAway, ClusterAccess.Group("system:nodes"), cancel);
     }
 
     /// <summary>The backup controller reads etcd directly. From the API it needs only its election Lease and Events.</summary>

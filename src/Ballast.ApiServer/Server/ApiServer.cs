@@ -66,6 +66,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly CustomResourceController _customResources;
     private readonly ServerExtensions _extensions;
     private readonly ServerLifecycle _lifecycle = new();
+    private readonly ClientConnections _clients;
     private readonly WebApplication _web;
     private readonly Supervisor _background;
     private Task _registration = Task.CompletedTask;
@@ -77,6 +78,7 @@ public sealed class ApiServer : IAsyncDisposable
         _context = context;
         _log = context.Logs.CreateLogger<ApiServer>();
         _background = new(_log);
+        _clients = new(_lifecycle, context.Time);
         _tracing = options.TracingConfigFile.Length == 0 ? null : new(options.TracingConfigFile, options.AdvertiseAddress, context);
         _encryption = new(options.Storage.EncryptionConfig, options.Storage.ReloadEncryptionConfig, context);
         _etcd = embedding?.Store ?? new EtcdClient(EtcdOptionsOf(options), context.Time);
@@ -210,7 +212,9 @@ public sealed class ApiServer : IAsyncDisposable
         {
             RequestClientCertificate = true,
             LargeBuffers = true,
-            BeforeTls = _tracing is null ? null : _tracing.NoteConnectionAsync,
+            BeforeTls = _tracing is null
+                ? _clients.TrackAsync
+                : (connection, next) => _clients.TrackAsync(connection, tracked => _tracing.NoteConnectionAsync(tracked, next)),
         }.Build(context.Logs, chain.HandleAsync, ConfigureKestrel);
     }
 
@@ -323,6 +327,7 @@ public sealed class ApiServer : IAsyncDisposable
             await MetricsEndpoint.HandleAsync(request.Http);
         });
         yield return new("/metrics/slis", request => MetricsEndpoint.HandleSlisAsync(request.Http));
+        yield return new(ClientConnections.Path, _clients.ServeAsync);
         if (_flowControl is not null)
             yield return new(DebugPages.Path, new DebugPages(_flowControl, _context.Time).ServeAsync, IsPrefix: true);
         var version = VersionDocument.Of(_catalog.Version);

@@ -74,7 +74,7 @@ public sealed class HandlerChain(
         {
             // Parse the request first: every later stage depends on it.
             request.Info = RequestInfo.Parse(http.Request);
-            request.Draining = lifecycle.Draining;
+            request.Draining = ClientConnections.Use(http) ?? lifecycle.Draining;
 
             // Set a deadline before any work is done: only long-running requests may run indefinitely.
             deadline = Deadline(request);

@@ -34,6 +34,34 @@ public static class TcpProbe
         }
     }
 
+    /// <summary>
+    /// Whether the port accepts a connection that no process then takes. The connection is ended at once, so a server that runs closes
+    /// it, whatever its protocol.
+    /// </summary>
+    public static async Task<bool> IsIgnoredAsync(IPEndPoint peer, TimeSpan patience, TimeProvider time)
+    {
+        using var deadline = new CancellationTokenSource(patience, time);
+        using var socket = new Socket(peer.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        var isAccepted = false;
+        try
+        {
+            await socket.ConnectAsync(peer, deadline.Token);
+            isAccepted = true;
+            socket.Shutdown(SocketShutdown.Send);
+            await socket.ReceiveAsync(new byte[1], deadline.Token);
+            return false;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+        catch (OperationCanceledException)
+        {
+            // The kernel has the last word, in case it is this process that was slow.
+            return isAccepted && !socket.Poll(0, SelectMode.SelectRead);
+        }
+    }
+
     private static Socket StartConnecting(IPEndPoint peer)
     {
         var socket = new Socket(peer.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };

@@ -20,6 +20,9 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
 
     private volatile VirtualAddressHolder? _holder;
 
+    /// <inheritdoc cref="VirtualAddressHolder.Silence"/>
+    public TimeSpan Silence { get; init; } = VirtualAddressHolder.DefaultSilence;
+
     public bool Holds => _holder?.Holds == true;
 
     /// <summary>Runs until cancelled, then hands the address on.</summary>
@@ -36,7 +39,7 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
                 if (link is not null)
                 {
                     searches = 1;
-                    await (_holder = new(link.Address, link, isFit, time, log)).RunAsync(cancel);
+                    await (_holder = new(link.Address, link, isFit, time, log) { Silence = Silence }).RunAsync(cancel);
                     return;
                 }
             }

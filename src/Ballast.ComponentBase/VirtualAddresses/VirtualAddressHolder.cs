@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ComponentBase.VirtualAddresses;
 
 /// <summary>
-/// Keeps a virtual address on one of several hosts. The holder announces it several times a second, and a host that hears nothing for a
-/// second takes over. No external service is involved, so it works whatever happens to the API servers. The kernel expires the address of a
-/// hung or killed holder shortly after another may have taken it; until then neighbours follow the latest announcement.
+/// Keeps a virtual address on one of several hosts. The holder announces it several times a second, and a host that hears nothing takes
+/// over. No external service is involved, so it works whatever happens to the API servers. The kernel expires the address of a hung or
+/// killed holder shortly after another may have taken it; until then neighbours follow the latest announcement.
 /// </summary>
 /// <param name="vip">The address.</param>
 /// <param name="link">The interface to add it to.</param>
@@ -17,13 +17,13 @@ public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Fu
     private static readonly TimeSpan AnnounceEvery = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan KeepEvery = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Timers count coarser ticks than timestamps do, and may fire that much too soon.</summary>
+    private static readonly TimeSpan TimerSlack = TimeSpan.FromMilliseconds(10);
+
     /// <summary>The kernel counts whole seconds.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
 
-    /// <summary>The holder is presumed dead after this much silence.</summary>
-    internal static readonly TimeSpan Silence = TimeSpan.FromSeconds(1);
-
-    /// <summary>As above, for a host that is not fit itself: better than none, but others come first.</summary>
+    /// <summary>Like <see cref="Silence"/>, for a host that is not fit itself: better than none, but others come first.</summary>
     internal static readonly TimeSpan LongSilence = TimeSpan.FromSeconds(3);
 
     private volatile bool _holds;
@@ -32,6 +32,17 @@ public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Fu
 
     /// <summary>Null if the address is not here.</summary>
     private long? _keptAt;
+
+    /// <summary>
+    /// Three announcements are missed. A client repeats its SYN after a second, and must find the next holder then, or it waits one or two
+    /// more.
+    /// </summary>
+    public static TimeSpan ShortSilence { get; } = TimeSpan.FromMilliseconds(700);
+
+    public static TimeSpan DefaultSilence { get; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The holder is presumed dead after this much silence.</summary>
+    public TimeSpan Silence { get; init; } = DefaultSilence;
 
     public bool Holds => _holds;
 
@@ -52,7 +63,8 @@ public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Fu
                     await HoldAsync(own, cancel);
                 else if (_keptAt is not null)
                     await LetGoAsync();
-                await Task.Delay(AnnounceEvery, time, cancel);
+                var untilSilent = Silence - time.GetElapsedTime(_heardAt) + TimerSlack;
+                await Task.Delay(untilSilent > TimeSpan.Zero && untilSilent < AnnounceEvery ? untilSilent : AnnounceEvery, time, cancel);
             }
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -74,8 +86,12 @@ public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Fu
     /// <summary>Decides who holds the address, based on the others' announcements.</summary>
     private void Look(Claim own)
     {
-        var hung = time.GetElapsedTime(_lookedAt) >= Silence;
+        var (before, away) = (_lookedAt, time.GetElapsedTime(_lookedAt));
+        var hung = away >= Silence;
         _lookedAt = time.GetTimestamp();
+        // Whatever held this host up may have held up the holder too, as where both share a machine. That time is no silence.
+        if (away > 2 * AnnounceEvery)
+            _heardAt += _lookedAt - before - (long)(AnnounceEvery.TotalSeconds * time.TimestampFrequency);
         var other = link.Heard();
         if (_holds)
         {

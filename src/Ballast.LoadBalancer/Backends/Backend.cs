@@ -6,13 +6,17 @@ namespace Ballast.LoadBalancer.Backends;
 [SuppressMessage("Design", "CA1001", Justification = "The sources have no timer and no parent: nothing is held.")]
 public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset now)
 {
+    private const long Never = long.MinValue;
+
     private readonly Lock _gate = new();
     private volatile BackendHealth _health = new(BackendState.Unknown, null, now, 0);
     private CancellationTokenSource _unanswered = new();
     private CancellationTokenSource _evicted = new();
     private volatile object? _unlistedSince;
     private int _connections;
-    private long _heard = long.MinValue;
+    private long _heard = Never;
+    private long _asked = Never;
+    private int _isAwaited;
 
     public BackendAddress Address { get; } = address;
 
@@ -43,10 +47,31 @@ public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset no
     public void Leave() => Interlocked.Decrement(ref _connections);
 
     /// <summary>Notes that one of its connections brought bytes, at a timestamp of the monotonic clock.</summary>
-    public void Heard(long timestamp) => Volatile.Write(ref _heard, timestamp);
+    public void Heard(long timestamp)
+    {
+        Volatile.Write(ref _heard, timestamp);
+        Volatile.Write(ref _asked, Never);
+    }
+
+    /// <summary>Notes that a client has sent it bytes.</summary>
+    /// <returns>True for one caller until <see cref="StopAwaiting"/>: the one that is to see whether anything comes back.</returns>
+    internal bool Asked(long timestamp)
+    {
+        Interlocked.CompareExchange(ref _asked, timestamp, Never);
+        return Interlocked.Exchange(ref _isAwaited, 1) == 0;
+    }
+
+    /// <summary>The timestamp of the first bytes to it since it was last heard; null if there were none.</summary>
+    internal long? UnansweredSince => Volatile.Read(ref _asked) is var asked && asked == Never ? null : asked;
+
+    internal void StopAwaiting()
+    {
+        Volatile.Write(ref _asked, Never);
+        Volatile.Write(ref _isAwaited, 0);
+    }
 
     /// <summary>The timestamp of the last bytes from it; null if there were none.</summary>
-    public long? LastHeard => Volatile.Read(ref _heard) is var heard && heard == long.MinValue ? null : heard;
+    public long? LastHeard => Volatile.Read(ref _heard) is var heard && heard == Never ? null : heard;
 
     public void List() => _unlistedSince = null;
 

@@ -24,7 +24,13 @@ internal sealed class HealthMonitor(
     // A server that shuts down sends its clients away itself, and gives open streams its --request-timeout. This is for one that hangs.
     private static readonly TimeSpan LongestShutdown = TimeSpan.FromSeconds(90);
 
+    // If servers stall in turn, as under overload, their clients must not be driven from one to the next.
+    private static readonly TimeSpan BetweenEarlyEvictions = TimeSpan.FromSeconds(10);
+
     private readonly ConcurrentDictionary<Backend, SemaphoreSlim> _wakeups = new();
+    private readonly SecondOpinion _secondOpinion = new(pool, probe, options.Interval, time);
+    private readonly Lock _gate = new(); // Guards the field below.
+    private long? _evictedEarlyAt;
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -69,11 +75,33 @@ internal sealed class HealthMonitor(
             wakeup.Release();
     }
 
+    /// <summary>A client has sent it bytes. If nothing comes back on any connection, it is checked ahead of its turn.</summary>
+    public void ExpectAnswer(Backend backend)
+    {
+        if (backend.Asked(time.GetTimestamp()))
+            _ = CheckIfUnansweredAsync(backend);
+    }
+
+    private async Task CheckIfUnansweredAsync(Backend backend)
+    {
+        while (backend.UnansweredSince is { } asked)
+        {
+            if (time.GetElapsedTime(asked) is var waited && waited >= SlowCheck)
+            {
+                RequestCheck(backend);
+                break;
+            }
+            await Task.Delay(SlowCheck - waited + SlowCheck / 10, time);
+        }
+        backend.StopAwaiting();
+    }
+
     private async Task CheckRegularlyAsync(Backend backend, CancellationToken cancel)
     {
         await Task.Yield();
         using var wakeup = new SemaphoreSlim(0);
         _wakeups[backend] = wakeup;
+        Task? doubt = null; // One for each time that it stops being ready.
         try
         {
             while (!cancel.IsCancellationRequested)
@@ -81,9 +109,16 @@ internal sealed class HealthMonitor(
                 var started = time.GetTimestamp();
                 var check = CheckAsync(backend, cancel);
                 await check.WaitAsync(SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (backend.Connections > 0 && (!check.IsCompleted || backend.Health.Reason == IHealthProbe.WithoutEtcd))
+                    doubt ??= EvictIfStrandedAsync(backend, started, cancel);
                 if (!check.IsCompleted)
                     await EvictIfHostIsGoneAsync(backend, started, cancel);
                 await check;
+                if (doubt is not null && backend.Health.State == BackendState.Ready)
+                {
+                    await doubt;
+                    doubt = null;
+                }
                 if (MustEvict(backend))
                     Evict(backend);
                 if (!backend.Listed && !backend.Seed && backend.Connections == 0)
@@ -95,6 +130,7 @@ internal sealed class HealthMonitor(
         finally
         {
             _wakeups.TryRemove(backend, out _);
+            await (doubt ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -138,6 +174,24 @@ internal sealed class HealthMonitor(
         if (accepts[0] != false || !accepts.Contains(true) || backend.LastHeard > since)
             return;
         ReportFailure(backend, "its host accepts no connections");
+        Evict(backend);
+    }
+
+    /// <summary>Closes the connections of a server that hangs or is cut off from etcd, as soon as that is certain.</summary>
+    internal async Task EvictIfStrandedAsync(Backend backend, long since, CancellationToken cancel)
+    {
+        if (await _secondOpinion.OnAsync(backend, since, cancel) is not var (reason, witness) || backend.Connections == 0)
+            return;
+        lock (_gate)
+        {
+            if (_evictedEarlyAt is { } last && time.GetElapsedTime(last) < BetweenEarlyEvictions)
+                return;
+            _evictedEarlyAt = time.GetTimestamp();
+        }
+        // After an election the witness's own check may be behind, and the clients must not come back here.
+        if (witness.Answered(ready: true, null, time.GetUtcNow()))
+            LogChange(witness);
+        ReportFailure(backend, reason);
         Evict(backend);
     }
 

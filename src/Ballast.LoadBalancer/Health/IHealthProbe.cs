@@ -8,11 +8,17 @@ internal interface IHealthProbe
     /// <summary>The reason of a server that has been told to stop.</summary>
     const string ShuttingDown = "it is shutting down";
 
+    /// <summary>The reason of a server whose check of etcd fails.</summary>
+    const string WithoutEtcd = "it does not reach etcd";
+
     /// <summary>
     /// Null when ready, else the server's reason. Throws when there is no answer: <see cref="HttpRequestException"/>,
     /// or <see cref="OperationCanceledException"/> when the time given by the token is up.
     /// </summary>
     ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel);
+
+    /// <summary>Completes when the server answers a request that needs no etcd. Throws like <see cref="ProbeAsync"/>.</summary>
+    Task PingAsync(BackendAddress address, CancellationToken cancel);
 
     /// <summary>Whether the server's host accepts connections for it, however busy it is. Null if that cannot be determined.</summary>
     Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel);

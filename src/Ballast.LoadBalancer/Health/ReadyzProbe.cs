@@ -20,10 +20,13 @@ internal sealed class ReadyzProbe(ClusterTrust trust, TimeProvider time) : IHeal
         if (response.StatusCode == HttpStatusCode.OK)
             return null;
         var checks = await response.Content.ReadAsByteArrayAsync(cancel).ConfigureAwait(false);
-        return checks.AsSpan().IndexOf("[-]shutdown failed"u8) >= 0
-            ? IHealthProbe.ShuttingDown
+        return checks.AsSpan().IndexOf("[-]shutdown failed"u8) >= 0 ? IHealthProbe.ShuttingDown
+            : checks.AsSpan().IndexOf("[-]etcd"u8) >= 0 ? IHealthProbe.WithoutEtcd
             : $"/readyz answers {(int)response.StatusCode}";
     }
+
+    public async Task PingAsync(BackendAddress address, CancellationToken cancel) =>
+        (await _http.GetAsync(new Uri($"https://{address}/livez"), cancel).ConfigureAwait(false)).Dispose();
 
     public async Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel) =>
         IPAddress.TryParse(address.Host, out var host) ? await TcpProbe.AcceptsAsync(new(host, address.Port), time, cancel) : null;

@@ -27,6 +27,9 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
     /// <summary>Whether a server outside <paramref name="tried"/> is known to be ready.</summary>
     public bool HasReadyServer(HashSet<Backend> tried) => selector.Next(tried) is { Health.State: BackendState.Ready };
 
+    /// <inheritdoc cref="HealthMonitor.ExpectAnswer"/>
+    public void ExpectAnswer(Backend backend) => health.ExpectAnswer(backend);
+
     /// <summary>The server closed, or stayed silent, before its first byte.</summary>
     public void ReportUnanswered(Backend backend)
     {

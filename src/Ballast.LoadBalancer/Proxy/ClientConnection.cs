@@ -63,7 +63,11 @@ internal sealed class ClientConnection(BackendConnector connector, LoadBalancerM
         await using var evicted = server.Evicted.UnsafeRegister(Cut, null);
         var up = flight.ClientEnded
             ? Task.CompletedTask
-            : Relay.RequestsAsync(client, server.Socket, flight.ClientReadable, count => metrics.BytesIn.Inc(count));
+            : Relay.RequestsAsync(client, server.Socket, flight.ClientReadable, count =>
+            {
+                connector.ExpectAnswer(server.Backend);
+                metrics.BytesIn.Inc(count);
+            });
         var down = Relay.AnswersAsync(server.Socket, client, count =>
         {
             server.Backend.Heard(time.GetTimestamp());

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Ballast.ComponentBase.VirtualAddresses;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.Proxy;
@@ -43,6 +44,9 @@ internal sealed class ProxyListener : IDisposable
 
     /// <summary>Clients connected now.</summary>
     public int Connections => Volatile.Read(ref _open) - 1;
+
+    /// <inheritdoc cref="PacketFilter.HoldBackConnections"/>
+    public void HoldBackConnections() => PacketFilter.HoldBackConnections(_socket);
 
     /// <summary>Accepts until the token fires, then lets what is open end within <paramref name="drain"/> and cuts the rest.</summary>
     public async Task RunAsync(TimeSpan drain, CancellationToken cancel)

@@ -12,8 +12,18 @@ namespace Ballast.LoadBalancer.Status;
 /// Plain HTTP: <c>/</c> for people, <c>/status</c> (JSON), <c>/metrics</c>, <c>/healthz</c>, <c>/livez</c>, and <c>/readyz</c>, green while
 /// any server is ready.
 /// </summary>
-internal sealed class StatusServer(IPEndPoint endpoint, StatusReport report, CollectorRegistry registry, ILoggerFactory logs)
+/// <param name="hasDeparted">Whether the balancer is stopping, and has sent its clients away.</param>
+internal sealed class StatusServer(
+    IPEndPoint endpoint,
+    StatusReport report,
+    Func<bool> hasDeparted,
+    CollectorRegistry registry,
+    ILoggerFactory logs
+)
 {
+    /// <summary>In the answers of <c>/readyz</c>, <c>true</c> or <c>false</c>. Other balancers cannot send their clients away.</summary>
+    public const string DepartedHeader = "Ballast-Departed";
+
     private PlainServer? _server;
 
     /// <summary>Null until it is started.</summary>
@@ -29,11 +39,20 @@ internal sealed class StatusServer(IPEndPoint endpoint, StatusReport report, Col
         {
             "/" => Answer(context, report.Html(), type: "text/html; charset=utf-8"),
             "/status" => context.Response.WriteAsJsonAsync(report.Current),
-            "/readyz" when !report.AnyReady => Answer(context, "no server is ready", StatusCodes.Status500InternalServerError),
-            "/healthz" or "/livez" or "/readyz" => Answer(context, "ok"),
+            "/readyz" => AnswerReadyz(context),
+            "/healthz" or "/livez" => Answer(context, "ok"),
             "/metrics" => MetricsEndpoint.ServeAsync(context, registry),
             _ => Answer(context, "404 page not found\n", StatusCodes.Status404NotFound),
         };
+
+    private Task AnswerReadyz(HttpContext context)
+    {
+        var departed = hasDeparted();
+        context.Response.Headers[DepartedHeader] = departed ? "true" : "false";
+        return departed ? Answer(context, "it is shutting down", StatusCodes.Status500InternalServerError)
+            : report.AnyReady ? Answer(context, "ok")
+            : Answer(context, "no server is ready", StatusCodes.Status500InternalServerError);
+    }
 
     private static Task Answer(
         HttpContext context,

@@ -1,3 +1,5 @@
+using Ballast.LoadBalancer.Status;
+
 namespace Ballast.LoadBalancer.VirtualAddresses;
 
 /// <summary>The health of the load balancer on the same host, whichever program it is.</summary>
@@ -10,8 +12,12 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
     internal static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
     private bool _isReady;
+    private volatile bool _canDepart;
     private long? _lastReady;
     private Task<bool> _question = Task.FromResult(false);
+
+    /// <summary>Whether it is one that sends its clients away when it is stopped, and has not done so yet.</summary>
+    public bool CanDepart => _canDepart;
 
     /// <summary>Returns the last result without waiting, and starts the next check.</summary>
     public bool IsReady()
@@ -29,12 +35,17 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
         try
         {
             using var answer = await http.GetAsync(readyz);
-            if (answer.IsSuccessStatusCode)
+            var departed = answer.Headers.TryGetValues(StatusServer.DepartedHeader, out var values) ? values.First() : null;
+            _canDepart = departed == "false";
+            if (departed == "true")
+                _lastReady = null;
+            else if (answer.IsSuccessStatusCode)
                 _lastReady = time.GetTimestamp();
             return _lastReady is { } ready && time.GetElapsedTime(ready) < Grace;
         }
         catch (Exception silent) when (silent is HttpRequestException or OperationCanceledException)
         {
+            _canDepart = false;
             return false;
         }
     }

@@ -3,6 +3,7 @@ using System.Net;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.VirtualAddresses;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.VirtualAddresses;
@@ -10,7 +11,8 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 /// <summary><c>ballast lb vip</c>.</summary>
 public static class VirtualAddressCommand
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    /// <summary>How long the address stays after SIGTERM, for a balancer that is being stopped too and sends its clients away.</summary>
+    private static readonly TimeSpan UntilDeparted = TimeSpan.FromSeconds(3);
 
     public static Command Create() =>
         ComponentCommand.Create(
@@ -35,16 +37,29 @@ public static class VirtualAddressCommand
                     if (!IPEndPoint.TryParse(status.Value, out var beside) || beside.Port == 0)
                         throw new UsageException($"--load-balancer-status={status.Value} is not ADDRESS:PORT, like 127.0.0.1:8404", 2);
                     using var here = new LinuxInterface(address);
-                    using var http = new HttpTransport().CreateClient(Timeout);
-                    await new VirtualAddressHolder(
-                        address,
-                        here,
-                        new LocalBalancerProbe(http, new($"http://{beside}/readyz"), context.Time).IsReady,
-                        context.Time,
-                        context.Logs.CreateLogger<VirtualAddressHolder>()
-                    ).RunAsync(cancel);
+                    using var http = new HttpTransport().CreateClient(VirtualAddressHolder.ShortSilence);
+                    var balancer = new LocalBalancerProbe(http, new($"http://{beside}/readyz"), context.Time);
+                    var log = context.Logs.CreateLogger<VirtualAddressHolder>();
+                    var holder = new VirtualAddressHolder(address, here, balancer.IsReady, context.Time, log)
+                    {
+                        Silence = VirtualAddressHolder.ShortSilence,
+                    };
+                    await HoldAsync(holder, balancer, context.Time, cancel);
                     return 0;
                 };
             }
         );
+
+    private static async Task HoldAsync(VirtualAddressHolder holder, LocalBalancerProbe balancer, TimeProvider time, CancellationToken cancel)
+    {
+        using var leave = new CancellationTokenSource();
+        var holding = holder.RunAsync(leave.Token);
+        await holding.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await new Poll(TimeSpan.FromMilliseconds(50), UntilDeparted, time).UntilAsync(
+            () => holding.IsCompleted || !holder.Holds || !balancer.CanDepart,
+            CancellationToken.None
+        );
+        await leave.CancelAsync();
+        await holding;
+    }
 }

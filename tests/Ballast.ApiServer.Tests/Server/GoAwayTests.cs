@@ -42,4 +42,37 @@ public sealed class GoAwayTests(ApiServerFixture fixture)
 
         Assert.True(anew ? connections > 1 : connections == 1, $"{connections} connections");
     }
+
+    [Fact]
+    public async Task A_load_balancer_has_its_clients_sent_away_and_none_of_their_writes_fails()
+    {
+        await using var server = await TestApiServer.StartAsync(fixture.Etcd);
+        using var balancer = server.ClientFor("balancer", "system:masters");
+        using var stranger = server.ClientFor("stranger");
+        var maps = $"/api/v1/namespaces/{await server.NamespaceAsync()}/configmaps";
+        using var watch = await server.Admin.GetAsync($"{maps}?watch=1", HttpCompletionOption.ResponseHeadersRead, Cancel);
+        var end = watch.Content.ReadAsByteArrayAsync(Cancel);
+        Assert.Equal(HttpStatusCode.Forbidden, (await stranger.PostAsync("/goaway", null, Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, (await balancer.GetAsync("/goaway", Cancel)).StatusCode);
+        Assert.False(end.IsCompleted);
+
+        var writes = WriteAsync();
+        Assert.Equal(HttpStatusCode.OK, (await balancer.PostAsync("/goaway", null, Cancel)).StatusCode);
+
+        await end.WaitAsync(TimeSpan.FromSeconds(30), Cancel);
+        await writes;
+        await Ballast.Testing.Eventually.TrueAsync(
+            async () => (await balancer.PostAsync("/goaway", null, Cancel)).StatusCode == HttpStatusCode.TooManyRequests,
+            "it cannot keep the clients reconnecting"
+        );
+
+        async Task WriteAsync()
+        {
+            for (var i = 0; i < 30; i++)
+            {
+                using var map = new StringContent($$$"""{"metadata":{"name":"map-{{{i}}}"}}""", null, "application/json");
+                Assert.Equal(HttpStatusCode.Created, (await server.Admin.PostAsync(maps, map, Cancel)).StatusCode);
+            }
+        }
+    }
 }

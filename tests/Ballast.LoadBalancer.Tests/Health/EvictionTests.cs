@@ -163,6 +163,8 @@ public class EvictionTests
 
         public Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel) => Task.FromResult(Accepts(address));
 
+        public Task PingAsync(BackendAddress address, CancellationToken cancel) => Task.CompletedTask;
+
         public async ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel) => await Answer(cancel);
     }
 }

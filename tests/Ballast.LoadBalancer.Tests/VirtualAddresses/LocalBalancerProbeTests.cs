@@ -21,11 +21,31 @@ public sealed class LocalBalancerProbeTests
         Assert.Equal(fit, await balancer.AskAsync());
     }
 
+    [Fact]
+    public async Task A_balancer_that_has_sent_its_clients_away_gets_no_grace()
+    {
+        var status = new Readyz();
+        using var http = new HttpClient(status);
+        var balancer = new LocalBalancerProbe(http, new("http://127.0.0.1/readyz"), new FakeTimeProvider());
+        Assert.Equal((true, false), (await balancer.AskAsync(), balancer.CanDepart));
+        status.Departed = "false";
+        Assert.Equal((true, true), (await balancer.AskAsync(), balancer.CanDepart));
+        (status.Departed, status.Answer) = ("true", HttpStatusCode.InternalServerError);
+        Assert.Equal((false, false), (await balancer.AskAsync(), balancer.CanDepart));
+    }
+
     private sealed class Readyz : HttpMessageHandler
     {
+        public string? Departed { get; set; }
+
         public HttpStatusCode? Answer { get; set; } = HttpStatusCode.OK;
 
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel) =>
-            Task.FromResult(new HttpResponseMessage(Answer ?? throw new HttpRequestException("connection refused")));
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
+        {
+            var response = new HttpResponseMessage(Answer ?? throw new HttpRequestException("connection refused"));
+            if (Departed is not null)
+                response.Headers.Add("Ballast-Departed", Departed);
+            return Task.FromResult(response);
+        }
     }
 }

@@ -1,0 +1,92 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Handlers;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+
+namespace Ballast.ApiServer.Server;
+
+/// <summary>
+/// <c>POST /goaway</c>: the other connections from the caller's address are ended as at a shutdown. They get GOAWAY, their watches end,
+/// and their requests finish. A load balancer asks for it before it stops: it passes TLS through, so it cannot tell its clients itself.
+/// </summary>
+internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider time)
+{
+    public const string Path = "/goaway";
+
+    // Whoever asks through a load balancer has that one's address. It must not be able to keep all its clients reconnecting.
+    private static readonly TimeSpan LongestDeparture = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan BetweenDepartures = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<Connection, IPAddress?> _open = new();
+    private readonly ConcurrentDictionary<IPAddress, long> _departures = new();
+
+    /// <summary>Notes that a request uses its connection.</summary>
+    /// <returns>Fires when the connection's watches have to end; null if it is not tracked.</returns>
+    public static CancellationToken? Use(HttpContext http) => http.Features.Get<Connection>()?.Use();
+
+    public async Task TrackAsync(ConnectionContext context, ConnectionDelegate next)
+    {
+        var connection = new Connection(context.Features.Get<IConnectionLifetimeNotificationFeature>());
+        context.Features.Set(connection);
+        await using var draining = lifecycle.Draining.UnsafeRegister(_ => connection.EndWatches(), null);
+        _open[connection] = (context.RemoteEndPoint as IPEndPoint)?.Address;
+        try
+        {
+            await next(context);
+        }
+        finally
+        {
+            _open.TryRemove(connection, out _);
+        }
+    }
+
+    public Task ServeAsync(ApiRequest request)
+    {
+        if (!HttpMethods.IsPost(request.Http.Request.Method))
+            throw StatusException.MethodNotAllowed();
+        var (own, caller) = (request.Http.Features.Get<Connection>(), request.Http.Connection.RemoteIpAddress!);
+        if (!MayDepart(caller))
+            throw StatusException.TooManyRequests($"the clients at {caller} have just been sent away", (int)BetweenDepartures.TotalSeconds);
+        foreach (var (connection, address) in _open)
+        {
+            if (connection != own && caller.Equals(address))
+                connection.SendAway();
+        }
+        return Answer.TextAsync(request, StatusCodes.Status200OK, "ok");
+    }
+
+    private bool MayDepart(IPAddress caller)
+    {
+        foreach (var old in _departures.Where(departure => time.GetElapsedTime(departure.Value) >= BetweenDepartures))
+            _departures.TryRemove(old);
+        return time.GetElapsedTime(_departures.GetOrAdd(caller, time.GetTimestamp())) < LongestDeparture;
+    }
+
+    [SuppressMessage("Design", "CA1001", Justification = "The source has no timer and no parent: nothing is held.")]
+    private sealed class Connection(IConnectionLifetimeNotificationFeature? lifetime)
+    {
+        private readonly CancellationTokenSource _draining = new();
+        private volatile bool _isUsed;
+
+        public CancellationToken Use()
+        {
+            _isUsed = true;
+            return _draining.Token;
+        }
+
+        /// <summary>Spares a connection that has had no request yet: clients do not repeat the first one if it is closed.</summary>
+        public void SendAway()
+        {
+            if (!_isUsed)
+                return;
+            lifetime?.RequestClose();
+            EndWatches();
+        }
+
+        public void EndWatches() => _ = _draining.CancelAsync();
+    }
+}

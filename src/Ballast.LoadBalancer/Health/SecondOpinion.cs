@@ -1,0 +1,118 @@
+using Ballast.LoadBalancer.Backends;
+
+namespace Ballast.LoadBalancer.Health;
+
+/// <summary>A server that cannot serve its clients, and another that can.</summary>
+internal sealed record Stranding(string Reason, Backend Witness);
+
+/// <summary>
+/// Tells a server that hangs, or is cut off from etcd, from one that is busy or waits for an election. A timeout cannot: it takes a
+/// witness, another server that answers promptly, again and again, while the suspect does not. When etcd, the network or this host is
+/// slow, there is none.
+/// </summary>
+/// <param name="interval">That of the regular checks. A cluster's many per-host balancers ask less often than one in front.</param>
+internal sealed class SecondOpinion(BackendPool pool, IHealthProbe probe, TimeSpan interval, TimeProvider time)
+{
+    /// <summary>So many answers in a row make a witness. Servers learn of etcd's new leader sooner after each other than that.</summary>
+    private const int Answers = 5;
+
+    /// <summary>Without a byte on any connection. A pause of the garbage collector is shorter.</summary>
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>How long <c>/readyz</c> may wait for etcd on a server that is otherwise prompt.</summary>
+    private static readonly TimeSpan EtcdPatience = TimeSpan.FromSeconds(1);
+
+    private TimeSpan Beat => interval / 10;
+
+    /// <param name="since">When the check began that it has not passed.</param>
+    /// <returns>Null if it recovers, has another reason not to be ready, or nothing is certain within five intervals.</returns>
+    public async Task<Stranding?> OnAsync(Backend suspect, long since, CancellationToken cancel)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var token = over.Token;
+        var recovered = Ask(async () => await probe.ProbeAsync(suspect.Address, token) != IHealthProbe.WithoutEtcd, onFailure: true);
+        var alive = Ask(async () =>
+        {
+            await probe.PingAsync(suspect.Address, token);
+            return true;
+        });
+        var witnesses = pool
+            .Backends.Where(other => other != suspect && other.Listed)
+            .ToDictionary(other => other, other => Ask(async () => await probe.ProbeAsync(other.Address, token) is null));
+        try
+        {
+            while (witnesses.Count > 0 && time.GetElapsedTime(since) < 5 * interval)
+            {
+                // During an election the open questions wait at the servers, and no more are sent.
+                if (witnesses.Values.Any(witness => witness.InARow > 0))
+                    alive.Repeat();
+                foreach (var question in witnesses.Values.Append(recovered))
+                    question.Repeat();
+                await Task.Delay(Beat, time, cancel);
+                foreach (var question in witnesses.Values.Append(recovered).Append(alive))
+                    question.Collect();
+                if (recovered.LastYes is not null)
+                    return null;
+                if (witnesses.FirstOrDefault(w => w.Value is { InARow: >= Answers, IsFresh: true }).Key is { } found && Why() is { } reason)
+                    return new(reason, found);
+            }
+            return null;
+        }
+        finally
+        {
+            await over.CancelAsync();
+        }
+
+        string? Why()
+        {
+            if (alive.InARow >= Answers - 1 && time.GetElapsedTime(since) >= EtcdPatience)
+                return $"{IHealthProbe.WithoutEtcd}, and another server does";
+            var lastSign = Math.Max(since, Math.Max(suspect.LastHeard ?? since, alive.LastYes ?? since));
+            return time.GetElapsedTime(lastSign) >= Silence ? "it is silent, and another server answers" : null;
+        }
+    }
+
+    private Question Ask(Func<Task<bool>> ask, bool onFailure = false) => new(ask, onFailure, 3.5 * Beat, time);
+
+    /// <summary>Asked again and again, one at a time.</summary>
+    /// <param name="onFailure">The answer if the request fails.</param>
+    /// <param name="longestGap">Between two answers that count as in a row.</param>
+    private sealed class Question(Func<Task<bool>> ask, bool onFailure, TimeSpan longestGap, TimeProvider time)
+    {
+        private Task<bool>? _open;
+
+        public long? LastYes { get; private set; }
+
+        /// <summary>How often the answer has been a prompt yes.</summary>
+        public int InARow { get; private set; }
+
+        /// <summary>Whether the last look found a yes.</summary>
+        public bool IsFresh { get; private set; }
+
+        public void Repeat() => _open ??= AskAsync();
+
+        public void Collect()
+        {
+            var answer = _open is { IsCompleted: true } ? _open.Result : (bool?)null;
+            if (answer is not null)
+                _open = null;
+            if (answer == false || (LastYes is { } last && time.GetElapsedTime(last) > longestGap))
+                InARow = 0;
+            IsFresh = answer == true;
+            if (IsFresh)
+                (InARow, LastYes) = (InARow + 1, time.GetTimestamp());
+        }
+
+        private async Task<bool> AskAsync()
+        {
+            try
+            {
+                return await ask();
+            }
+            catch (Exception)
+            {
+                return onFailure; // The regular checks say why.
+            }
+        }
+    }
+}
