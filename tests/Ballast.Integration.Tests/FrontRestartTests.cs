@@ -50,10 +50,18 @@ public sealed class FrontRestartTests
     {
         using var api = ClientFactory.Create(cluster.Kubeconfig, "writer");
         var (maps, name, failures) = (api.Resources<V1ConfigMap>(), $"writer-{number}", new List<string>());
-        await maps.CreateAsync(new() { Metadata = new() { NamespaceProperty = "default", Name = name } }, Cancel);
+        await maps.CreateAsync(
+            new()
+            {
+                Metadata = new() { NamespaceProperty = "default", Name = name },
+            },
+            Cancel
+        );
         for (var i = 0; !over.IsCancellationRequested; i++)
         {
-            if (await Record.ExceptionAsync(() => maps.MergePatchAsync("default", name, new { data = new { i = $"{i}" } }, Cancel)) is { } e)
+            if (
+                await Record.ExceptionAsync(() => maps.MergePatchAsync("default", name, new { data = new { i = $"{i}" } }, Cancel)) is { } e
+            )
                 failures.Add($"{DateTime.UtcNow:T} {e.GetBaseException().Message}");
             await Task.Delay(100, Cancel);
         }

@@ -61,9 +61,7 @@ internal sealed class ClientConnection(BackendConnector connector, LoadBalancerM
         }
         await using var stopping = cancel.UnsafeRegister(Cut, null);
         await using var evicted = server.Evicted.UnsafeRegister(Cut, null);
-        var up = flight.ClientEnded
-            ? Task.CompletedTask
-            : Relay.RequestsAsync(client, server.Socket, flight.ClientReadable, count =>
+        var up = flight.ClientEnded ? Task.CompletedTask : Relay.RequestsAsync(client, server.Socket, flight.ClientReadable, count =>
             {
                 connector.ExpectAnswer(server.Backend);
                 metrics.BytesIn.Inc(count);

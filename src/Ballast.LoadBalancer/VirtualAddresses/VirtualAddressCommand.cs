@@ -50,7 +50,12 @@ public static class VirtualAddressCommand
             }
         );
 
-    private static async Task HoldAsync(VirtualAddressHolder holder, LocalBalancerProbe balancer, TimeProvider time, CancellationToken cancel)
+    private static async Task HoldAsync(
+        VirtualAddressHolder holder,
+        LocalBalancerProbe balancer,
+        TimeProvider time,
+        CancellationToken cancel
+    )
     {
         using var leave = new CancellationTokenSource();
         var holding = holder.RunAsync(leave.Token);

@@ -27,7 +27,10 @@ internal sealed class VirtualFront : IDisposable
         (_listener, _time) = (listener, time);
         _reachesServer = () => servers.Any(server => server.Health.State == BackendState.Ready);
         var address = listener.Endpoint.Address;
-        _candidate = new(address, () => LinuxInterface.For(address, beside), IsFit, time, log) { Silence = VirtualAddressHolder.ShortSilence };
+        _candidate = new(address, () => LinuxInterface.For(address, beside), IsFit, time, log)
+        {
+            Silence = VirtualAddressHolder.ShortSilence,
+        };
     }
 
     public ProxyListener Listener => _listener;
