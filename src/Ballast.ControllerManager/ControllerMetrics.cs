@@ -17,6 +17,17 @@ internal sealed class ControllerMetrics(CollectorRegistry? registry)
     public Histogram Histogram(string name, string help, (double First, int Count) buckets, params string[] labels) =>
         Histogram(name, help, Prometheus.Histogram.ExponentialBuckets(buckets.First, 2, buckets.Count), labels);
 
+    /// <summary>A counter that is kept elsewhere, and read at each scrape.</summary>
+    public void Total(string name, string help, string label, Func<IEnumerable<Sample>> read)
+    {
+        var counter = Counter(name, help, label);
+        registry?.AddBeforeCollectCallback(() =>
+        {
+            foreach (var sample in read())
+                counter.WithLabels(sample.Labels).IncTo(sample.Value);
+        });
+    }
+
     /// <summary>
     /// A gauge that is read at each scrape, on the scraper's thread. It costs nothing in between, and a series ends with its object.
     /// Samples with the same labels add up.

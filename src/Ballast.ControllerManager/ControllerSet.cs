@@ -35,6 +35,7 @@ public sealed class ControllerSet(
         var informers = new SharedInformerFactory(client, context.Time, context.Logs) { Version = options.Gates.Version };
         var metrics = new ControllerMetrics(IsScraped ? Metrics.DefaultRegistry : null);
         DrillMetrics.Expose(informers, metrics);
+        RemediationMetrics.Expose(informers, metrics, context.Time);
         var recorders = new List<EventRecorder>();
         var controllers = new List<(string, Func<CancellationToken, Task>)>();
         foreach (var descriptor in descriptors)

@@ -39,6 +39,7 @@ internal static class CommandTree
         ["lb"] = () => LbCommand.Create(),
         ["certs"] = () => CertsCommand.Create(),
         ["upgrade"] = () => UpgradeCommand.Create(),
+        ["remediation"] = () => RemediationCommand.Create(),
         ["drill"] = () => DrillCommand.Create(),
         ["envtest"] = () => EnvtestCommand.Create(),
         // A cluster on machines, from one file.

@@ -59,7 +59,10 @@ public sealed class UpgradedManifests(
     public async Task EnsureNamedAsync(ApiClient? api, CancellationToken cancel)
     {
         _files.PrepareForManifests();
-        if (api is null || !File.Exists(host.Paths.Manifest(BackupSettings.Component)))
+        if (api is null || !File.Exists(host.Paths.Manifest("kube-apiserver")))
+            return;
+        await ClusterObjects.EnsureRemediationRolesAsync(api, cancel);
+        if (!File.Exists(host.Paths.Manifest(BackupSettings.Component)))
             return;
         await ClusterObjects.EnsureBackupControllerRoleAsync(api, cancel);
         _files.BackupControllerKubeconfig();

@@ -2,6 +2,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Client;
+using Ballast.Client.Remediation;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
@@ -48,6 +49,7 @@ public static class ClusterObjects
         );
         await EnsureLoadBalancerRolesAsync(access, cancel);
         await EnsureBackupControllerRoleAsync(client, cancel);
+        await EnsureRemediationRolesAsync(client, cancel);
         await access.EnsureAsync(
             new V1ConfigMap
             {
@@ -104,6 +106,27 @@ public static class ClusterObjects
             [ClusterAccess.User(name)],
             cancel
         );
+    }
+
+    /// <summary>The components that heal the cluster keep its <see cref="RemediationLog"/>. Nodes only read whether it is paused.</summary>
+    public static async Task EnsureRemediationRolesAsync(ApiClient client, CancellationToken cancel)
+    {
+        var (access, ns) = (new ClusterAccess(client), RemediationLog.Namespace);
+        Rbacv1Subject[] writers =
+        [
+            ClusterAccess.User("system:kube-controller-manager"),
+            ClusterAccess.User("system:kube-scheduler"),
+            ClusterAccess.User("system:serviceaccount:kube-system:node-controller"),
+        ];
+        await access.AllowAsync(ns, "ballast:remediation", [OnLog("get", "create", "patch", "update")], writers, cancel);
+        await access.AllowAsync(ns, "ballast:remediation-reader", [OnLog("get", "list", "watch")], [ClusterAccess.Group("system:nodes")], cancel);
+
+        static V1PolicyRule OnLog(params string[] verbs)
+        {
+            var rule = Rule("", "configmaps", verbs);
+            rule.ResourceNames = [RemediationLog.Name];
+            return rule;
+        }
     }
 
     private static V1PolicyRule Rule(string group, string resource, params string[] verbs) =>

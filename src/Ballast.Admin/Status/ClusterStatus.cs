@@ -25,6 +25,8 @@ public sealed record ClusterStatus(string Name, string Topology, string Endpoint
 
     public IReadOnlyList<CertificateStatus> Certificates { get; init; } = [];
 
+    public RemediationStatus Remediation { get; init; } = RemediationStatus.None;
+
     /// <summary>How many more failures the cluster can tolerate.</summary>
     public FailureBudget Budget { get; init; } = FailureBudget.None;
 

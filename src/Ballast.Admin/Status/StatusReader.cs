@@ -1,6 +1,7 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
 using Ballast.Client;
+using Ballast.Client.Remediation;
 using k8s.Models;
 
 namespace Ballast.Admin.Status;
@@ -36,12 +37,14 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
     public async Task<ClusterStatus> ReadAsync(CancellationToken cancel)
     {
         var probes = new StatusProbes(time, cancel);
-        var leases = probes.RunAsync("the leader leases", LeasesAsync, null);
+        var asked = probes.RunAsync("the leader leases", AskApiAsync, (null, RemediationStatus.None));
         var local = LocalProblems.OfAsync([.. source.Files], time, cancel);
         var seen = await source.LookAsync(probes, cancel);
+        var (leases, remediation) = await asked;
         var status = seen with
         {
-            Leaders = await leases is { } held ? LeaderStatus.Of(held, seen.Hosts) : [],
+            Leaders = leases is null ? [] : LeaderStatus.Of(leases, seen.Hosts),
+            Remediation = remediation,
             Certificates = [.. Certificates().OrderBy(c => c.NotAfter)],
             // What a host's own log says is worth more than what the API has noticed of the same.
             HostProblems = [.. (await local).Concat(seen.HostProblems).DistinctBy(p => p.Summary)],
@@ -104,9 +107,11 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             yield return sentence;
     }
 
-    private async Task<IList<V1Lease>?> LeasesAsync(CancellationToken cancel)
+    private async Task<(IList<V1Lease>? Leases, RemediationStatus Remediation)> AskApiAsync(CancellationToken cancel)
     {
         using var api = ClientFactory.Create(source.Kubeconfig, "ballast");
-        return (await api.Resources<V1Lease>().ListAsync(new ListScope("kube-system"), cancel)).Items;
+        var leases = await api.Resources<V1Lease>().ListAsync(new ListScope("kube-system"), cancel);
+        var log = await RemediationLog.ReadAsync(api, cancel);
+        return (leases.Items, RemediationStatus.Of(log, time.GetUtcNow()).Recent(time.GetUtcNow()));
     }
 }

@@ -93,11 +93,17 @@ public sealed partial class ResourceStore(
             {
                 if (!(strategy.AllowCreateOnUpdate || request.IsApply) || request.Subresource.Length > 0)
                     throw StatusException.NotFound(definition.GroupResource, request.Name);
-                await request.AuthorizeCreation();
-                var made = await change(null);
-                made.Metadata.Remove("resourceVersion");
-                made.Name = request.Name;
-                return (await CreateAsync(request, made, cancel), true);
+                try
+                {
+                    return (await CreateOnUpdateAsync(request, change, cancel), true);
+                }
+                catch (StatusException taken) when (taken.Reason == "AlreadyExists")
+                {
+                    // Another client was faster, so this is an update after all.
+                    if ((current = await ReadAsync(request, ReadConsistency.Linearizable, cancel)) is null)
+                        throw;
+                    continue;
+                }
             }
             try
             {
@@ -161,6 +167,19 @@ public sealed partial class ResourceStore(
             }
             (current, isNewest) = (await ReadAsync(request, ReadConsistency.Linearizable, cancel), true);
         }
+    }
+
+    private async Task<StoredObject> CreateOnUpdateAsync(
+        ResourceRequest request,
+        Func<JsonObject?, ValueTask<JsonObject>> change,
+        CancellationToken cancel
+    )
+    {
+        await request.AuthorizeCreation();
+        var made = await change(null);
+        made.Metadata.Remove("resourceVersion");
+        made.Name = request.Name;
+        return await CreateAsync(request, made, cancel);
     }
 
     /// <summary>Null if the change leaves the object as the cache has it, which may not be the newest.</summary>

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Ballast.Monitoring.Observations;
 
 /// <summary>Makes text from the cluster safe to show to an administrator. Tenants and nodes choose much of it.</summary>
-internal static class UntrustedText
+public static class UntrustedText
 {
     /// <summary>One line of at most 500 characters, without terminal escapes or changes of writing direction.</summary>
     public static string Printable(string? text) =>

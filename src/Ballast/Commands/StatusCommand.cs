@@ -118,6 +118,7 @@ internal static class StatusCommand
             ["IF LOST", "API SURVIVES", "WHAT HAPPENS"],
             status.Budget.Losses.Select(l => new[] { l.Host, l.Survives ? "yes" : "no", l.Effect })
         );
+        RemediationCommand.Print(status.Remediation);
         Console.WriteLine($"Failure budget: {status.Budget.MayFail}. {status.Budget.Summary}");
         if (status.Certificates is [var first, ..])
             Console.WriteLine(

@@ -1,4 +1,5 @@
 using Ballast.Admin.Status;
+using Ballast.Client.Remediation;
 using Ballast.Monitoring.Dashboard.Content;
 using Ballast.Monitoring.Dashboard.Sources;
 using Ballast.Testing;
@@ -96,6 +97,22 @@ public sealed class PageTests : IAsyncDisposable
         Assert.Equal("w4000", Assert.Single(this["problems"]).Label);
         Assert.Equal("4976 more workers", this["workers"][^1].Label);
         Assert.DoesNotContain(Probes.TargetsOf(_dashboard.Survey), t => t.Host.StartsWith('w'));
+    }
+
+    [Fact]
+    public void A_pause_and_a_used_up_limit_need_attention_and_an_action_does_not()
+    {
+        var kind = RemediationKind.EtcdMemberReplacement;
+        var action = new RemediationAction(kind.Name, "cp1", "its data is lost", _dashboard.Now);
+        Show(new(null, [action], new Dictionary<string, long>()));
+        Assert.Equal(("cp1", kind.Name), (Assert.Single(this["remediations"]).Label, this["remediations"][0].Note));
+        Assert.Empty(this["problems"]);
+        Show(new(new(null, "new switches"), [.. Enumerable.Repeat(action, kind.Limit)], new Dictionary<string, long>()));
+        Assert.Equal(["paused (new switches)", "has reached its limit"], this["problems"].Select(item => item.Note));
+        Assert.Equal("ballast remediation resume --name production", this["problems"][0].Help[0].Command);
+
+        void Show(RemediationLog log) =>
+            _dashboard.Survey = _dashboard.Survey with { Remediation = RemediationStatus.Of(log, _dashboard.Now) };
     }
 
     [Fact]

@@ -57,6 +57,7 @@ internal sealed record Page(string Cluster, IReadOnlyDictionary<string, Item[]> 
         "leases",
         "certificates",
         "backups",
+        "remediations",
     ];
 
     public static Page Of(ClusterView view, Remedies remedies, DateTimeOffset now)
@@ -79,6 +80,7 @@ internal sealed record Page(string Cluster, IReadOnlyDictionary<string, Item[]> 
             ["certificates"] = [.. panels.Certificates()],
             ["backups"] = [panels.Backup()],
             ["drills"] = [.. panels.Drills()],
+            ["remediations"] = [.. panels.Remediations()],
             ["survey"] = [.. panels.Survey()],
             ["events"] = [.. panels.Events()],
         };

@@ -158,6 +158,26 @@ internal sealed class PanelItems(ClusterView view, Runbook runbook, DateTimeOffs
                 }
             );
 
+    /// <summary>What holds self-healing back, then what it did last.</summary>
+    public IEnumerable<Item> Remediations()
+    {
+        var (status, list) = (view.Survey.Remediation, runbook.Ballast("List what the cluster has done", "remediation list"));
+        if (status.Pause is { } pause)
+            yield return new("remediation/pause", "Self-healing", Health.Warning, "", [runbook.Ballast("End it", "remediation resume")])
+            {
+                Note = UntrustedText.Printable(pause.ToString()),
+            };
+        foreach (var kind in status.RateLimited)
+            yield return new($"remediation/{kind}", kind, Health.Warning, "", [list]) { Note = "has reached its limit" };
+        foreach (var (index, action) in status.Actions.Take(3).Index())
+            yield return new($"remediation/{index}", UntrustedText.Printable(action.Target), Health.Neutral, "", [list])
+            {
+                Note = UntrustedText.Printable(action.Kind),
+                Detail = UntrustedText.Printable(action.Reason),
+                Since = action.Time,
+            };
+    }
+
     public IEnumerable<Item> Survey() =>
         view
             .Survey.Problems.Take(10)
