@@ -119,7 +119,13 @@ public static class ClusterObjects
             ClusterAccess.User("system:serviceaccount:kube-system:node-controller"),
         ];
         await access.AllowAsync(ns, "ballast:remediation", [OnLog("get", "create", "patch", "update")], writers, cancel);
-        await access.AllowAsync(ns, "ballast:remediation-reader", [OnLog("get", "list", "watch")], [ClusterAccess.Group("system:nodes")], cancel);
+        await access.AllowAsync(
+            ns,
+            "ballast:remediation-reader",
+            [OnLog("get", "list", "watch")],
+            [ClusterAccess.Group("system:nodes")],
+            cancel
+        );
 
         static V1PolicyRule OnLog(params string[] verbs)
         {

@@ -52,19 +52,16 @@ internal static class RemediationCommand
             "ballast remediation list -f cluster.yaml -o json"
         );
         var output = new Output(command);
-        return OnCluster(
-            command,
-            async (api, result, cancel) =>
-            {
-                var status = RemediationStatus.Of(await RemediationLog.ReadAsync(api, cancel), TimeProvider.System.GetUtcNow());
-                if (output.IsJson(result))
-                    Output.WriteJson(status);
-                else if (status is { Actions: [], Pause: null })
-                    Console.WriteLine("Self-healing is not paused, and has done nothing yet.");
-                else
-                    Print(status);
-            }
-        );
+        return OnCluster(command, async (api, result, cancel) =>
+        {
+            var status = RemediationStatus.Of(await RemediationLog.ReadAsync(api, cancel), TimeProvider.System.GetUtcNow());
+            if (output.IsJson(result))
+                Output.WriteJson(status);
+            else if (status is { Actions: [], Pause: null })
+                Console.WriteLine("Self-healing is not paused, and has done nothing yet.");
+            else
+                Print(status);
+        });
     }
 
     private static Command Pause()
@@ -80,26 +77,23 @@ internal static class RemediationCommand
         var reason = new Option<string?>("--reason") { Description = "A note for whoever is on call.", HelpName = "TEXT" };
         command.Options.Add(duration);
         command.Options.Add(reason);
-        return OnCluster(
-            command,
-            async (api, result, cancel) =>
-            {
-                var pause = new RemediationPause(TimeProvider.System.GetUtcNow() + Length(result.GetValue(duration)), result.GetValue(reason) ?? "");
-                await RemediationLog.ChangeAsync(api, log => log with { Pause = pause }, cancel);
-                Console.WriteLine($"Self-healing is {pause}.");
-            }
-        );
+        return OnCluster(command, async (api, result, cancel) =>
+        {
+            var pause = new RemediationPause(
+                TimeProvider.System.GetUtcNow() + Length(result.GetValue(duration)),
+                result.GetValue(reason) ?? ""
+            );
+            await RemediationLog.ChangeAsync(api, log => log with { Pause = pause }, cancel);
+            Console.WriteLine($"Self-healing is {pause}.");
+        });
     }
 
     private static Command Resume() =>
-        OnCluster(
-            new Command("resume", "End a pause.").WithExamples("ballast remediation resume"),
-            async (api, _, cancel) =>
-            {
-                await RemediationLog.ChangeAsync(api, log => log.Pause is null ? null : log with { Pause = null }, cancel);
-                Console.WriteLine("Self-healing is not paused.");
-            }
-        );
+        OnCluster(new Command("resume", "End a pause.").WithExamples("ballast remediation resume"), async (api, _, cancel) =>
+        {
+            await RemediationLog.ChangeAsync(api, log => log.Pause is null ? null : log with { Pause = null }, cancel);
+            Console.WriteLine("Self-healing is not paused.");
+        });
 
     private static TimeSpan? Length(string? text) =>
         text is null ? null

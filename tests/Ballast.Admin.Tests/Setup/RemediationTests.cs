@@ -36,7 +36,9 @@ public sealed class RemediationTests : IAsyncLifetime, IEventRecorder
         await ClusterObjects.EnsureRemediationRolesAsync(_admin, Cancel);
         using var node = _server.ClientFor("system:node:worker", "system:nodes");
         await Eventually.TrueAsync(async () =>
-            (await node.GetAsync($"/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name={RemediationLog.Name}", Cancel)).IsSuccessStatusCode
+            (
+                await node.GetAsync($"/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name={RemediationLog.Name}", Cancel)
+            ).IsSuccessStatusCode
         );
     }
 
