@@ -25,6 +25,9 @@ public sealed record ControllerContext(
 {
     internal ControllerMetrics Metrics { get; init; } = new(Prometheus.Metrics.DefaultRegistry);
 
+    /// <summary>Null where nodes have no hosts.</summary>
+    internal Nodes.NodeAccess? Nodes { get; init; }
+
     /// <summary>Workers over a queue of keys, named as upstream names them in metrics.</summary>
     public ControllerLoop<TKey> Loop<TKey>(string name, Func<TKey, CancellationToken, Task> sync, FairShare<TKey>? share = null)
         where TKey : notnull => new(name, sync, Time, Logs.CreateLogger(name), share);

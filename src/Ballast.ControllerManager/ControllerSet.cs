@@ -1,6 +1,8 @@
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.Client.Nodes;
+using Ballast.Client.Remediation;
 using Ballast.ComponentBase.Commands;
 using Ballast.ControllerManager.Credentials;
 using Ballast.ControllerManager.Options;
@@ -32,6 +34,7 @@ public sealed class ControllerSet(
     {
         using var client = ClientFactory.Create(kubeconfig, ControllerDescriptor.Manager, Fence);
         using var clients = new ControllerClients(client, kubeconfig, UsesServiceAccounts, Fence, context.Time);
+        using var kubelets = new KubeletClient(kubeconfig, context.Time);
         var informers = new SharedInformerFactory(client, context.Time, context.Logs) { Version = options.Gates.Version };
         var metrics = new ControllerMetrics(IsScraped ? Metrics.DefaultRegistry : null);
         DrillMetrics.Expose(informers, metrics);
@@ -43,10 +46,12 @@ public sealed class ControllerSet(
             var own = clients.For(descriptor.Identity);
             var recorder = new EventRecorder(own, descriptor.Identity, "", context.Time, context.Logs.CreateLogger<EventRecorder>());
             recorders.Add(recorder);
-            if (
-                descriptor.Create(new(own, informers, recorder, context.Time, context.Logs, options) { Metrics = metrics }) is
-                { } controller
-            )
+            var its = new ControllerContext(own, informers, recorder, context.Time, context.Logs, options)
+            {
+                Metrics = metrics,
+                Nodes = new(client, kubelets, new RemediationGate(client, recorder, context.Time), kubeconfig),
+            };
+            if (descriptor.Create(its) is { } controller)
                 controllers.Add((descriptor.Name, controller.RunAsync));
             else
                 _logger.LogInformation("Skipping controller {Controller}: nothing to do", descriptor.Name);

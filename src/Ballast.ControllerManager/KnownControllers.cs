@@ -10,6 +10,7 @@ using Ballast.ControllerManager.ClaimProtection;
 using Ballast.ControllerManager.ClusterRoleAggregation;
 using Ballast.ControllerManager.CronJobs;
 using Ballast.ControllerManager.DaemonSets;
+using Ballast.ControllerManager.DeadNodes;
 using Ballast.ControllerManager.Deployments;
 using Ballast.ControllerManager.DeviceTaintEviction;
 using Ballast.ControllerManager.Disruption;
@@ -84,6 +85,7 @@ public static class KnownControllers
             c.Options.EnableGarbageCollector ? new GarbageCollector(c) : null
         ),
         new("node-lifecycle-controller", "nodelifecycle", "node-controller", c => new NodeLifecycleController(c)),
+        new("dead-node-controller", "dead-node", "node-controller", c => c.Nodes is { } nodes ? new DeadNodeController(c, nodes) : null),
         new("taint-eviction-controller", "taint-eviction-controller", "node-controller", c => new TaintEvictionController(c)),
         new("disruption-controller", "disruption", "disruption-controller", c => new DisruptionController(c)),
         new(

@@ -40,6 +40,9 @@ public sealed record ClusterConfiguration
     /// <summary>Null if not said: a new cluster then has them on, and one that exists stays as it is. kubeadm has no such field.</summary>
     public LoadBalancerServices? LoadBalancerServices { get; init; }
 
+    /// <summary>Null if not said: it is then on in a new cluster, and one that exists stays as it is. kubeadm has no such field.</summary>
+    public bool? EvictDeadNodes { get; init; }
+
     public string DnsDomain { get; init; } = "cluster.local";
 
     /// <summary>One range or, for dual-stack, two with a comma between them. So is <see cref="PodSubnet"/>.</summary>

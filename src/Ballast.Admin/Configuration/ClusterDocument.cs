@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.ApiMachinery.Yaml;
+using Ballast.Client.Nodes;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.VirtualAddresses;
@@ -33,6 +34,7 @@ internal static partial class ClusterDocument
             ControlPlaneEndpoint = document["controlPlaneEndpoint"].Parsed(text => ClusterConfiguration.WithPort(text, port)) ?? "",
             VirtualAddress = document["virtualAddress"].Parsed(text => ClusterConfiguration.ParseVirtualAddress(text)),
             LoadBalancerServices = LoadBalancerServices.Read(document[LoadBalancerServices.Field]),
+            EvictDeadNodes = document[DeadNodeSetting.Field].Flag(),
             KeyAlgorithm = document["encryptionAlgorithm"].KeyAlgorithm() ?? defaults.KeyAlgorithm,
             DnsDomain = networking["dnsDomain"].Text() ?? defaults.DnsDomain,
             ServiceSubnet = networking["serviceSubnet"].Parsed(ClusterConfiguration.Ranges) ?? defaults.ServiceSubnet,
@@ -70,6 +72,7 @@ internal static partial class ClusterDocument
             ["controlPlaneEndpoint"] = cluster.ControlPlaneEndpoint,
             ["virtualAddress"] = cluster.VirtualAddress?.ToString(),
             [LoadBalancerServices.Field] = cluster.LoadBalancerServices?.ToJson(),
+            [DeadNodeSetting.Field] = cluster.EvictDeadNodes,
             ["encryptionAlgorithm"] = cluster.KeyAlgorithm.Name(),
             ["kubernetesVersion"] = cluster.KubernetesVersion?.GitVersion,
             ["networking"] = Map(

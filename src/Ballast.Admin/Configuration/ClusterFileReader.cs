@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Ballast.Client.Nodes;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.VirtualAddresses;
 
@@ -112,7 +113,7 @@ internal sealed class ClusterFileReader
             DnsDomain = places.DnsDomain.Text() ?? cluster.DnsDomain,
         };
         new ClusterChecks(_shared, cluster) { Places = places, RefusesOverlap = true }.Run();
-        cluster = WithAddresses(cluster, read);
+        cluster = WithOwnKeys(cluster, read);
         return read with { ClusterOfEtcdHosts = cluster, Cluster = _components.AddTo(WithEtcdHosts(cluster, read.Hosts), _kubeadm) };
     }
 
@@ -124,15 +125,16 @@ internal sealed class ClusterFileReader
         return own.Text() is null && kubeadms.IsSet ? kubeadms : own;
     }
 
-    /// <summary>Without <c>loadBalancerServices</c> in the file, a cluster that exists keeps its setting.</summary>
-    private ClusterConfiguration WithAddresses(ClusterConfiguration cluster, ClusterFile read)
+    /// <summary>The settings that kubeadm lacks. Where the file says nothing, a cluster that exists keeps its own.</summary>
+    private ClusterConfiguration WithOwnKeys(ClusterConfiguration cluster, ClusterFile read)
     {
-        foreach (var key in new[] { "virtualAddress", LoadBalancerServices.Field }.Where(key => _shared[key].IsSet))
+        foreach (var key in new[] { "virtualAddress", LoadBalancerServices.Field, DeadNodeSetting.Field }.Where(key => _shared[key].IsSet))
             _shared[key].Refuse("belongs in the first document of this file, beside hosts");
         var services = read.LoadBalancerServices;
         return cluster with
         {
             VirtualAddress = read.VirtualAddress,
+            EvictDeadNodes = _root[DeadNodeSetting.Field].Flag(),
             LoadBalancerServices = _root[LoadBalancerServices.Field].IsSet
                 ? new(services.Enabled, [.. services.Pool.Select(AddressRange.Parse).OfType<AddressRange>()])
                 : null,

@@ -19,6 +19,7 @@ internal static class ClusterFileWriter
             ("kubernetesVersion", string.Join('.', $"{Take("kubernetesVersion")}".TrimStart('v').Split('.').Take(2))),
             ("networks", Map(("pods", cluster.PodSubnet), ("services", cluster.ServiceSubnet), ("dnsDomain", cluster.DnsDomain))),
             ("loadBalancerServices", Take("loadBalancerServices")),
+            ("evictDeadNodes", Take("evictDeadNodes")),
             ("backups", Backups(file.Backups)),
             ("keyAlgorithm", Take("encryptionAlgorithm")),
             ("encryptSecrets", file.EncryptSecrets ? true : null),

@@ -43,6 +43,9 @@ virtualAddress: 10.0.0.10
 #   enabled: true
 #   pool: [10.0.0.200-10.0.0.220]
 
+## The pods of a node that nobody reaches are replaced within seconds. A cluster of an earlier release has to be told.
+# evictDeadNodes: true
+
 ## Files are on this machine, relative to this file.
 # registries:
 #   registry.example.com:

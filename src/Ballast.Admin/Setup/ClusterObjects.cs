@@ -2,6 +2,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Client;
+using Ballast.Client.Nodes;
 using Ballast.Client.Remediation;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ComponentBase.Waiting;
@@ -50,6 +51,8 @@ public static class ClusterObjects
         await EnsureLoadBalancerRolesAsync(access, cancel);
         await EnsureBackupControllerRoleAsync(client, cancel);
         await EnsureRemediationRolesAsync(client, cancel);
+        // Only a new cluster has no such ConfigMap yet.
+        cluster = cluster with { EvictDeadNodes = cluster.EvictDeadNodes ?? true };
         await access.EnsureAsync(
             new V1ConfigMap
             {
@@ -62,9 +65,11 @@ public static class ClusterObjects
 
     private static Dictionary<string, string> Stored(ClusterConfiguration cluster)
     {
-        var data = new Dictionary<string, string> { [ConfigurationKey] = (cluster with { LoadBalancerServices = null }).Render() };
+        var data = new Dictionary<string, string> { [ConfigurationKey] = (cluster with { LoadBalancerServices = null, EvictDeadNodes = null }).Render() };
         if (cluster.LoadBalancerServices is { } services)
             data[LoadBalancerServices.Key] = services.Render();
+        if (cluster.EvictDeadNodes is { } evicts)
+            data[DeadNodeSetting.Key] = evicts ? "true" : "false";
         return data;
     }
 
@@ -160,6 +165,7 @@ public static class ClusterObjects
             ? ClusterConfiguration.Parse(text, $"ConfigMap kube-system/{ConfigurationName}") with
             {
                 ProxyConfiguration = map.Data.TryGetValue(ProxyKey, out var proxy) ? proxy : null,
+                EvictDeadNodes = DeadNodeSetting.In(map),
                 LoadBalancerServices = map.Data.TryGetValue(LoadBalancerServices.Key, out var services)
                     ? LoadBalancerServices.Parse(services, problems => new ClusterException(problems))
                     : null,

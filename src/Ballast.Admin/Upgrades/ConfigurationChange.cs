@@ -31,6 +31,7 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                 Volumes = File.Volumes,
                 Variables = File.Variables,
                 LoadBalancerServices = File.LoadBalancerServices ?? current.LoadBalancerServices,
+                EvictDeadNodes = File.EvictDeadNodes ?? current.EvictDeadNodes,
             };
         wanted = Arguments.Aggregate(wanted, With) with
         {

@@ -64,7 +64,7 @@ internal sealed class SshFaultInjector(IReadOnlyDictionary<string, SshHost> host
     public Task FreezeAsync(string host) => InjectAsync(host, new(FaultAction.Freeze));
 
     public Task ImpairAsync(string host, Impairment impairment) =>
-        impairment.DiskDelay > TimeSpan.Zero
+        impairment.DiskDelay > TimeSpan.Zero || impairment.IsMute || impairment.IsDeaf
             ? throw new ClusterException("it needs a cluster of up")
             : InjectAsync(
                 host,

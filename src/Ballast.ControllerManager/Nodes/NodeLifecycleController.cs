@@ -19,8 +19,6 @@ namespace Ballast.ControllerManager.Nodes;
 /// </summary>
 public sealed class NodeLifecycleController : IController
 {
-    private static readonly string[] HeartbeatConditions = ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"];
-
     private readonly NodeMetrics _metrics;
     private readonly ControllerContext _context;
     private readonly ResourceClient<V1Node> _client;
@@ -160,10 +158,15 @@ public sealed class NodeLifecycleController : IController
 
     /// <summary>
     /// What the node itself says is enough for the taints that keep new pods away: a node that was uncordoned takes pods at once.
+    /// Nor does a node that was given up on wait for the next round.
     /// </summary>
     private async Task TaintChangedAsync(string name, CancellationToken cancel)
     {
-        if (_nodes.Store.Get("", name) is { } node)
+        if (_nodes.Store.Get("", name) is not { } node)
+            return;
+        if (node.IsGivenUp && !_zones.IsNoneReady)
+            await MarkPodsNotReadyAsync(await TaintAsync(node, cancel), [], cancel);
+        else
             await _taints.WriteAsync(node, n => Taints.WithNoSchedule(n, _context.Now), cancel);
     }
 
@@ -201,39 +204,9 @@ public sealed class NodeLifecycleController : IController
 
     private async Task<V1Node> MarkUnknownAsync(V1Node node, CancellationToken cancel)
     {
-        var now = _context.Now;
-        var conditions = (node.Status?.Conditions ?? []).Where(c => !HeartbeatConditions.Contains(c.Type)).ToList();
-        foreach (var type in HeartbeatConditions)
-        {
-            conditions.Add(
-                node.Condition(type) is { } known
-                    ? known with
-                    {
-                        Status = "Unknown",
-                        Reason = "NodeStatusUnknown",
-                        Message = "Kubelet stopped posting node status.",
-                        LastTransitionTime = known.Status == "Unknown" ? known.LastTransitionTime : now,
-                    }
-                    : new()
-                    {
-                        Type = type,
-                        Status = "Unknown",
-                        Reason = "NodeStatusNeverUpdated",
-                        Message = "Kubelet never posted node status.",
-                        LastHeartbeatTime = node.Metadata.CreationTimestamp,
-                        LastTransitionTime = now,
-                    }
-            );
-        }
         _logger.LogInformation("Node {Node} has not reported in time: setting its conditions to Unknown", node.Metadata.Name);
         var wasReady = node.IsReady;
-        var marked = await _client.UpdateStatusAsync(
-            node with
-            {
-                Status = (node.Status ?? new()) with { Conditions = conditions },
-            },
-            cancel
-        );
+        var marked = await _client.UpdateStatusAsync(node.AsUnknown(_context.Now), cancel);
         if (wasReady)
             _context.Events.Event(node, EventType.Normal, "NodeNotReady", $"Node {node.Metadata.Name} status is now: NodeNotReady");
         return marked;
@@ -270,7 +243,8 @@ public sealed class NodeLifecycleController : IController
             return null;
         if (node.NoExecuteTaints.Any(t => t.Key is Taints.NotReady or Taints.Unreachable))
             return key;
-        if (!_zones.TryTake(node))
+        // The remediation gate has limited those already.
+        if (!node.IsGivenUp && !_zones.TryTake(node))
             return null;
         _metrics.Evictions.WithLabels(ZoneEvictions.ZoneOf(node)).Inc();
         return key;

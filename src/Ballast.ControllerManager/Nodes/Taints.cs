@@ -32,6 +32,16 @@ internal static class Taints
         /// <summary>The node is reserved for the control plane.</summary>
         public bool IsReserved => node.Spec?.Taints?.Any(t => t.Key == "node-role.kubernetes.io/control-plane") == true;
 
+        /// <summary>For events.</summary>
+        public V1ObjectReference Reference =>
+            new()
+            {
+                ApiVersion = "v1",
+                Kind = "Node",
+                Name = node.Metadata.Name,
+                Uid = node.Metadata.Uid,
+            };
+
         public IEnumerable<V1Taint> NoExecuteTaints => (node.Spec?.Taints ?? []).Where(t => t.Effect == NoExecute);
     }
 

@@ -9,7 +9,10 @@ using k8s.Models;
 
 namespace Ballast.ControllerManager.TaintEviction;
 
-/// <summary>Deletes pods from nodes whose NoExecute taints they do not tolerate, when their <c>tolerationSeconds</c> are over.</summary>
+/// <summary>
+/// Deletes pods from nodes whose NoExecute taints they do not tolerate, when their <c>tolerationSeconds</c> are over. On a node that is
+/// dead, only a pod's own tolerations count.
+/// </summary>
 public sealed class TaintEvictionController : IController
 {
     private const int Workers = 8;
@@ -20,6 +23,7 @@ public sealed class TaintEvictionController : IController
     private readonly Informer<V1Pod> _pods;
     private readonly Informer<V1Node> _nodes;
     private readonly IIndex<V1Pod> _podsByNode;
+    private readonly DefaultTolerations _defaults;
     private readonly ControllerLoop<ObjectKey> _loop;
 
     /// <summary>Since when each pod's time has been running; by uid.</summary>
@@ -33,6 +37,7 @@ public sealed class TaintEvictionController : IController
         _pods = context.Informers.For<V1Pod>();
         _nodes = context.Informers.For<V1Node>();
         _podsByNode = _pods.ByNode;
+        _defaults = new(context);
         _loop = context.Loop<ObjectKey>("taint_eviction", SyncAsync);
         _pods.AddHandler(EnqueueBound, OnPodUpdated, p => _since.TryRemove(p.Metadata.Uid, out _));
         _nodes.AddHandler(EnqueuePodsOf, OnNodeUpdated);
@@ -54,7 +59,7 @@ public sealed class TaintEvictionController : IController
 
     private void OnNodeUpdated(V1Node old, V1Node now)
     {
-        if (!Json.Same(old.Spec?.Taints, now.Spec?.Taints))
+        if (!Json.Same(old.Spec?.Taints, now.Spec?.Taints) || old.IsDead != now.IsDead)
             EnqueuePodsOf(now);
     }
 
@@ -69,7 +74,8 @@ public sealed class TaintEvictionController : IController
         if (_pods.Store.Get(key) is not { } pod || pod.IsTerminating || _nodes.Store.Get("", pod.Spec.NodeName ?? "") is not { } node)
             return;
         var taints = node.NoExecuteTaints.ToList();
-        var limit = Taints.Tolerated(taints, pod.Spec.Tolerations, out var forever);
+        var tolerations = taints.Count > 0 && IsLost(pod, node) ? await _defaults.OwnAsync(pod, cancel) : pod.Spec.Tolerations;
+        var limit = Taints.Tolerated(taints, tolerations, out var forever);
         if (taints.Count == 0 || forever)
         {
             if (_since.TryRemove(pod.Metadata.Uid, out _))
@@ -84,6 +90,9 @@ public sealed class TaintEvictionController : IController
         }
         await EvictAsync(pod, _context.Now + remaining, cancel);
     }
+
+    /// <summary>Nobody would replace a pod without a controller, so that one may as well wait for its node.</summary>
+    private static bool IsLost(V1Pod pod, V1Node node) => node.IsDead && pod.GetController() is not null;
 
     private async Task EvictAsync(V1Pod pod, DateTime due, CancellationToken cancel)
     {

@@ -7,11 +7,10 @@ namespace Ballast.Drills.Scenarios;
 internal sealed class WorkerLost()
     : Scenario(
         "worker-lost",
-        "A worker loses power. A Deployment's pod is replaced elsewhere. A StatefulSet's is not, because it might still run."
+        "A worker loses power. A Deployment's pod is replaced elsewhere. A StatefulSet's is not without fencing: it might still run."
     )
 {
-    /// <summary>A silent node is given up after 50 s, as upstream.</summary>
-    private static readonly Limit Replaced = PodsReplaced.AtMost(70);
+    private static readonly Limit Replaced = PodsReplaced.AtMost(15);
 
     internal override IReadOnlyList<Limit> Limits =>
         [Replaced, Measure.ApplicationErrors.AtMost(1), NothingFails, LeadersStay, Measure.Recovery.AtMost(45)];
@@ -19,6 +18,7 @@ internal sealed class WorkerLost()
     internal override async Task PlayAsync(Stage stage)
     {
         var host = stage.Pick(await stage.ApplicationHostsAsync());
+        await stage.RequireDeadNodeEvictionAsync();
         var (pods, ns) = (stage.Target.Api.Resources<V1Pod>(), stage.Sandbox.Namespace);
         var name = await CreateStatefulPodAsync(stage, host);
         await stage.UntilAsync("a StatefulSet runs there", async cancel =>

@@ -6,8 +6,8 @@ namespace Ballast.Drills.Scenarios;
 internal sealed class ZoneLost()
     : Scenario("zone-lost", "Every host of a zone loses power. The other zones keep the API up, and take over the application's pods.")
 {
-    /// <summary>A new leader starts the 50 s of grace over, and nodes of one zone are tainted 10 s apart.</summary>
-    private static readonly Limit Replaced = PodsReplaced.AtMost(90);
+    /// <summary>The controller manager may have been there too.</summary>
+    private static readonly Limit Replaced = PodsReplaced.AtMost(20);
 
     internal override IReadOnlyList<Limit> Limits =>
         [
@@ -28,6 +28,7 @@ internal sealed class ZoneLost()
             .Where(zone => zone.Intersect(target.Members).Count() * 2 < target.Members.Count)
             .ToList();
         Stage.Require(zones.Count > 0, "it needs hosts in three zones");
+        await stage.RequireDeadNodeEvictionAsync();
 
         string[] lost = [.. zones[stage.Random.Next(zones.Count)]];
         await stage.PowerOffAsync(lost);

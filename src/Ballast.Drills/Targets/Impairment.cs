@@ -6,6 +6,12 @@ public sealed record Impairment
     /// <summary>The hosts that it cannot reach, nor they it.</summary>
     public IReadOnlyList<string> CutOffFrom { get; init; } = [];
 
+    /// <summary>What it sends is lost, but it still receives.</summary>
+    public bool IsMute { get; init; }
+
+    /// <summary>What is sent to it is lost, but it can still send.</summary>
+    public bool IsDeaf { get; init; }
+
     /// <summary>Packets lost per thousand, in each direction.</summary>
     public int LostPerMille { get; init; }
 

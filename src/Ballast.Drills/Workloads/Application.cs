@@ -29,7 +29,7 @@ internal sealed class Application(ApiClient api, string ns, string? image, IRead
 
     public V1PodSpec Pod => PodOf(image ?? "localhost/none");
 
-    /// <summary>Passes the restricted Pod Security level, and leaves a lost node at once instead of after five minutes.</summary>
+    /// <summary>Passes the restricted Pod Security level, and has only the default tolerations.</summary>
     public static V1PodSpec PodOf(string image) =>
         new()
         {
@@ -42,16 +42,6 @@ internal sealed class Application(ApiClient api, string ns, string? image, IRead
                 RunAsUser = 65534,
                 SeccompProfile = new() { Type = "RuntimeDefault" },
             },
-            Tolerations =
-            [
-                new()
-                {
-                    Key = "node.kubernetes.io/unreachable",
-                    OperatorProperty = "Exists",
-                    Effect = "NoExecute",
-                    TolerationSeconds = 1,
-                },
-            ],
             Containers =
             [
                 new()

@@ -30,12 +30,9 @@ internal sealed class KubeletServer(
     ComponentContext context
 )
 {
-    private readonly DelegatedAccess _access = new(
-        options.ClientCAFile is { } file ? CertificateAuthorities.FromFlag("client-ca-file", file, context) : null,
-        authentication: api,
-        authorization: api,
-        context
-    );
+    private readonly CertificateAuthorities? _authority = options.ClientCAFile is { } file
+        ? CertificateAuthorities.FromFlag("client-ca-file", file, context)
+        : null;
     private readonly HostMetrics _host = new(options, workers, volumes, context);
     private readonly ContainerLogs _logs = new(statuses, runtimes, context.Time);
     private readonly ContainerStreams _streams = new(statuses, runtimes, context.Time);
@@ -48,6 +45,8 @@ internal sealed class KubeletServer(
     /// <exception cref="UsageException">The address is in use, or the certificate cannot be loaded.</exception>
     public async Task RunAsync(CancellationToken cancel)
     {
+        var access = new DelegatedAccess(_authority, authentication: api, authorization: api, context);
+        var peers = new PeerEndpoints(options.NodeName, _authority, context.Time);
         var own = SecureServing.CertificateFrom(options.CertificateFile, options.KeyFile, options.NodeName, options.NodeIP, context);
         Func<X509Certificate2> certificate = () => signed?.Active ?? own();
         _host.ServingCertificate = certificate;
@@ -57,7 +56,7 @@ internal sealed class KubeletServer(
             RequiresTls13 = options.Server.RequiresTls13,
             CipherSuites = options.Server.CipherSuites,
         };
-        await using var app = serving.Build(context.Logs, http => HandleAsync(http, cancel));
+        await using var app = serving.Build(context.Logs, http => HandleAsync(http, access, peers, cancel));
         await SecureServing.StartAsync(app, serving.Address, serving.Port, cancel);
         await app.WaitForShutdownAsync(cancel);
     }
@@ -86,7 +85,7 @@ internal sealed class KubeletServer(
 
     private static Task NotFoundAsync(HttpContext http) => AnswerAsync(http, StatusCodes.Status404NotFound, "404 page not found");
 
-    private async Task HandleAsync(HttpContext http, CancellationToken stopping)
+    private async Task HandleAsync(HttpContext http, DelegatedAccess access, PeerEndpoints peers, CancellationToken stopping)
     {
         var path = http.Request.Path.Value ?? "";
         if (IsHealth(http))
@@ -98,8 +97,13 @@ internal sealed class KubeletServer(
         await using var abort = stopping.Register(http.Abort);
         try
         {
+            if (http.Request.Path.StartsWithSegments(PeerEndpoints.Path, StringComparison.Ordinal))
+            {
+                await peers.HandleAsync(http);
+                return;
+            }
             var route = Find(http, path);
-            await _access.AuthorizeNodeAsync(http, options.NodeName, route.Verb, route.Subresources);
+            await access.AuthorizeNodeAsync(http, options.NodeName, route.Verb, route.Subresources);
             await route.Serve();
         }
         catch (RequestRefusedException refused)

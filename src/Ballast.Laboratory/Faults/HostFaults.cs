@@ -13,6 +13,12 @@ public sealed record HostFault(string Host)
     /// <summary>As above, for these hosts alone.</summary>
     public IReadOnlyList<string> CutOffFrom { get; init; } = [];
 
+    /// <summary>What it sends is lost.</summary>
+    public bool IsMute { get; init; }
+
+    /// <summary>What is sent to it is lost.</summary>
+    public bool IsDeaf { get; init; }
+
     /// <summary>Added latency on incoming packets.</summary>
     public TimeSpan Delay { get; init; }
 
@@ -27,6 +33,8 @@ public sealed record HostFault(string Host)
 
     internal bool IsNone =>
         !IsCutOff
+        && !IsMute
+        && !IsDeaf
         && CutOffFrom.Count == 0
         && Delay == TimeSpan.Zero
         && LostPerMille == 0
@@ -43,6 +51,8 @@ public sealed record HostFault(string Host)
                 IsCutOff ? "is cut off"
                 : CutOffFrom.Count > 0 ? $"is cut off from {string.Join(", ", CutOffFrom)}"
                 : "",
+                IsMute ? "cannot send" : "",
+                IsDeaf ? "cannot receive" : "",
                 Delay > TimeSpan.Zero
                     ? string.Create(CultureInfo.InvariantCulture, $"gets packets {Delay.TotalMilliseconds:0} ms late")
                     : "",
@@ -69,6 +79,8 @@ public sealed record HostFaults(IReadOnlyList<HostFault> All)
             from.Count == 0 ? fault with { IsCutOff = true } : fault with { CutOffFrom = [.. fault.CutOffFrom.Union(from)] }
         );
     }
+
+    internal HostFaults CutOneWay(string host, bool isMute, bool isDeaf) => Change(host, fault => fault with { IsMute = isMute, IsDeaf = isDeaf });
 
     public HostFaults Slow(string host, TimeSpan delay, int lostPerMille, TimeSpan diskDelay = default, int kilobitsPerSecond = 0) =>
         Change(host, fault =>
@@ -103,6 +115,10 @@ public sealed record HostFaults(IReadOnlyList<HostFault> All)
         {
             if (fault.IsCutOff)
                 Both(fault.Host, "", "drop");
+            if (fault.IsMute)
+                rules.Append(CultureInfo.InvariantCulture, $"        iifname \"{fault.Host}\" drop\n");
+            if (fault.IsDeaf)
+                rules.Append(CultureInfo.InvariantCulture, $"        oifname \"{fault.Host}\" drop\n");
             foreach (var other in fault.CutOffFrom)
             {
                 Both(fault.Host, other, "drop");

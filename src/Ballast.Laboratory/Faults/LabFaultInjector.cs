@@ -26,6 +26,8 @@ internal sealed class LabFaultInjector(ClusterDirectory directory, string progra
         await new MachinePackages(steps.Warn).EnsureAsync(["nftables"], CancellationToken.None);
         if (impairment.CutOffFrom.Count > 0)
             _hosts.Partition(host, impairment.CutOffFrom);
+        else if (impairment.IsMute || impairment.IsDeaf)
+            _hosts.CutOneWay(host, impairment.IsMute, impairment.IsDeaf);
         else
             _hosts.Slow(host, TimeSpan.Zero, impairment.LostPerMille, impairment.DiskDelay, impairment.KilobitsPerSecond);
     }

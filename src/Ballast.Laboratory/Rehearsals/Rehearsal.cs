@@ -100,6 +100,7 @@ public sealed class Rehearsal
                         Volumes = [],
                         Variables = [],
                         LoadBalancerServices = null,
+                        EvictDeadNodes = null,
                     },
                     (all, component) => all.With(component, [])
                 )

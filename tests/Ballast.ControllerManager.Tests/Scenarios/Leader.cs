@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using Ballast.Client;
 using Ballast.Client.Informers;
+using Ballast.ControllerManager.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Prometheus;
 
@@ -25,6 +26,7 @@ internal sealed class Leader : IAsyncDisposable
         var context = new ControllerContext(_client, informers, cluster.Events, cluster.Time, cluster.Logs, cluster.Options)
         {
             Metrics = new(_registry),
+            Nodes = new FakeHosts(cluster.Time).Access(_client),
         };
         var controllers = KnownControllers
             .Select(names, cluster.Options.Gates)

@@ -77,6 +77,7 @@ public sealed class LeaderDeathTests : IDisposable
         var player = new ScenarioPlayer(cluster.Client, ns) { Meanwhile = TickAsync };
         player.Variables["CSR"] = Convert.ToBase64String(Requests.KubeletClient("a", "a").Spec.Request);
         await player.PlayAsync(scenario["given"]);
+        await new ScenarioPlayer(cluster.Client, "kube-node-lease").PlayAsync(scenario["nodeLeases"]);
         leaders.Add(new(cluster, controllers, diesAtWrite));
         try
         {

@@ -12,6 +12,25 @@ Pods leave a node that is not ready:
   - until nodes/ill: {metadata: {annotations: {node.alpha.kubernetes.io/ttl: "0"}}, spec: {taints: [{effect: NoSchedule}, {effect: NoExecute}]}}
   reports: ['node_collector_zone_health{zone=""} 50', 'node_collector_evictions_total{zone=""} 1']
 
+A dead node is given up:
+  controllers: [nodelifecycle, dead-node]
+  tick: 500ms
+  namespace: kube-system
+  everyTick:
+  - patch nodes/well/status: {status: {conditions: [{type: Ready, status: "True", lastHeartbeatTime: $NOW}]}}
+  given:
+  - create configmaps/kubeadm-config: {data: {EvictDeadNodes: "true"}}
+  - create nodes/well: &host
+      spec: {}
+      status:
+        conditions: [{type: Ready, status: "True"}]
+        addresses: [{type: InternalIP, address: 192.0.2.1}]
+        daemonEndpoints: {kubeletEndpoint: {Port: 10250}}
+  - create nodes/dead: *host
+  nodeLeases: [create leases/dead: {spec: {}}]
+  outcome:
+  - until nodes/dead: {status: {conditions: [{reason: NodeDead}, {}, {}, {}]}, spec: {taints: [{effect: NoSchedule}, {effect: NoExecute}]}}
+
 A namespace is furnished:
   controllers: [serviceaccount, root-ca-cert-publisher, serviceaccount-token]
   given: [create namespaces/default: {status: {phase: Active}}]

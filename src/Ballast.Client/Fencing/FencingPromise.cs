@@ -1,0 +1,46 @@
+using System.Text.Json;
+using Ballast.Client.Nodes;
+using k8s.Models;
+
+namespace Ballast.Client.Fencing;
+
+/// <summary>
+/// What a kubelet has written on its Node: these pods stop by <see cref="FencingTimes.Reset"/> after its last permit, and start again only
+/// once another promise has replaced this one. A permit is a renewal of its Lease, or the word of enough of these peers.
+/// </summary>
+/// <param name="Id">Makes every write a change, so that no earlier write can land after it.</param>
+/// <param name="Pods">Their uids. None if it promises nothing.</param>
+public sealed record FencingPromise(string Id, IReadOnlyList<KubeletAddress> Peers, IReadOnlyList<string> Pods)
+{
+    public const string Annotation = "ballast.dev/fencing-promise";
+
+    /// <summary>Half of the peers: with the node itself, a majority.</summary>
+    public int VouchesNeeded => Math.Max(1, (Peers.Count + 1) / 2);
+
+    /// <summary>So many that the others cannot have given a permit.</summary>
+    public int TestimoniesNeeded => Peers.Count / 2 + 1;
+
+    /// <summary>Null if it promises nothing.</summary>
+    public static FencingPromise? Of(V1Node node) => Parse(node.GetAnnotation(Annotation));
+
+    /// <summary>Null if it promises nothing, or is no promise.</summary>
+    public static FencingPromise? Parse(string? text)
+    {
+        try
+        {
+            if (text is null || JsonSerializer.Deserialize<Stored>(text, JsonSerializerOptions.Web) is not ({ } id, { } peers, [_, ..] pods))
+                return null;
+            List<KubeletAddress> known = [.. peers.Select(KubeletAddress.Parse).OfType<KubeletAddress>().DistinctBy(peer => peer.Node)];
+            return known.Count == peers.Length && known.Count <= FencingMarks.MostPeers ? new(id, known, pods) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    public override string ToString() =>
+        JsonSerializer.Serialize(new Stored(Id, [.. Peers.Select(peer => $"{peer}")], [.. Pods]), JsonSerializerOptions.Web);
+
+    private sealed record Stored(string? Id, string[]? Peers, string[]? Pods);
+}

@@ -1,0 +1,93 @@
+using Ballast.Client;
+using Ballast.Client.Events;
+using Ballast.Client.Informers;
+using Ballast.Client.Nodes;
+using Ballast.Client.Remediation;
+using Ballast.ControllerManager.Nodes;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.ControllerManager.DeadNodes;
+
+/// <summary>
+/// Marks a node as dead when its Lease is late, this process has not reached its host for eight seconds, and <see cref="Witnesses"/>
+/// confirm that. Other controllers then taint it and evict its pods. It is a guess: nothing that must run only once rests on it.
+/// </summary>
+internal sealed class DeadNodeController : IController
+{
+    /// <summary>Up to this size, the knocking begins before a Lease is due, so that the verdict is ready when it is late.</summary>
+    private const int SmallCluster = 250;
+
+    private const string Reason = "its lease is late, and neither the control plane nor its peers reach it";
+
+    private static readonly TimeSpan Alone = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Patience = Alone + KubeletClient.WitnessPatience;
+    private static readonly TimeSpan Lateness = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan BetweenKnocks = TimeSpan.FromSeconds(1.5);
+
+    private readonly ControllerContext _context;
+    private readonly NodeAccess _access;
+    private readonly Store<V1Node> _nodes;
+    private readonly Store<V1ConfigMap> _configuration;
+    private readonly LeaseSilences _leases;
+    private readonly NodeCases _cases;
+    private readonly ILogger _logger;
+
+    public DeadNodeController(ControllerContext context, NodeAccess access)
+    {
+        (_context, _access, _logger) = (context, access, context.Logs.CreateLogger<DeadNodeController>());
+        _nodes = context.Informers.For<V1Node>().Store;
+        _configuration = context.Informers.For<V1ConfigMap>(ListScope.One("kube-system", "kubeadm-config")).Store;
+        _leases = new(context, access.Manager);
+        _cases = new(context.Time, _logger);
+    }
+
+    private bool IsOn => DeadNodeSetting.In(_configuration.Get("kube-system", "kubeadm-config")) == true;
+
+    public Task RunAsync(CancellationToken cancel) => _cases.RunAsync(() => Pass(cancel), cancel);
+
+    private void Pass(CancellationToken cancel)
+    {
+        var nodes = IsOn ? _nodes.List() : [];
+        _leases.KeepOnly(nodes);
+        foreach (var node in nodes)
+        {
+            if (_leases.Observe(node.Name()) is { } lease && !node.IsDead && IsDue(lease, nodes.Count) && KubeletAddress.Of(node) is { } address)
+                _cases.Open(node.Name(), () => InvestigateAsync(node, address, lease, cancel), cancel);
+        }
+    }
+
+    /// <summary>A new leader goes by the wall clocks to begin at once. If they are wrong, the knocking still takes its time.</summary>
+    private bool IsDue(SeenLease lease, int nodes) =>
+        _context.Time.GetElapsedTime(lease.Seen) + lease.Age >= lease.Period + Lateness - (nodes <= SmallCluster ? Patience : TimeSpan.Zero);
+
+    private async Task InvestigateAsync(V1Node node, KubeletAddress address, SeenLease lease, CancellationToken cancel)
+    {
+        if (await IsOutOfReachAsync(node, address, cancel) && IsOn && await _leases.IsUnchangedAsync(node.Name(), lease, cancel))
+            await GiveUpAsync(node, cancel);
+        await Task.Delay(BetweenKnocks, _context.Time, cancel);
+    }
+
+    private async Task<bool> IsOutOfReachAsync(V1Node node, KubeletAddress address, CancellationToken cancel)
+    {
+        if (await _access.Kubelets.KnockAsync(address, Alone, cancel))
+            return false;
+        var own = _access.Kubelets.KnockAsync(address, KubeletClient.WitnessPatience, cancel);
+        var confirmed = Witnesses.Of(node, _nodes.List(), Random.Shared).ConfirmAsync(address, _access.Kubelets, cancel);
+        return await Task.WhenAll(own, confirmed) is [false, true];
+    }
+
+    private async Task GiveUpAsync(V1Node judged, CancellationToken cancel)
+    {
+        var nodes = _context.Client.Resources<V1Node>();
+        var node = await nodes.GetAsync(null, judged.Name(), cancel);
+        if (node.Uid() != judged.Uid() || KubeletAddress.Of(node) != KubeletAddress.Of(judged))
+            return;
+        if (await _access.Gate.TryBeginAsync(RemediationKind.NodeEviction, node.Reference, Reason, cancel) != RemediationDecision.Allowed)
+            return;
+        _logger.LogInformation("Node {Node} is dead: {Reason}", node.Name(), Reason);
+        await nodes.UpdateStatusAsync(node.AsDead(_context.Now), cancel);
+        if (node.IsReady)
+            _context.Events.Event(node, EventType.Normal, "NodeNotReady", $"Node {node.Name()} status is now: NodeNotReady");
+    }
+}

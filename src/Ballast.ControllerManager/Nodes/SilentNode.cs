@@ -1,0 +1,58 @@
+using Ballast.Client.Fencing;
+using k8s.Models;
+
+namespace Ballast.ControllerManager.Nodes;
+
+/// <summary>The conditions of a node that no longer reports its own. Its kubelet overwrites them when it is back. No I/O.</summary>
+internal static class SilentNode
+{
+    /// <summary>The reason of its Ready condition, once nobody reaches it.</summary>
+    private const string Dead = "NodeDead";
+
+    private static readonly string[] HeartbeatConditions = ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"];
+
+    extension(V1Node node)
+    {
+        public bool IsUnknown => node.Condition("Ready")?.Status == "Unknown";
+
+        public bool IsDead => node.Condition("Ready") is { Status: "Unknown", Reason: Dead };
+
+        /// <summary>More than silence speaks against it, so its pods need not wait.</summary>
+        public bool IsGivenUp => node.IsDead || (node.IsUnknown && FencingMarks.FenceOf(node) is not null);
+
+        public V1Node AsUnknown(DateTime now) =>
+            node.With([
+                .. (node.Status?.Conditions ?? []).Where(c => !HeartbeatConditions.Contains(c.Type)),
+                .. HeartbeatConditions.Select(type => Unknown(node, type, now)),
+            ]);
+
+        public V1Node AsDead(DateTime now) =>
+            node.With([
+                .. node.AsUnknown(now)
+                    .Status.Conditions.Select(c =>
+                        c.Type == "Ready" ? c with { Reason = Dead, Message = "Neither the control plane nor its peers reach the node." } : c
+                    ),
+            ]);
+
+        private V1Node With(List<V1NodeCondition> conditions) => node with { Status = (node.Status ?? new()) with { Conditions = conditions } };
+    }
+
+    private static V1NodeCondition Unknown(V1Node node, string type, DateTime now) =>
+        node.Condition(type) is { } known
+            ? known with
+            {
+                Status = "Unknown",
+                Reason = "NodeStatusUnknown",
+                Message = "Kubelet stopped posting node status.",
+                LastTransitionTime = known.Status == "Unknown" ? known.LastTransitionTime : now,
+            }
+            : new()
+            {
+                Type = type,
+                Status = "Unknown",
+                Reason = "NodeStatusNeverUpdated",
+                Message = "Kubelet never posted node status.",
+                LastHeartbeatTime = node.Metadata.CreationTimestamp,
+                LastTransitionTime = now,
+            };
+}

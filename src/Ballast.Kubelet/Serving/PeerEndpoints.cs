@@ -1,0 +1,48 @@
+using System.Net;
+using Ballast.Client.Fencing;
+using Ballast.Client.Nodes;
+using Ballast.ComponentBase.Serving;
+using Microsoft.AspNetCore.Http;
+
+namespace Ballast.Kubelet.Serving;
+
+/// <summary>
+/// Answers the questions of <see cref="KubeletClient"/>. They matter most while the API is away, so callers are known by their
+/// certificates alone. A node can ask only for itself.
+/// </summary>
+internal sealed class PeerEndpoints(string nodeName, CertificateAuthorities? authority, TimeProvider time)
+{
+    public const string Path = "/peer";
+
+    private const string ControllerManager = "system:kube-controller-manager";
+    private const string NodePrefix = "system:node:";
+
+    /// <summary>Firewalls between workers may let only kube-proxy's port through.</summary>
+    private const int ProxyPort = 10256;
+
+    private readonly Vouchers _vouchers = new(time);
+
+    /// <exception cref="RequestRefusedException">The caller may not ask this, or the question is meant for another node.</exception>
+    public async Task HandleAsync(HttpContext http)
+    {
+        if (authority?.Trusts(http) != true)
+            throw new RequestRefusedException(StatusCodes.Status401Unauthorized, "Unauthorized");
+        if (http.Request.Path.Value?.Split('/') is not [_, _, var meant, var question] || meant != nodeName)
+            throw new RequestRefusedException(StatusCodes.Status404NotFound, $"this is the node {nodeName}");
+        var (caller, about) = (CertificateIdentity.Of(http.Connection.ClientCertificate!), $"{http.Request.Query["node"]}");
+        object answer = (question, caller.CommonName) switch
+        {
+            ("reach", ControllerManager) => await ReachesAsync(about, http.RequestAborted),
+            ("vouched" or "withdraw", ControllerManager) => _vouchers.SinceVouched(about, withdraw: question == "withdraw"),
+            ("vouch", var name) when name.StartsWith(NodePrefix, StringComparison.Ordinal) && caller.Organizations.Contains("system:nodes") =>
+                _vouchers.Vouch(name[NodePrefix.Length..]),
+            _ => throw new RequestRefusedException(StatusCodes.Status403Forbidden, $"Forbidden (user={caller.CommonName})"),
+        };
+        await http.Response.WriteAsJsonAsync(answer, http.RequestAborted);
+    }
+
+    private Task<bool> ReachesAsync(string about, CancellationToken cancel) =>
+        KubeletAddress.Parse(about) is { Endpoint: var kubelet }
+            ? HostProbe.ReachesAsync([kubelet, new IPEndPoint(kubelet.Address, ProxyPort)], KubeletClient.WitnessPatience, time, cancel)
+            : throw new RequestRefusedException(StatusCodes.Status400BadRequest, "node should be like worker-1=10.0.0.21:10250");
+}

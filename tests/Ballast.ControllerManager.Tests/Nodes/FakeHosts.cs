@@ -1,0 +1,71 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Ballast.Client;
+using Ballast.Client.Fencing;
+using Ballast.Client.Nodes;
+using Ballast.Client.Remediation;
+using Ballast.ControllerManager.Nodes;
+using k8s.Models;
+
+namespace Ballast.ControllerManager.Tests.Nodes;
+
+/// <summary>The hosts behind a test's nodes, as the controller manager finds them, and the gate that it has to pass.</summary>
+internal sealed class FakeHosts(TimeProvider time) : IKubelets, IRemediationGate
+{
+    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
+
+    private readonly ConcurrentDictionary<string, Vouchers> _vouchers = [];
+
+    /// <summary>Nobody reaches these, nor those whose name begins with "dead".</summary>
+    public ImmutableHashSet<string> Gone { get; set; } = [];
+
+    /// <summary>Only the controller manager's host does not reach these.</summary>
+    public ImmutableHashSet<string> CutOff { get; set; } = [];
+
+    /// <summary>These say of every node that it is gone.</summary>
+    public ImmutableHashSet<string> Liars { get; set; } = [];
+
+    public RemediationDecision Decision { get; set; } = RemediationDecision.Allowed;
+
+    public ConcurrentQueue<string> Remediations { get; } = [];
+
+    public NodeAccess Access(ApiClient manager, string folder = "/nonexistent") => new(manager, this, this, $"{folder}/kubeconfig");
+
+    public Vouchers VouchersOf(string node) => _vouchers.GetOrAdd(node, _ => new(time));
+
+    public bool IsGone(string node) => Gone.Contains(node) || node.StartsWith("dead", StringComparison.Ordinal);
+
+    public bool Reaches(string node) => !IsGone(node) && !CutOff.Contains(node);
+
+    public Task<bool> KnockAsync(KubeletAddress node, TimeSpan patience, CancellationToken cancel) =>
+        WithinAsync(patience, () => Reaches(node.Node), cancel);
+
+    public async Task<bool?> ReachesAsync(KubeletAddress witness, KubeletAddress node, CancellationToken cancel) =>
+        !Reaches(witness.Node) ? null
+        : Liars.Contains(witness.Node) ? false
+        : await WithinAsync(KubeletClient.WitnessPatience, () => witness.Node.StartsWith("cp", StringComparison.Ordinal) ? Reaches(node.Node) : !IsGone(node.Node), cancel);
+
+    public Task<bool?> VouchAsync(KubeletAddress peer, CancellationToken cancel) => throw new NotSupportedException("only nodes ask this");
+
+    public Task<TimeSpan?> SinceVouchedAsync(KubeletAddress peer, string node, bool withdraw, CancellationToken cancel) =>
+        Task.FromResult<TimeSpan?>(Reaches(peer.Node) ? VouchersOf(peer.Node).SinceVouched(node, withdraw) : null);
+
+    public Task<RemediationDecision> TryBeginAsync(RemediationKind kind, V1ObjectReference target, string reason, CancellationToken cancel)
+    {
+        if (Decision == RemediationDecision.Allowed)
+            Remediations.Enqueue($"{kind.Name} {target.Name}");
+        return Task.FromResult(Decision);
+    }
+
+    public Task<bool> IsPausedAsync(CancellationToken cancel) => Task.FromResult(Decision == RemediationDecision.Paused);
+
+    private async Task<bool> WithinAsync(TimeSpan patience, Func<bool> answers, CancellationToken cancel)
+    {
+        for (var start = time.GetTimestamp(); time.GetElapsedTime(start) < patience; await Task.Delay(Round, time, cancel))
+        {
+            if (answers())
+                return true;
+        }
+        return false;
+    }
+}
