@@ -18,6 +18,7 @@ using Ballast.ControllerManager.Endpoints;
 using Ballast.ControllerManager.EndpointSliceMirroring;
 using Ballast.ControllerManager.EndpointSlices;
 using Ballast.ControllerManager.EphemeralVolumes;
+using Ballast.ControllerManager.Fencing;
 using Ballast.ControllerManager.GarbageCollection;
 using Ballast.ControllerManager.HorizontalPodAutoscalers;
 using Ballast.ControllerManager.Jobs;
@@ -86,6 +87,7 @@ public static class KnownControllers
         ),
         new("node-lifecycle-controller", "nodelifecycle", "node-controller", c => new NodeLifecycleController(c)),
         new("dead-node-controller", "dead-node", "node-controller", c => c.Nodes is { } nodes ? new DeadNodeController(c, nodes) : null),
+        new("node-fencing-controller", "node-fencing", "node-controller", c => c.Nodes is { } nodes ? new FencingController(c, nodes) : null),
         new("taint-eviction-controller", "taint-eviction-controller", "node-controller", c => new TaintEvictionController(c)),
         new("disruption-controller", "disruption", "disruption-controller", c => new DisruptionController(c)),
         new(

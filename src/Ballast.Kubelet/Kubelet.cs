@@ -6,6 +6,7 @@ using Ballast.Kubelet.Api;
 using Ballast.Kubelet.Certificates;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Eviction;
+using Ballast.Kubelet.Fencing;
 using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Probes;
@@ -49,8 +50,11 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         var objects = api is not null && runtimes.Containers is not null ? new ClusterObjects(api, _time, _logs) : null;
         var environment = CreateEnvironment(recorder, objects, statuses);
         environment.Folders.Protect();
+        using var watchdog = Watchdogs.OfThisHost(_time);
         if (objects is not null)
         {
+            if (options.KubeconfigPath is not null)
+                environment = environment with { Fence = new(watchdog, _time, _logs.CreateLogger<NodeFence>()) };
             var own = new OwnNode(api!, options.NodeName, _time, _logs.CreateLogger<OwnNode>());
             own.OnChange(_node.Announce);
             environment = environment with { Node = own, Volumes = new VolumeManager(api!, own, runtimes, statuses, environment) };
@@ -170,6 +174,8 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             _time,
             _logs.CreateLogger<NodeLease>()
         );
+        lease.WasRenewed += sent => environment.Fence?.Tell(fence => fence.Renewed(sent));
+        var fenced = new FencedPods(workers, runtimes.Ordinary, source.Delivered, environment);
         node.Registered += mirrors.Wake;
         node.PodRangeLost += workers.FailPodsIn;
         var shutdown = new NodeShutdown(options.Resources, workers, _node, _time, _logs.CreateLogger<NodeShutdown>());
@@ -180,6 +186,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
                 ("serving certificate rotation", stop => RotateServingCertificateAsync(client, node, stop)),
                 ("node status", node.RunAsync),
                 ("node lease", lease.RunAsync),
+                ("fencing", stop => KubeletFencing.RunAsync(options.KubeconfigPath, environment, fenced, lease, recorder, stop)),
                 ("pod source", source.RunAsync),
                 ("volumes", stop => volumes?.RunAsync(workers, source.Delivered, stop) ?? Task.CompletedTask),
                 ("resources", stop => resources?.RunAsync(workers, statuses, source.Delivered, stop) ?? Task.CompletedTask),

@@ -66,6 +66,7 @@ internal static class CommandTree
         ["etcd-witness"] = () => Admin.EtcdQuorum.WitnessCommand.Create(),
         ["completion"] = () => CompletionCommand.Create(),
         ["install-packages"] = () => InstallPackagesCommand.Create(),
+        ["watchdog"] = () => WatchdogCommand.Create(),
         ["stop-host"] = () => StopHostCommand.Create(),
     };
 

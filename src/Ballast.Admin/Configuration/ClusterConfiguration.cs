@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
+using Ballast.Client.Fencing;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.VirtualAddresses;
@@ -42,6 +43,9 @@ public sealed record ClusterConfiguration
 
     /// <summary>Null if not said: it is then on in a new cluster, and one that exists stays as it is. kubeadm has no such field.</summary>
     public bool? EvictDeadNodes { get; init; }
+
+    /// <summary>Null if not said: it is then off in a new cluster, and one that exists stays as it is. kubeadm has no such field.</summary>
+    public FencingSettings? Fencing { get; init; }
 
     public string DnsDomain { get; init; } = "cluster.local";
 

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.ApiMachinery.Yaml;
+using Ballast.Client.Fencing;
 using Ballast.Client.Nodes;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Configuration;
@@ -35,6 +36,7 @@ internal static partial class ClusterDocument
             VirtualAddress = document["virtualAddress"].Parsed(text => ClusterConfiguration.ParseVirtualAddress(text)),
             LoadBalancerServices = LoadBalancerServices.Read(document[LoadBalancerServices.Field]),
             EvictDeadNodes = document[DeadNodeSetting.Field].Flag(),
+            Fencing = FencingSettings.Read(document[FencingSettings.Field]),
             KeyAlgorithm = document["encryptionAlgorithm"].KeyAlgorithm() ?? defaults.KeyAlgorithm,
             DnsDomain = networking["dnsDomain"].Text() ?? defaults.DnsDomain,
             ServiceSubnet = networking["serviceSubnet"].Parsed(ClusterConfiguration.Ranges) ?? defaults.ServiceSubnet,
@@ -73,6 +75,7 @@ internal static partial class ClusterDocument
             ["virtualAddress"] = cluster.VirtualAddress?.ToString(),
             [LoadBalancerServices.Field] = cluster.LoadBalancerServices?.ToJson(),
             [DeadNodeSetting.Field] = cluster.EvictDeadNodes,
+            [FencingSettings.Field] = cluster.Fencing?.ToJson(),
             ["encryptionAlgorithm"] = cluster.KeyAlgorithm.Name(),
             ["kubernetesVersion"] = cluster.KubernetesVersion?.GitVersion,
             ["networking"] = Map(

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Ballast.Client.Fencing;
 using Ballast.Client.Nodes;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.VirtualAddresses;
@@ -128,13 +129,14 @@ internal sealed class ClusterFileReader
     /// <summary>The settings that kubeadm lacks. Where the file says nothing, a cluster that exists keeps its own.</summary>
     private ClusterConfiguration WithOwnKeys(ClusterConfiguration cluster, ClusterFile read)
     {
-        foreach (var key in new[] { "virtualAddress", LoadBalancerServices.Field, DeadNodeSetting.Field }.Where(key => _shared[key].IsSet))
+        foreach (var key in new[] { "virtualAddress", LoadBalancerServices.Field, DeadNodeSetting.Field, FencingSettings.Field }.Where(key => _shared[key].IsSet))
             _shared[key].Refuse("belongs in the first document of this file, beside hosts");
         var services = read.LoadBalancerServices;
         return cluster with
         {
             VirtualAddress = read.VirtualAddress,
             EvictDeadNodes = _root[DeadNodeSetting.Field].Flag(),
+            Fencing = FencingSettings.Read(_root[FencingSettings.Field]),
             LoadBalancerServices = _root[LoadBalancerServices.Field].IsSet
                 ? new(services.Enabled, [.. services.Pool.Select(AddressRange.Parse).OfType<AddressRange>()])
                 : null,

@@ -20,6 +20,7 @@ internal static class ClusterFileWriter
             ("networks", Map(("pods", cluster.PodSubnet), ("services", cluster.ServiceSubnet), ("dnsDomain", cluster.DnsDomain))),
             ("loadBalancerServices", Take("loadBalancerServices")),
             ("evictDeadNodes", Take("evictDeadNodes")),
+            ("fencing", Take("fencing")),
             ("backups", Backups(file.Backups)),
             ("keyAlgorithm", Take("encryptionAlgorithm")),
             ("encryptSecrets", file.EncryptSecrets ? true : null),

@@ -46,6 +46,10 @@ virtualAddress: 10.0.0.10
 ## The pods of a node that nobody reaches are replaced within seconds. A cluster of an earlier release has to be told.
 # evictDeadNodes: true
 
+## Pods with the label ballast.dev/fencing=true leave a lost node within 30 s, even a StatefulSet's. Its watchdog sees to it that they stop.
+## {command: NAME} or {webhook: URL} powers the machine off instead.
+# fencing: true
+
 ## Files are on this machine, relative to this file.
 # registries:
 #   registry.example.com:

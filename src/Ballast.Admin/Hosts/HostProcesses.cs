@@ -14,6 +14,9 @@ public sealed class HostProcesses(HostPaths paths)
     /// <summary>Holds the host's root folder.</summary>
     public const string Marker = "BALLAST_HOST";
 
+    /// <summary>The component that stands in for a machine's watchdog. A pause spares it.</summary>
+    public const string Watchdog = "watchdog";
+
     private const string Container = "container";
 
     private const int Sigcont = 18;
@@ -26,7 +29,7 @@ public sealed class HostProcesses(HostPaths paths)
     /// <summary>Stop order: supervisors first, dependencies last.</summary>
     private static readonly string[][] StopOrder =
     [
-        ["supervisor"],
+        ["supervisor", Watchdog],
         ["kubelet", HostContainerd.Component],
         [Container],
         [EtcdHostRole.WitnessComponent, "backup-controller", "kube-scheduler", "kube-controller-manager"],
@@ -133,7 +136,7 @@ public sealed class HostProcesses(HostPaths paths)
         }
     }
 
-    public void Pause() => SignalAll(Sigstop, _ => true);
+    public void Pause() => SignalAll(Sigstop, p => p.Component != Watchdog);
 
     public void Resume() => SignalAll(Sigcont, _ => true);
 

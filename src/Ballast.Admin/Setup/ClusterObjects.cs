@@ -2,6 +2,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Client;
+using Ballast.Client.Fencing;
 using Ballast.Client.Nodes;
 using Ballast.Client.Remediation;
 using Ballast.ComponentBase.VirtualAddresses;
@@ -65,11 +66,13 @@ public static class ClusterObjects
 
     private static Dictionary<string, string> Stored(ClusterConfiguration cluster)
     {
-        var data = new Dictionary<string, string> { [ConfigurationKey] = (cluster with { LoadBalancerServices = null, EvictDeadNodes = null }).Render() };
+        var data = new Dictionary<string, string> { [ConfigurationKey] = (cluster with { LoadBalancerServices = null, EvictDeadNodes = null, Fencing = null }).Render() };
         if (cluster.LoadBalancerServices is { } services)
             data[LoadBalancerServices.Key] = services.Render();
         if (cluster.EvictDeadNodes is { } evicts)
             data[DeadNodeSetting.Key] = evicts ? "true" : "false";
+        if (cluster.Fencing is { } fencing)
+            data[FencingSettings.Key] = fencing.Render();
         return data;
     }
 
@@ -166,6 +169,7 @@ public static class ClusterObjects
             {
                 ProxyConfiguration = map.Data.TryGetValue(ProxyKey, out var proxy) ? proxy : null,
                 EvictDeadNodes = DeadNodeSetting.In(map),
+                Fencing = FencingSettings.In(map, problems => new ClusterException(problems)),
                 LoadBalancerServices = map.Data.TryGetValue(LoadBalancerServices.Key, out var services)
                     ? LoadBalancerServices.Parse(services, problems => new ClusterException(problems))
                     : null,

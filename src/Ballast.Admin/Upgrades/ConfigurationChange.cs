@@ -32,6 +32,7 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                 Variables = File.Variables,
                 LoadBalancerServices = File.LoadBalancerServices ?? current.LoadBalancerServices,
                 EvictDeadNodes = File.EvictDeadNodes ?? current.EvictDeadNodes,
+                Fencing = File.Fencing ?? current.Fencing,
             };
         wanted = Arguments.Aggregate(wanted, With) with
         {

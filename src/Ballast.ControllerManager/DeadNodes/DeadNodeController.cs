@@ -49,7 +49,7 @@ internal sealed class DeadNodeController : IController
     private void Pass(CancellationToken cancel)
     {
         var nodes = IsOn ? _nodes.List() : [];
-        _leases.KeepOnly(nodes);
+        _leases.KeepOnly(_nodes);
         foreach (var node in nodes)
         {
             if (_leases.Observe(node.Name()) is { } lease && !node.IsDead && IsDue(lease, nodes.Count) && KubeletAddress.Of(node) is { } address)

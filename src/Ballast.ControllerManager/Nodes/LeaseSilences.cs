@@ -31,9 +31,9 @@ internal sealed class LeaseSilences(ControllerContext context, ApiClient manager
     }
 
     /// <summary>Forgets the nodes that are gone.</summary>
-    public void KeepOnly(IReadOnlyList<V1Node> nodes)
+    public void KeepOnly(Store<V1Node> nodes)
     {
-        foreach (var gone in _seen.Count > nodes.Count ? _seen.Keys.Except(nodes.Select(node => node.Name())).ToList() : [])
+        foreach (var gone in _seen.Count > nodes.Count ? _seen.Keys.Where(name => nodes.Get("", name) is null).ToList() : [])
             _seen.Remove(gone);
     }
 

@@ -20,6 +20,14 @@ internal static class SilentNode
         /// <summary>More than silence speaks against it, so its pods need not wait.</summary>
         public bool IsGivenUp => node.IsDead || (node.IsUnknown && FencingMarks.FenceOf(node) is not null);
 
+        /// <summary>Fencing has made sure that this pod of the node does not run.</summary>
+        public bool HasFenced(V1Pod pod) =>
+            FencingMarks.FenceOf(node) switch
+            {
+                FencingMarks.SelfFenced => FencingPromise.Of(node)?.Pods.Contains(pod.Uid()) == true,
+                var how => how is not null,
+            };
+
         public V1Node AsUnknown(DateTime now) =>
             node.With([
                 .. (node.Status?.Conditions ?? []).Where(c => !HeartbeatConditions.Contains(c.Type)),

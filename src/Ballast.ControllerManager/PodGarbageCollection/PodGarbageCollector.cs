@@ -1,5 +1,9 @@
 using Ballast.Client;
+using Ballast.Client.Controllers;
+using Ballast.Client.Fencing;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Supervision;
+using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.Pods;
 using k8s.Autorest;
 using k8s.Models;
@@ -14,7 +18,6 @@ namespace Ballast.ControllerManager.PodGarbageCollection;
 /// </summary>
 public sealed class PodGarbageCollector : IController
 {
-    private const string OutOfServiceTaint = "node.kubernetes.io/out-of-service";
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(20);
 
     /// <summary>How long a node must have been missing: it may only be on its way back.</summary>
@@ -27,6 +30,8 @@ public sealed class PodGarbageCollector : IController
     private readonly ResourceClient<V1Node> _nodeClient;
     private readonly Informer<V1Pod> _pods;
     private readonly Informer<V1Node> _nodes;
+    private readonly IIndex<V1Pod> _podsByNode;
+    private readonly ControllerLoop<string> _outOfService;
     private readonly ILogger _logger;
     private readonly Dictionary<string, long> _missingSince = [];
 
@@ -50,9 +55,22 @@ public sealed class PodGarbageCollector : IController
         _pods = context.Informers.For<V1Pod>();
         _nodes = context.Informers.For<V1Node>();
         _logger = context.Logs.CreateLogger<PodGarbageCollector>();
+        _podsByNode = _pods.ByNode;
+        _outOfService = context.Loop<string>("out_of_service_pods", (node, cancel) => CollectOutOfServiceAsync(_podsByNode[node], cancel));
+        _nodes.AddHandler(updated: (_, node) => Notice(node));
+        _pods.AddHandler(updated: (_, pod) => Notice(pod.IsTerminating ? _nodes.Store.Get("", pod.Spec?.NodeName ?? "") : null));
     }
 
-    public async Task RunAsync(CancellationToken cancel)
+    /// <summary>A StatefulSet is waiting for the pods of a node that is out of service, so those do not wait for the next round.</summary>
+    public Task RunAsync(CancellationToken cancel) => Supervisor.RunAsync([("nodes out of service", token => _outOfService.RunAsync(workers: 2, token)), ("rounds", CollectAllAsync)], _logger, cancel);
+
+    private void Notice(V1Node? node)
+    {
+        if (node?.Spec?.Taints?.Any(t => t.Key == FencingMarks.OutOfService) == true)
+            _outOfService.Queue.Add(node.Name());
+    }
+
+    private async Task CollectAllAsync(CancellationToken cancel)
     {
         using var timer = new PeriodicTimer(Period, _context.Time);
         try
@@ -95,11 +113,14 @@ public sealed class PodGarbageCollector : IController
             if (
                 _nodes.Store.Get("", pod.Spec.NodeName) is { } node
                 && !IsReady(node)
-                && node.Spec?.Taints?.Any(t => t.Key == OutOfServiceTaint) == true
+                && (node.HasFenced(pod) || node.Spec?.Taints?.Any(IsAdministrators) == true)
             )
                 await DeleteAsync(pod, "out-of-service", $"PodGC: node {pod.Spec.NodeName} is out of service", cancel);
         }
     }
+
+    /// <summary>Whoever else sets the taint vouches for the whole node.</summary>
+    private static bool IsAdministrators(V1Taint taint) => taint is { Key: FencingMarks.OutOfService, Value: not FencingMarks.SelfFenced };
 
     private async Task CollectOrphanedAsync(IReadOnlyList<V1Pod> pods, CancellationToken cancel)
     {
@@ -112,7 +133,7 @@ public sealed class PodGarbageCollector : IController
             // The cache may be behind: only what the server says counts.
             if (_context.Time.GetElapsedTime(_missingSince[name]) < Quarantine || !await IsGoneAsync(name, cancel))
                 continue;
-            foreach (var pod in _pods.ByNode[name])
+            foreach (var pod in _podsByNode[name])
                 await DeleteAsync(pod, "orphaned", "PodGC: node no longer exists", cancel);
         }
     }

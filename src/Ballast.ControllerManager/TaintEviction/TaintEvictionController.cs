@@ -11,7 +11,7 @@ namespace Ballast.ControllerManager.TaintEviction;
 
 /// <summary>
 /// Deletes pods from nodes whose NoExecute taints they do not tolerate, when their <c>tolerationSeconds</c> are over. On a node that is
-/// dead, only a pod's own tolerations count.
+/// dead, and for a pod that is fenced, only its own tolerations count.
 /// </summary>
 public sealed class TaintEvictionController : IController
 {
@@ -92,7 +92,7 @@ public sealed class TaintEvictionController : IController
     }
 
     /// <summary>Nobody would replace a pod without a controller, so that one may as well wait for its node.</summary>
-    private static bool IsLost(V1Pod pod, V1Node node) => node.IsDead && pod.GetController() is not null;
+    private static bool IsLost(V1Pod pod, V1Node node) => (node.IsDead && pod.GetController() is not null) || node.HasFenced(pod);
 
     private async Task EvictAsync(V1Pod pod, DateTime due, CancellationToken cancel)
     {

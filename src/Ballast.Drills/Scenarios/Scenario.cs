@@ -40,6 +40,7 @@ public abstract class Scenario
         new BackupDamaged(),
         new WorkerLost(),
         new ZoneLost(),
+        .. WriterFenced.Each,
         new ClockJump(),
         new TenantFlood(),
         new WebhookDead(),

@@ -22,6 +22,13 @@ internal sealed class NodeLease(
 
     private readonly ResourceClient<V1Lease> _leases = api.Resources<V1Lease>();
     private V1Lease? _lease;
+    private volatile TaskCompletionSource _hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Raised after a renewal, with the timestamp from before it was sent.</summary>
+    public event Action<long>? WasRenewed;
+
+    /// <summary>Renews it now, unless that is under way.</summary>
+    public void Hurry() => _hurried.TrySetResult();
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -30,7 +37,9 @@ internal sealed class NodeLease(
             var wait = duration * RenewFraction;
             try
             {
+                var sent = time.GetTimestamp();
                 await RenewAsync(cancel);
+                WasRenewed?.Invoke(sent);
             }
             catch (HttpOperationException e) when (e.IsConflict || e.IsNotFound || e.IsAlreadyExists)
             {
@@ -42,7 +51,8 @@ internal sealed class NodeLease(
                 logger.LogInformation("Failed to update lease, will retry {Lease}: {Error}", nodeName, e.ApiMessage);
                 wait = RetryInterval;
             }
-            await Task.Delay(wait, time, cancel);
+            _hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            await await Task.WhenAny(Task.Delay(wait, time, cancel), _hurried.Task);
         }
     }
 

@@ -6,14 +6,27 @@ using k8s.Models;
 namespace Ballast.Kubelet.Volumes;
 
 /// <summary>This kubelet's Node, kept up to date by a watch.</summary>
-internal sealed class OwnNode(ApiClient api, string name, TimeProvider time, ILogger logger)
+internal sealed class OwnNode
 {
-    public Informer<V1Node> Informer { get; } = new(api.Resources<V1Node>(), ListScope.One(null, name), time, logger);
+    private readonly ResourceClient<V1Node> _nodes;
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public string Name => name;
+    public OwnNode(ApiClient api, string name, TimeProvider time, ILogger logger)
+    {
+        (_nodes, Name) = (api.Resources<V1Node>(), name);
+        Informer = new(_nodes, ListScope.One(null, name), time, logger);
+        Informer.AddHandler(changed: _ => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult());
+    }
+
+    public Informer<V1Node> Informer { get; }
+
+    public string Name { get; }
+
+    /// <summary>Completes with the next change.</summary>
+    public Task Changed => Volatile.Read(ref _changed).Task;
 
     /// <summary>Null while it is not registered.</summary>
-    public V1Node? Current => Informer.Store.Get("", name);
+    public V1Node? Current => Informer.Store.Get("", Name);
 
     /// <summary>Calls back when the Node is first seen, is gone, or its spec or labels change. Only before the informer runs.</summary>
     public void OnChange(Action changed) =>
@@ -28,10 +41,10 @@ internal sealed class OwnNode(ApiClient api, string name, TimeProvider time, ILo
         );
 
     /// <summary>As the API has it now; null while it is not registered.</summary>
-    public Task<V1Node?> ReadAsync(CancellationToken cancel) => api.Resources<V1Node>().FindAsync(null, name, cancel);
+    public Task<V1Node?> ReadAsync(CancellationToken cancel) => _nodes.FindAsync(null, Name, cancel);
 
     public Task PatchAsync(object patch, CancellationToken cancel, string? subresource = null) =>
-        api.Resources<V1Node>().MergePatchAsync(null, name, patch, cancel, subresource);
+        _nodes.MergePatchAsync(null, Name, patch, cancel, subresource);
 
     private static string Settings(V1Node node) => KubernetesJson.Serialize(new object?[] { node.Uid(), node.Labels(), node.Spec });
 }

@@ -122,7 +122,7 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
         var processes = directory.Processes(host).List();
         var state =
             processes.Count == 0 ? "stopped"
-            : processes.All(p => p.Paused) ? "paused"
+            : processes.All(p => p.Paused || p.Component == HostProcesses.Watchdog) ? "paused"
             : _faults.Any(f => f.IsCutOff && f.Host == host.Name) ? HostStatus.CutOff
             : "running";
         return new(host.Name, RoleName(host.Role), host.Address, host.Zone, state, Node: "")

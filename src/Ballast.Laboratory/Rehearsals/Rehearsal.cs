@@ -101,6 +101,7 @@ public sealed class Rehearsal
                         Variables = [],
                         LoadBalancerServices = null,
                         EvictDeadNodes = null,
+                        Fencing = null,
                     },
                     (all, component) => all.With(component, [])
                 )
@@ -170,6 +171,8 @@ public sealed class Rehearsal
             _omissions.Add("etcd.external: your etcd is not touched, and this cluster has its own");
         if (cluster.Volumes.Count > 0)
             _omissions.Add("a disk for each host: the paths of extraVolumes are this machine's, and all control planes share them");
+        if (cluster.Fencing is { PowersOff: true })
+            _omissions.Add("the command or webhook of fencing, which would power your machines off: the hosts here use watchdogs");
         var isIPv6 = new[] { cluster.PodSubnet, cluster.ServiceSubnet }.Any(ranges =>
             ranges.Split(',')[0].Contains(':', StringComparison.Ordinal)
         );
@@ -182,6 +185,7 @@ public sealed class Rehearsal
             ProxyDisabled = false,
             PodNetworkDisabled = false,
             ExternalEtcd = null,
+            Fencing = cluster.Fencing is { } fencing ? new(fencing.Enabled) : null,
             ApiServerArguments = [.. cluster.ApiServerArguments.Where(flag => flag.Key != "secure-port")],
             PodSubnet = isIPv6 ? defaults.PodSubnet : cluster.PodSubnet,
             ServiceSubnet = isIPv6 ? defaults.ServiceSubnet : cluster.ServiceSubnet,

@@ -24,6 +24,10 @@ public sealed class NodeFailureSettingsTests
 
     [Theory]
     [InlineData("evictDeadNodes: true")]
+    [InlineData("fencing: true")]
+    [InlineData("fencing: false")]
+    [InlineData("fencing: {command: ipmi-off}")]
+    [InlineData("fencing: {webhook: 'https://power.example.com/off?rack=1'}")]
     public async Task A_cluster_that_exists_is_changed_only_when_told_and_older_builds_can_still_read_it(string line)
     {
         using var server = new InMemoryApiServer();
@@ -47,6 +51,16 @@ public sealed class NodeFailureSettingsTests
             return (await ClusterObjects.ConfigurationAsync(api, Cancel)).Render();
         }
     }
+
+    [Theory]
+    [InlineData("fencing: maybe", "fencing")]
+    [InlineData("fencing: {}", "one of command and webhook")]
+    [InlineData("fencing: {command: a, webhook: 'https://example.com'}", "one of command and webhook")]
+    [InlineData("fencing: {command: ../../bin/sh}", "the name of a program in /etc/kubernetes/fencing")]
+    [InlineData("fencing: {webhook: 'http://example.com'}", "should be an https URL")]
+    [InlineData("fencing: {webhook: 'https://admin:secret@example.com'}", "without a password")]
+    public void Fencing_that_cannot_work_or_would_not_be_safe_is_refused(string line, string words) =>
+        Assert.Contains(words, Assert.Throws<ClusterException>(() => Read(line)).Message, StringComparison.Ordinal);
 
     /// <summary>From the cluster's file, as a host gets it.</summary>
     private static ClusterConfiguration Read(string line)

@@ -31,6 +31,21 @@ A dead node is given up:
   outcome:
   - until nodes/dead: {status: {conditions: [{reason: NodeDead}, {}, {}, {}]}, spec: {taints: [{effect: NoSchedule}, {effect: NoExecute}]}}
 
+A node whose promise has run out is put out of service:
+  controllers: [node-fencing]
+  tick: 1s
+  namespace: kube-system
+  given:
+  - create configmaps/kubeadm-config: {data: {Fencing: "true"}}
+  - create nodes/well:
+      spec: {}
+      status: {addresses: [{type: InternalIP, address: 192.0.2.1}], daemonEndpoints: {kubeletEndpoint: {Port: 10250}}}
+  - create nodes/dead:
+      metadata: {annotations: {ballast.dev/fencing-promise: '{"id": "1", "peers": ["well=192.0.2.1:10250"], "pods": ["a"]}'}}
+      spec: {}
+  nodeLeases: [create leases/dead: {spec: {}}]
+  outcome: [until nodes/dead: {spec: {taints: [{key: node.kubernetes.io/out-of-service, value: self-fenced}]}}]
+
 A namespace is furnished:
   controllers: [serviceaccount, root-ca-cert-publisher, serviceaccount-token]
   given: [create namespaces/default: {status: {phase: Active}}]

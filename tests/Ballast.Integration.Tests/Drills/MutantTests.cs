@@ -9,6 +9,27 @@ public sealed class MutantTests(ITestOutputHelper output)
     [Fact]
     public void Every_sabotage_still_fits_its_source() => Assert.All(Mutant.All.Values, mutant => mutant.Mutate());
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_kubelet_that_does_not_keep_its_promise_is_caught_with_two_writers()
+    {
+        var scratch = Directory.CreateTempSubdirectory("ballast-mutant-");
+        try
+        {
+            await using var cluster = await FencingDrillTests.UpAsync(await Mutant.All["fenced pods not stopped"].BuildAsync(scratch.FullName));
+
+            var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(8), "drill", "writer-cut-off");
+
+            output.WriteLine(drill.Output + drill.Error);
+            Assert.Contains("✗ one writer", drill.Output, StringComparison.Ordinal);
+            Assert.Equal(3, drill.Code);
+        }
+        finally
+        {
+            scratch.Delete(recursive: true);
+        }
+    }
+
     [Theory]
     [Trait("Category", "Long")]
     [InlineData("fence off", "apiserver-stopped", "one leader")]

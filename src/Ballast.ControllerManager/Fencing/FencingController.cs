@@ -1,0 +1,125 @@
+using System.Text.Json.Nodes;
+using Ballast.Client;
+using Ballast.Client.Events;
+using Ballast.Client.Fencing;
+using Ballast.Client.Informers;
+using Ballast.Client.Remediation;
+using Ballast.ControllerManager.Nodes;
+using Ballast.ControllerManager.Pods;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.ControllerManager.Fencing;
+
+/// <summary>
+/// Puts a node out of service once its pods that opted in cannot be running, and back when it is clean. It looks only at nodes that have
+/// such pods, or one of the <see cref="FencingMarks"/>. See docs/production/fencing.md.
+/// </summary>
+internal sealed class FencingController : IController
+{
+    private const string Concerned = "fencing";
+
+    private readonly ControllerContext _context;
+    private readonly Store<V1Node> _nodes;
+    private readonly IIndex<V1Node> _marked;
+    private readonly IIndex<V1Pod> _optedIn;
+    private readonly IIndex<V1Pod> _podsByNode;
+    private readonly Store<V1ConfigMap> _configuration;
+    private readonly Store<V1ConfigMap> _remediations;
+    private readonly LeaseSilences _leases;
+    private readonly NodeCases _cases;
+    private readonly PeerChoice _peers;
+    private readonly OutOfService _service;
+    private readonly Testimonies _testimonies;
+    private readonly PowerSwitch _power;
+    private readonly ILogger _logger;
+    private (V1ConfigMap? Map, FencingSettings Value) _settings = (null, new(Enabled: false));
+
+    public FencingController(ControllerContext context, NodeAccess access)
+    {
+        (_context, _logger) = (context, context.Logs.CreateLogger<FencingController>());
+        var (nodes, pods) = (context.Informers.For<V1Node>(), context.Informers.For<V1Pod>());
+        (_nodes, _podsByNode) = (nodes.Store, pods.ByNode);
+        _marked = nodes.Store.AddIndex(Concerned, node => IsMarked(node) ? [Concerned] : []);
+        _optedIn = pods.Store.AddIndex(Concerned, pod => NeedsFencing(pod) ? [Concerned] : []);
+        _configuration = context.Informers.For<V1ConfigMap>(ListScope.One("kube-system", "kubeadm-config")).Store;
+        _remediations = context.Informers.For<V1ConfigMap>(RemediationLog.Scope).Store;
+        (_leases, _cases, _peers) = (new(context, access.Manager), new(context.Time, _logger), new(nodes, Random.Shared));
+        _service = new(context, access.Gate);
+        _testimonies = new(context, access, _leases, _service);
+        _power = new(context, access, _leases, _service);
+    }
+
+    public Task RunAsync(CancellationToken cancel) => _cases.RunAsync(() => Pass(cancel), cancel);
+
+    private static bool IsMarked(V1Node node) =>
+        node.GetAnnotation(FencingMarks.PeersAnnotation) is not null || FencingPromise.Of(node) is not null || FencingMarks.FenceOf(node) is not null;
+
+    private static bool NeedsFencing(V1Pod pod) => FencingMarks.HasOptedIn(pod) && !pod.IsTerminal && pod.Spec?.NodeName is { Length: > 0 };
+
+    private void Pass(CancellationToken cancel)
+    {
+        var settings = Settings();
+        HashSet<string> hosting = settings.Enabled ? [.. _optedIn[Concerned].Select(pod => pod.Spec.NodeName)] : [];
+        var nodes = _marked[Concerned].Select(node => node.Name()).Union(hosting).Select(name => _nodes.Get("", name)).OfType<V1Node>().ToList();
+        _testimonies.KeepOnly(nodes);
+        _peers.KeepOnly(nodes);
+        if (nodes.Count == 0)
+            return;
+        _leases.KeepOnly(_nodes);
+        // During a pause the nodes withdraw their promises, so that none stops its pods for nothing.
+        var asksPromises = settings.UsesWatchdogs && !IsPaused();
+        foreach (var node in nodes)
+        {
+            if (NextStep(node, settings, hosting.Contains(node.Name()), asksPromises, cancel) is { } step)
+                _cases.Open(node.Name(), step, cancel);
+        }
+    }
+
+    private Func<Task>? NextStep(V1Node node, FencingSettings settings, bool isHosting, bool asksPromises, CancellationToken cancel)
+    {
+        if (FencingMarks.FenceOf(node) is not null)
+            return IsClean(node) ? () => _service.EndAsync(node, cancel) : null;
+        var lease = _leases.Observe(node.Name());
+        if (settings.UsesWatchdogs && _testimonies.Suspect(node, lease) is { } suspicion)
+            return () => _testimonies.HearAsync(suspicion, cancel);
+        if (settings.PowersOff && isHosting && lease is not null && _power.IsDue(node, lease))
+            return () => _power.FenceAsync(node, lease, settings, cancel);
+        var peers = isHosting && asksPromises ? _peers.For(node) : null;
+        return node.IsReady && peers != node.GetAnnotation(FencingMarks.PeersAnnotation) ? () => NamePeersAsync(node, peers, cancel) : null;
+    }
+
+    /// <summary>A kubelet that finds itself fenced withdraws its promise only when those pods and their mounts are gone.</summary>
+    private bool IsClean(V1Node node) =>
+        node.IsReady
+        && FencingPromise.Of(node) is null
+        && (FencingMarks.FenceOf(node) == FencingMarks.SelfFenced || !_podsByNode[node.Name()].Any(pod => pod.IsTerminating));
+
+    private async Task NamePeersAsync(V1Node node, string? peers, CancellationToken cancel)
+    {
+        var annotations = new JsonObject { [FencingMarks.PeersAnnotation] = peers };
+        var patch = new { metadata = new { uid = node.Uid(), annotations } };
+        await _context.Client.Resources<V1Node>().MergePatchAsync(null, node.Name(), patch, cancel);
+        if (peers == "")
+            _context.Events.Event(node, EventType.Warning, "FencingUnavailable", "The node cannot be fenced: no other worker is ready");
+    }
+
+    private bool IsPaused() =>
+        RemediationLog.In(_remediations.Get(RemediationLog.Namespace, RemediationLog.Name)).PauseAt(_context.Time.GetUtcNow()) is not null;
+
+    private FencingSettings Settings()
+    {
+        var map = _configuration.Get("kube-system", "kubeadm-config");
+        try
+        {
+            if (!ReferenceEquals(map, _settings.Map))
+                _settings = (map, FencingSettings.In(map, problems => new FormatException(problems)) ?? new(Enabled: false));
+        }
+        catch (FormatException wrong)
+        {
+            _logger.LogError("Fencing is off: {Problem}", wrong.Message);
+            _settings = (map, new(Enabled: false));
+        }
+        return _settings.Value;
+    }
+}

@@ -1,0 +1,166 @@
+using System.Text.Json.Nodes;
+using Ballast.Client;
+using Ballast.Client.Events;
+using Ballast.Client.Fencing;
+using Ballast.Kubelet.Volumes;
+using k8s.Autorest;
+using k8s.Models;
+
+namespace Ballast.Kubelet.Fencing;
+
+/// <summary>
+/// Keeps the <see cref="FencingPromise"/> on the Node up to date: for the pods that have opted in, with the peers that the controller
+/// manager names. A node that cannot keep a promise makes none, and its pods run as they would without fencing.
+/// </summary>
+internal sealed class PromiseWriter(OwnNode own, NodeFence fence, FenceGuard guard, IFencedPods fenced, IEventRecorder events, TimeProvider time, ILogger logger)
+{
+    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WhileUnable = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(3);
+
+    private long? _unableSince;
+
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        try
+        {
+            while (!await TryAsync(async () => fence.Found(await own.ReadAsync(cancel) is { } node ? FencingPromise.Of(node) : null), cancel)) { }
+            while (true)
+            {
+                var changed = own.Changed;
+                await TryAsync(() => SyncAsync(cancel), cancel);
+                await (IsConcerned(own.Current) ? Task.Delay(PollEvery, time, cancel) : changed.WaitAsync(cancel));
+            }
+        }
+        finally
+        {
+            await LeaveAsync();
+        }
+    }
+
+    private bool IsConcerned(V1Node? node) => !IsWithdrawn(node) || node?.GetAnnotation(FencingMarks.PeersAnnotation) is not null;
+
+    private bool IsWithdrawn(V1Node? node) =>
+        (node is null || FencingPromise.Of(node) is null) && fence.Read(f => f is { Promises: [], HoldsPods: false });
+
+    private async Task<bool> TryAsync(Func<Task> step, CancellationToken cancel)
+    {
+        try
+        {
+            await step();
+            return true;
+        }
+        catch (Exception e) when (!cancel.IsCancellationRequested)
+        {
+            logger.LogInformation("Failed to update the node's promise for fencing, will retry: {Error}", e.ApiMessage);
+            await Task.Delay(AfterFailure, time, cancel);
+            return false;
+        }
+    }
+
+    private async Task SyncAsync(CancellationToken cancel)
+    {
+        if (fenced.OptedIn is not { } pods || fence.Read(f => f.MustStop) || own.Current is not { } cached || IsUpToDate(cached, pods))
+            return;
+        if (await own.ReadAsync(cancel) is not { } node || IsUpToDate(node, pods))
+            return;
+        if (Wanted(node, pods) is { } wanted)
+        {
+            await PromiseAsync(node, wanted, cancel);
+            return;
+        }
+        // The controller takes an empty promise for the sign that a fenced node is clean.
+        if (FencingMarks.FenceOf(node) is not null && FencingPromise.Of(node) is { } broken)
+            await fenced.StopAsync(broken.Pods, cancel);
+        await WithdrawAsync(node, cancel);
+    }
+
+    private FencingPromise? Wanted(V1Node node, IReadOnlyList<string> pods) =>
+        pods.Count > 0
+        && FencingMarks.FenceOf(node) is null
+        && FencingMarks.PeersOf(node) is [_, ..] peers
+        && !(_unableSince is { } since && time.GetElapsedTime(since) < WhileUnable)
+            ? new($"{Guid.NewGuid()}", peers, pods)
+            : null;
+
+    private bool IsUpToDate(V1Node node, IReadOnlyList<string> pods) =>
+        Wanted(node, pods) is not { } wanted
+            ? IsWithdrawn(node)
+            : fence.Read(f => f is { Promises: [var only], HoldsPods: false } ? only : null) is { } kept
+                && kept.Id == FencingPromise.Of(node)?.Id
+                && kept.Peers.SequenceEqual(wanted.Peers)
+                && kept.Pods.SequenceEqual(wanted.Pods);
+
+    private async Task PromiseAsync(V1Node node, FencingPromise promise, CancellationToken cancel)
+    {
+        if (await ObstacleAsync(promise, cancel) is { } obstacle)
+        {
+            _unableSince = time.GetTimestamp();
+            events.Event(node, EventType.Warning, "FencingUnavailable", $"The node cannot be fenced: {obstacle}");
+            return;
+        }
+        if (!fence.Propose(promise))
+            return;
+        var sent = time.GetTimestamp();
+        try
+        {
+            await WriteAsync(node, promise, cancel);
+        }
+        catch (Exception e) when (!(e is HttpOperationException answer && answer.IsConflict))
+        {
+            // Each attempt is one more promise to keep, so they must not follow each other every second.
+            _unableSince = time.GetTimestamp();
+            throw;
+        }
+        fence.Tell(f => f.Confirm(promise, sent));
+        logger.LogInformation("Promised to stop {Count} pods without a permit of the API or of {Peers}", promise.Pods.Count, promise.Peers);
+    }
+
+    /// <summary>Without peers that answer, the pods would stop whenever the control plane is away.</summary>
+    private async Task<string?> ObstacleAsync(FencingPromise promise, CancellationToken cancel)
+    {
+        try
+        {
+            await fence.PrepareAsync(cancel);
+        }
+        catch (IOException e)
+        {
+            return e.Message;
+        }
+        return fence.Read(f => f.Promises).Any(kept => kept.Peers.SequenceEqual(promise.Peers)) || await guard.AskAsync(promise, cancel)
+            ? null
+            : $"too few of its peers answer: {string.Join(", ", promise.Peers)}";
+    }
+
+    private async Task WithdrawAsync(V1Node node, CancellationToken cancel)
+    {
+        await WriteAsync(node, new($"{Guid.NewGuid()}", [], []), cancel);
+        fence.Withdrawn();
+    }
+
+    private Task WriteAsync(V1Node node, FencingPromise promise, CancellationToken cancel)
+    {
+        var annotations = new JsonObject { [FencingPromise.Annotation] = $"{promise}" };
+        return own.PatchAsync(new { metadata = new { resourceVersion = node.ResourceVersion(), annotations } }, cancel);
+    }
+
+    /// <summary>A kubelet that is stopped leaves its pods running. If it cannot take its promise back, the next one must be quick.</summary>
+    private async Task LeaveAsync()
+    {
+        if (fence.Read(f => f.Pods) is not [_, ..] pods)
+            return;
+        using var limit = new CancellationTokenSource(Farewell, time);
+        try
+        {
+            if (fenced.AreStopped(pods))
+                fence.Stopped(pods);
+            else if (await own.ReadAsync(limit.Token) is { } node && FencingMarks.FenceOf(node) is null)
+                await WithdrawAsync(node, limit.Token);
+        }
+        catch (Exception e)
+        {
+            logger.LogError("The watchdog resets the machine unless a kubelet starts within seconds: {Error}", e.ApiMessage);
+        }
+    }
+}

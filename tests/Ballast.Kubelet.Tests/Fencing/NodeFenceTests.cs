@@ -1,0 +1,243 @@
+using System.Collections.Concurrent;
+using Ballast.Client;
+using Ballast.Client.Events;
+using Ballast.Client.Fencing;
+using Ballast.Client.Nodes;
+using Ballast.Kubelet.Fencing;
+using Ballast.Kubelet.Volumes;
+using Ballast.Testing.Api;
+using k8s.Models;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Ballast.Kubelet.Tests.Fencing;
+
+/// <summary>The kubelet's side, on fake time, against a host that only pretends to have a watchdog, pods and a peer.</summary>
+public sealed class NodeFenceTests : IAsyncDisposable
+{
+    private const string Pod = "uid-1";
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly InMemoryApiServer _server = new();
+    private readonly ApiClient _api;
+    private readonly Host _host;
+    private CancellationTokenSource _stop = new();
+    private Task _running = Task.CompletedTask;
+    private NodeFence _fence = null!;
+
+    public NodeFenceTests() => (_api, _host) = (_server.CreateClient(), new(_time));
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(null, "pid:[4026531836]", null)]
+    [InlineData("/", "pid:[4026532300]", null)]
+    [InlineData("/", null, null)]
+    [InlineData("/nonexistent/hosts/worker-1", "pid:[4026531836]", typeof(LabWatchdog))]
+    [InlineData("/", "pid:[4026531836]", typeof(DeviceWatchdog))]
+    public void Only_a_host_that_is_the_whole_machine_gets_the_kernels_watchdog(string? root, string? pidNamespace, Type? kind)
+    {
+        using var watchdog = Watchdogs.Of(root, pidNamespace, _time); // Choosing one opens nothing.
+        Assert.Equal(kind, watchdog?.GetType());
+    }
+
+    [Fact]
+    public async Task A_node_without_the_API_goes_on_while_its_peer_vouches_and_stops_its_pods_when_it_does_not()
+    {
+        await PromiseAsync();
+        LoseApi();
+        await PassAsync(60);
+        Assert.Equal((true, false), (_host.Runs, _host.WasReset));
+
+        _host.Vouches = false;
+        await PassAsync(8);
+        Assert.True(_host.Runs);
+        await PassAsync(5);
+        Assert.Equal((false, false, null), (_host.Runs, _host.WasReset, _host.Deadline));
+        Assert.False(_fence.PassAsync(Pod, Cancel).IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_node_whose_peer_is_gone_goes_on_by_its_lease()
+    {
+        await PromiseAsync();
+        _host.Vouches = false;
+        await PassAsync(40);
+        Assert.Equal((true, false), (_host.Runs, _host.WasReset));
+    }
+
+    [Fact]
+    public async Task The_watchdog_ends_pods_that_the_kubelet_cannot_stop()
+    {
+        await PromiseAsync();
+        LoseApi();
+        (_host.Vouches, _host.RuntimeHangs) = (false, true);
+        await PassAsync(FencingTimes.Reset.TotalSeconds);
+        Assert.True(_host.WasReset);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_kubelet_may_restart_with_or_without_the_API(bool hasApi)
+    {
+        await PromiseAsync();
+        if (!hasApi)
+            LoseApi();
+        await StopAsync();
+        Assert.Equal(hasApi, _host.Deadline is null);
+
+        Start();
+        await PassAsync(30);
+        Assert.Equal((true, false, true), (_host.Runs, _host.WasReset, _host.Deadline is not null));
+    }
+
+    [Fact]
+    public async Task A_node_that_boots_and_finds_itself_fenced_starts_none_of_those_pods_and_says_when_it_is_clean()
+    {
+        var node = NewNode();
+        node.SetAnnotation(FencingPromise.Annotation, $"{new FencingPromise("1", FencingMarks.PeersOf(node), [Pod])}");
+        node.Spec.Taints = [new() { Key = FencingMarks.OutOfService, Value = FencingMarks.SelfFenced, Effect = "NoSchedule" }];
+        await _api.Resources<V1Node>().CreateAsync(node, Cancel);
+        _host.RuntimeHangs = true;
+        Start();
+        var start = _fence.PassAsync(Pod, Cancel);
+        await _fence.PassAsync("another", Cancel);
+        await PassAsync(5);
+        Assert.False(start.IsCompleted);
+        Assert.NotNull(await StoredAsync());
+
+        _host.RuntimeHangs = false;
+        await PassUntilAsync(async () => await StoredAsync() is null);
+        Assert.False(_host.Runs);
+    }
+
+    [Fact]
+    public async Task A_node_whose_peers_do_not_answer_promises_nothing_and_says_so()
+    {
+        await _api.Resources<V1Node>().CreateAsync(NewNode(), Cancel);
+        _host.Vouches = false;
+        Start();
+        await PassUntilAsync(() => Task.FromResult(!_host.Events.IsEmpty));
+        Assert.Contains("too few of its peers answer", _host.Events.First(), StringComparison.Ordinal);
+        Assert.Equal((null, null), (await StoredAsync(), _host.Deadline));
+        await _fence.PassAsync(Pod, Cancel);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        _stop.Dispose();
+        _api.Dispose();
+        _server.Dispose();
+        _host.Dispose();
+    }
+
+    private static V1Node NewNode() =>
+        new()
+        {
+            Metadata = new() { Name = "node", Annotations = new Dictionary<string, string> { [FencingMarks.PeersAnnotation] = "peer=192.0.2.2:10250" } },
+            Spec = new(),
+        };
+
+    private async Task PromiseAsync()
+    {
+        await _api.Resources<V1Node>().CreateAsync(NewNode(), Cancel);
+        Start();
+        await PassUntilAsync(async () => await StoredAsync() is { Pods: [Pod] });
+        await PassAsync(1);
+    }
+
+    private void Start()
+    {
+        _stop.Dispose();
+        _stop = new();
+        var (own, logger) = (new OwnNode(_api, "node", _time, NullLogger.Instance), NullLogger.Instance);
+        var fence = _fence = new(_host, _time, logger);
+        var guard = new FenceGuard(fence, _host, _host, RenewLease, _time, logger);
+        var writer = new PromiseWriter(own, fence, guard, _host, _host, _time, logger);
+        _running = Task.WhenAll(own.Informer.RunAsync(_stop.Token), guard.RunAsync(_stop.Token), writer.RunAsync(_stop.Token));
+
+        void RenewLease()
+        {
+            if (_server.Intercept is null)
+                fence.Tell(f => f.Renewed(_time.GetTimestamp()));
+        }
+    }
+
+    private async Task StopAsync()
+    {
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    private void LoseApi() => _server.Intercept = (_, _) => throw new HttpRequestException("no route to host");
+
+    private async Task<FencingPromise?> StoredAsync() => FencingPromise.Of(await _api.Resources<V1Node>().GetAsync(null, "node", Cancel));
+
+    private async Task PassAsync(double seconds)
+    {
+        for (var tick = 0; tick < seconds * 4; tick++)
+        {
+            await Task.Delay(3, Cancel); // lets the loops catch up; what the test waits for is fake time
+            _time.Advance(TimeSpan.FromMilliseconds(250));
+            _host.WasReset |= _time.GetUtcNow() >= _host.Deadline;
+        }
+    }
+
+    private Task PassUntilAsync(Func<Task<bool>> holds) =>
+        Testing.Eventually.TrueAsync(
+            async () =>
+            {
+                await PassAsync(0.25);
+                return await holds();
+            },
+            "the kubelet to act"
+        );
+
+    private sealed class Host(TimeProvider time) : IWatchdog, IFencedPods, IKubelets, IEventRecorder
+    {
+        public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-fencing-").FullName;
+
+        public IReadOnlyList<string>? OptedIn => [Pod];
+
+        public DateTimeOffset? Deadline { get; private set; }
+
+        public bool WasReset { get; set; }
+
+        public bool Runs { get; private set; } = true;
+
+        public bool RuntimeHangs { get; set; }
+
+        public bool Vouches { get; set; } = true;
+
+        public ConcurrentQueue<string> Events { get; } = [];
+
+        public Task PrepareAsync(CancellationToken cancel) => Task.CompletedTask;
+
+        public void Set(TimeSpan timeout) => Deadline = time.GetUtcNow() + timeout;
+
+        public void Stop() => Deadline = null;
+
+        public bool AreStopped(IReadOnlyList<string> pods) => !Runs;
+
+        public async Task StopAsync(IReadOnlyList<string> pods, CancellationToken cancel)
+        {
+            while (RuntimeHangs)
+                await Task.Delay(TimeSpan.FromSeconds(1), time, cancel);
+            Runs = false;
+        }
+
+        public Task<bool?> VouchAsync(KubeletAddress peer, CancellationToken cancel) => Task.FromResult<bool?>(Vouches ? true : null);
+
+        public Task<bool> KnockAsync(KubeletAddress node, TimeSpan patience, CancellationToken cancel) => throw new NotSupportedException();
+
+        public Task<bool?> ReachesAsync(KubeletAddress witness, KubeletAddress node, CancellationToken cancel) => throw new NotSupportedException();
+
+        public Task<TimeSpan?> SinceVouchedAsync(KubeletAddress peer, string node, bool withdraw, CancellationToken cancel) => throw new NotSupportedException();
+
+        public void Event(V1ObjectReference about, string type, string reason, string message, string? action = null) => Events.Enqueue(message);
+
+        public void Dispose() => Directory.Delete(Folder, recursive: true);
+    }
+}
