@@ -37,7 +37,9 @@ internal sealed class DeadNodeController : IController
     {
         (_context, _access, _logger) = (context, access, context.Logs.CreateLogger<DeadNodeController>());
         _nodes = context.Informers.For<V1Node>().Store;
-        _configuration = context.Informers.For<V1ConfigMap>(ListScope.One("kube-system", "kubeadm-config")).Store;
+        var configuration = context.Informers.For<V1ConfigMap>(ListScope.One("kube-system", "kubeadm-config"));
+        configuration.AddHandler(Check, (_, map) => Check(map));
+        _configuration = configuration.Store;
         _leases = new(context, access.Manager);
         _cases = new(context.Time, _logger);
     }
@@ -45,6 +47,12 @@ internal sealed class DeadNodeController : IController
     private bool IsOn => DeadNodeSetting.In(_configuration.Get("kube-system", "kubeadm-config")) == true;
 
     public Task RunAsync(CancellationToken cancel) => _cases.RunAsync(() => Pass(cancel), cancel);
+
+    private void Check(V1ConfigMap map)
+    {
+        if (map.Data?.ContainsKey(DeadNodeSetting.Key) == true && DeadNodeSetting.In(map) is null)
+            _logger.LogError("No node is found dead: {Key} in the ConfigMap kubeadm-config should be true or false", DeadNodeSetting.Key);
+    }
 
     private void Pass(CancellationToken cancel)
     {
