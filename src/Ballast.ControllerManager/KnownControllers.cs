@@ -87,7 +87,9 @@ public static class KnownControllers
         ),
         new("node-lifecycle-controller", "nodelifecycle", "node-controller", c => new NodeLifecycleController(c)),
         new("dead-node-controller", "dead-node", "node-controller", c => c.Nodes is { } nodes ? new DeadNodeController(c, nodes) : null),
-        new("node-fencing-controller", "node-fencing", "node-controller", c => c.Nodes is { } nodes ? new FencingController(c, nodes) : null),
+        new("node-fencing-controller", "node-fencing", "node-controller", c =>
+            c.Nodes is { } nodes ? new FencingController(c, nodes) : null
+        ),
         new("taint-eviction-controller", "taint-eviction-controller", "node-controller", c => new TaintEvictionController(c)),
         new("disruption-controller", "disruption", "disruption-controller", c => new DisruptionController(c)),
         new(

@@ -35,5 +35,10 @@ public sealed class HostProbeTests
     }
 
     private static Task<bool> ReachesAsync(Socket port) =>
-        HostProbe.ReachesAsync([(IPEndPoint)port.LocalEndPoint!], TimeSpan.FromSeconds(2), TimeProvider.System, TestContext.Current.CancellationToken);
+        HostProbe.ReachesAsync(
+            [(IPEndPoint)port.LocalEndPoint!],
+            TimeSpan.FromSeconds(2),
+            TimeProvider.System,
+            TestContext.Current.CancellationToken
+        );
 }

@@ -129,7 +129,11 @@ internal sealed class ClusterFileReader
     /// <summary>The settings that kubeadm lacks. Where the file says nothing, a cluster that exists keeps its own.</summary>
     private ClusterConfiguration WithOwnKeys(ClusterConfiguration cluster, ClusterFile read)
     {
-        foreach (var key in new[] { "virtualAddress", LoadBalancerServices.Field, DeadNodeSetting.Field, FencingSettings.Field }.Where(key => _shared[key].IsSet))
+        foreach (
+            var key in new[] { "virtualAddress", LoadBalancerServices.Field, DeadNodeSetting.Field, FencingSettings.Field }.Where(key =>
+                _shared[key].IsSet
+            )
+        )
             _shared[key].Refuse("belongs in the first document of this file, beside hosts");
         var services = read.LoadBalancerServices;
         return cluster with

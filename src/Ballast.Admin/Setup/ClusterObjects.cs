@@ -66,7 +66,10 @@ public static class ClusterObjects
 
     private static Dictionary<string, string> Stored(ClusterConfiguration cluster)
     {
-        var data = new Dictionary<string, string> { [ConfigurationKey] = (cluster with { LoadBalancerServices = null, EvictDeadNodes = null, Fencing = null }).Render() };
+        var data = new Dictionary<string, string>
+        {
+            [ConfigurationKey] = (cluster with { LoadBalancerServices = null, EvictDeadNodes = null, Fencing = null }).Render(),
+        };
         if (cluster.LoadBalancerServices is { } services)
             data[LoadBalancerServices.Key] = services.Render();
         if (cluster.EvictDeadNodes is { } evicts)

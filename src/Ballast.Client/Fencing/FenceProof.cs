@@ -14,7 +14,8 @@ public sealed class FenceProof(FencingPromise promise, TimeSpan unchangedFor, Ti
     private readonly long _asked = time.GetTimestamp();
     private readonly HashSet<string> _quiet = [];
 
-    public bool Holds => unchangedFor >= FencingTimes.Safe && promise.Peers.Count(p => _quiet.Contains(p.Node)) >= promise.TestimoniesNeeded;
+    public bool Holds =>
+        unchangedFor >= FencingTimes.Safe && promise.Peers.Count(p => _quiet.Contains(p.Node)) >= promise.TestimoniesNeeded;
 
     /// <summary>Notes an answer as it arrives. The peer measured at some moment since the question, so that much may not count.</summary>
     public void Testify(string peer, TimeSpan sinceVouched)

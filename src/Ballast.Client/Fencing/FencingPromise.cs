@@ -28,7 +28,10 @@ public sealed record FencingPromise(string Id, IReadOnlyList<KubeletAddress> Pee
     {
         try
         {
-            if (text is null || JsonSerializer.Deserialize<Stored>(text, JsonSerializerOptions.Web) is not ({ } id, { } peers, [_, ..] pods))
+            if (
+                text is null
+                || JsonSerializer.Deserialize<Stored>(text, JsonSerializerOptions.Web) is not ({ } id, { } peers, [_, ..] pods)
+            )
                 return null;
             List<KubeletAddress> known = [.. peers.Select(KubeletAddress.Parse).OfType<KubeletAddress>().DistinctBy(peer => peer.Node)];
             return known.Count == peers.Length && known.Count <= FencingMarks.MostPeers ? new(id, known, pods) : null;

@@ -25,7 +25,8 @@ public sealed class SelfFence(TimeProvider time)
 
     /// <summary>Stays true until <see cref="Stopped"/>: by then the control plane may have its proof, whatever permit comes later.</summary>
     public bool MustStop =>
-        _hasLapsed |= _promises.Count > 0 && (PermitAge is { } age ? age >= FencingTimes.Stop : time.GetElapsedTime(_resumed) >= AfterRestart);
+        _hasLapsed |=
+            _promises.Count > 0 && (PermitAge is { } age ? age >= FencingTimes.Stop : time.GetElapsedTime(_resumed) >= AfterRestart);
 
     /// <summary>
     /// What the watchdog may be set to now; null to leave it alone. Half of what is left, because Linux starts the timeout over when a

@@ -25,7 +25,11 @@ public static class HostProbe
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var knocks = new List<Task>();
-        for (var waited = TimeSpan.Zero; waited < patience && !answered.Task.IsCompleted && !done.IsCancellationRequested; waited += Interval)
+        for (
+            var waited = TimeSpan.Zero;
+            waited < patience && !answered.Task.IsCompleted && !done.IsCancellationRequested;
+            waited += Interval
+        )
         {
             knocks.AddRange(ports.Select(port => KnockAsync(port, answered, done.Token)));
             await Task.WhenAny(answered.Task, Task.Delay(Interval, time, done.Token));

@@ -15,7 +15,9 @@ public sealed class KubeletClient(string kubeconfig, TimeProvider time) : IKubel
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(9);
 
     // HTTP/1.1: while one request waits for a retransmission, the next tries a connection of its own.
-    private readonly Lazy<HttpClient> _http = new(() => new(new CertificateRotationHandler(new(kubeconfig), Connect, time)) { Timeout = Timeout, MaxResponseContentBufferSize = 1024 });
+    private readonly Lazy<HttpClient> _http = new(() =>
+        new(new CertificateRotationHandler(new(kubeconfig), Connect, time)) { Timeout = Timeout, MaxResponseContentBufferSize = 1024 }
+    );
 
     public Task<bool> KnockAsync(KubeletAddress node, TimeSpan patience, CancellationToken cancel) =>
         HostProbe.ReachesAsync([node.Endpoint], patience, time, cancel);

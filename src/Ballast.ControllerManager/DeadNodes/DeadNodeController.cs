@@ -60,14 +60,20 @@ internal sealed class DeadNodeController : IController
         _leases.KeepOnly(_nodes);
         foreach (var node in nodes)
         {
-            if (_leases.Observe(node.Name()) is { } lease && !node.IsDead && IsDue(lease, nodes.Count) && KubeletAddress.Of(node) is { } address)
+            if (
+                _leases.Observe(node.Name()) is { } lease
+                && !node.IsDead
+                && IsDue(lease, nodes.Count)
+                && KubeletAddress.Of(node) is { } address
+            )
                 _cases.Open(node.Name(), () => InvestigateAsync(node, address, lease, cancel), cancel);
         }
     }
 
     /// <summary>A new leader goes by the wall clocks to begin at once. If they are wrong, the knocking still takes its time.</summary>
     private bool IsDue(SeenLease lease, int nodes) =>
-        _context.Time.GetElapsedTime(lease.Seen) + lease.Age >= lease.Period + Lateness - (nodes <= SmallCluster ? Patience : TimeSpan.Zero);
+        _context.Time.GetElapsedTime(lease.Seen) + lease.Age
+        >= lease.Period + Lateness - (nodes <= SmallCluster ? Patience : TimeSpan.Zero);
 
     private async Task InvestigateAsync(V1Node node, KubeletAddress address, SeenLease lease, CancellationToken cancel)
     {

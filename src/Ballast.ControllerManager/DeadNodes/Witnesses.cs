@@ -23,7 +23,13 @@ internal sealed record Witnesses(IReadOnlyList<KubeletAddress> ControlPlanes, IR
         return new(Pick(others.Where(other => other.IsReserved)), Pick(elsewhere.Count >= needed ? elsewhere : workers), needed);
 
         List<KubeletAddress> Pick(IEnumerable<V1Node> nodes) =>
-            [.. nodes.Where(other => other.IsReady).OrderBy(_ => random.Next()).Take(MostOfEach).Select(other => KubeletAddress.Of(other)!)];
+            [
+                .. nodes
+                    .Where(other => other.IsReady)
+                    .OrderBy(_ => random.Next())
+                    .Take(MostOfEach)
+                    .Select(other => KubeletAddress.Of(other)!),
+            ];
     }
 
     /// <summary>True once enough have confirmed, if by then nobody has reached the node. Those that are silent are not waited for.</summary>
@@ -49,6 +55,7 @@ internal sealed record Witnesses(IReadOnlyList<KubeletAddress> ControlPlanes, IR
             await done.CancelAsync();
         }
 
-        async Task<(KubeletAddress, bool?)> AskAsync(KubeletAddress witness) => (witness, await kubelets.ReachesAsync(witness, node, done.Token));
+        async Task<(KubeletAddress, bool?)> AskAsync(KubeletAddress witness) =>
+            (witness, await kubelets.ReachesAsync(witness, node, done.Token));
     }
 }

@@ -53,7 +53,9 @@ internal sealed class FencingController : IController
     public Task RunAsync(CancellationToken cancel) => _cases.RunAsync(() => Pass(cancel), cancel);
 
     private static bool IsMarked(V1Node node) =>
-        node.GetAnnotation(FencingMarks.PeersAnnotation) is not null || FencingPromise.Of(node) is not null || FencingMarks.FenceOf(node) is not null;
+        node.GetAnnotation(FencingMarks.PeersAnnotation) is not null
+        || FencingPromise.Of(node) is not null
+        || FencingMarks.FenceOf(node) is not null;
 
     private static bool NeedsFencing(V1Pod pod) => FencingMarks.HasOptedIn(pod) && !pod.IsTerminal && pod.Spec?.NodeName is { Length: > 0 };
 
@@ -61,7 +63,12 @@ internal sealed class FencingController : IController
     {
         var settings = Settings();
         HashSet<string> hosting = settings.Enabled ? [.. _optedIn[Concerned].Select(pod => pod.Spec.NodeName)] : [];
-        var nodes = _marked[Concerned].Select(node => node.Name()).Union(hosting).Select(name => _nodes.Get("", name)).OfType<V1Node>().ToList();
+        var nodes = _marked[Concerned]
+            .Select(node => node.Name())
+            .Union(hosting)
+            .Select(name => _nodes.Get("", name))
+            .OfType<V1Node>()
+            .ToList();
         _testimonies.KeepOnly(nodes);
         _peers.KeepOnly(nodes);
         if (nodes.Count == 0)

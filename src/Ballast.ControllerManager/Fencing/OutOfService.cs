@@ -38,7 +38,13 @@ internal sealed class OutOfService(ControllerContext context, IRemediationGate g
         var taints = node.Spec?.Taints ?? [];
         if (taints.Any(taint => taint is { Key: FencingMarks.OutOfService, Effect: Taints.NoSchedule }))
             return; // An administrator was faster.
-        var taint = new V1Taint { Key = FencingMarks.OutOfService, Value = how, Effect = Taints.NoSchedule, TimeAdded = context.Now };
+        var taint = new V1Taint
+        {
+            Key = FencingMarks.OutOfService,
+            Value = how,
+            Effect = Taints.NoSchedule,
+            TimeAdded = context.Now,
+        };
         await WriteAsync(node, [.. taints, taint], cancel);
         Tell(node, "NodeOutOfService", $"Node {node.Name()} is out of service: {how}");
     }
@@ -51,7 +57,12 @@ internal sealed class OutOfService(ControllerContext context, IRemediationGate g
     }
 
     private Task<V1Node> WriteAsync(V1Node node, V1Taint[] taints, CancellationToken cancel) =>
-        _nodes.MergePatchAsync(null, node.Name(), new { metadata = new { resourceVersion = node.ResourceVersion() }, spec = new { taints } }, cancel);
+        _nodes.MergePatchAsync(
+            null,
+            node.Name(),
+            new { metadata = new { resourceVersion = node.ResourceVersion() }, spec = new { taints } },
+            cancel
+        );
 
     private void Tell(V1Node node, string reason, string message)
     {

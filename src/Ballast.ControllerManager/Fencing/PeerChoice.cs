@@ -50,9 +50,16 @@ internal sealed class PeerChoice
     private IEnumerable<KubeletAddress> Choose(V1Node node)
     {
         var (current, zone) = (FencingMarks.PeersOf(node), ZoneEvictions.ZoneOf(node));
-        if (current.Count(peer => _nodes.Get("", peer.Node) is { IsReady: true } other && IsWorker(other) && KubeletAddress.Of(other) == peer) == FencingMarks.MostPeers)
+        if (
+            current.Count(peer =>
+                _nodes.Get("", peer.Node) is { IsReady: true } other && IsWorker(other) && KubeletAddress.Of(other) == peer
+            ) == FencingMarks.MostPeers
+        )
             return current;
-        var others = _nodes.List().Where(other => other.Name() != node.Name() && other.IsReady && KubeletAddress.Of(other) is not null).ToList();
+        var others = _nodes
+            .List()
+            .Where(other => other.Name() != node.Name() && other.IsReady && KubeletAddress.Of(other) is not null)
+            .ToList();
         // Where there are only control planes, a node is away whenever all its peers are.
         var able = IsWorker(node) || others.Exists(IsWorker) ? others.FindAll(IsWorker) : others;
         var elsewhere = able.FindAll(other => ZoneEvictions.ZoneOf(other) != zone);

@@ -19,11 +19,15 @@ internal sealed class PowerSwitch(ControllerContext context, NodeAccess access, 
     private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(10);
 
     /// <summary>The taint comes only when the node is dead, or when the limits of its zone allow that its pods are evicted.</summary>
-    public bool IsDue(V1Node node, SeenLease lease) => IsBeingEvicted(node) && context.Time.GetElapsedTime(lease.Seen) + lease.Age > lease.Period;
+    public bool IsDue(V1Node node, SeenLease lease) =>
+        IsBeingEvicted(node) && context.Time.GetElapsedTime(lease.Seen) + lease.Age > lease.Period;
 
     public async Task FenceAsync(V1Node node, SeenLease lease, FencingSettings settings, CancellationToken cancel)
     {
-        if (!await leases.IsUnchangedAsync(node.Name(), lease, cancel) || !await service.MayBeginAsync(node, "it is unreachable, and is powered off", cancel))
+        if (
+            !await leases.IsUnchangedAsync(node.Name(), lease, cancel)
+            || !await service.MayBeginAsync(node, "it is unreachable, and is powered off", cancel)
+        )
             return;
         if (await FailureAsync(node.Name(), settings, cancel) is { } failure)
         {

@@ -72,7 +72,10 @@ internal sealed class Testimonies(ControllerContext context, NodeAccess access, 
         var answered = await AskAsync(suspicion, proof, withdraw, cancel);
         if (proof.Holds)
             await FenceAsync(suspicion, cancel);
-        else if (answered.Intersect(suspicion.PeersWithApi).Count() >= suspicion.Promise.TestimoniesNeeded && !await MayBeBusyAsync(node, cancel))
+        else if (
+            answered.Intersect(suspicion.PeersWithApi).Count() >= suspicion.Promise.TestimoniesNeeded
+            && !await MayBeBusyAsync(node, cancel)
+        )
             silence.LeftBehind ??= _time.GetTimestamp();
         else
             silence.LeftBehind = null;

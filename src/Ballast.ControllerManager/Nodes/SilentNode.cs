@@ -38,11 +38,21 @@ internal static class SilentNode
             node.With([
                 .. node.AsUnknown(now)
                     .Status.Conditions.Select(c =>
-                        c.Type == "Ready" ? c with { Reason = Dead, Message = "Neither the control plane nor its peers reach the node." } : c
+                        c.Type == "Ready"
+                            ? c with
+                            {
+                                Reason = Dead,
+                                Message = "Neither the control plane nor its peers reach the node.",
+                            }
+                            : c
                     ),
             ]);
 
-        private V1Node With(List<V1NodeCondition> conditions) => node with { Status = (node.Status ?? new()) with { Conditions = conditions } };
+        private V1Node With(List<V1NodeCondition> conditions) =>
+            node with
+            {
+                Status = (node.Status ?? new()) with { Conditions = conditions },
+            };
     }
 
     private static V1NodeCondition Unknown(V1Node node, string type, DateTime now) =>

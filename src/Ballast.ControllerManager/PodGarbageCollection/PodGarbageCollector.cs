@@ -62,7 +62,12 @@ public sealed class PodGarbageCollector : IController
     }
 
     /// <summary>A StatefulSet is waiting for the pods of a node that is out of service, so those do not wait for the next round.</summary>
-    public Task RunAsync(CancellationToken cancel) => Supervisor.RunAsync([("nodes out of service", token => _outOfService.RunAsync(workers: 2, token)), ("rounds", CollectAllAsync)], _logger, cancel);
+    public Task RunAsync(CancellationToken cancel) =>
+        Supervisor.RunAsync(
+            [("nodes out of service", token => _outOfService.RunAsync(workers: 2, token)), ("rounds", CollectAllAsync)],
+            _logger,
+            cancel
+        );
 
     private void Notice(V1Node? node)
     {

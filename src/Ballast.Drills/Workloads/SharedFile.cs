@@ -18,7 +18,8 @@ internal sealed class SharedFile(ApiClient api, Sandbox sandbox)
     private string VolumeName => $"{sandbox.Namespace}-{_metadata.Name}";
 
     /// <summary>Who has written, in turn. One that appears twice has written beside another.</summary>
-    public IReadOnlyList<string> Turns() => Path.Combine(_folder.FullName, "log") is var log && File.Exists(log) ? TurnsIn(File.ReadAllText(log)) : [];
+    public IReadOnlyList<string> Turns() =>
+        Path.Combine(_folder.FullName, "log") is var log && File.Exists(log) ? TurnsIn(File.ReadAllText(log)) : [];
 
     public static IReadOnlyList<string> TurnsIn(string text)
     {
@@ -26,7 +27,8 @@ internal sealed class SharedFile(ApiClient api, Sandbox sandbox)
         return [.. lines.Where((writer, i) => i == 0 || writer != lines[i - 1])];
     }
 
-    public Task<V1Pod?> PodAsync(CancellationToken cancel) => api.Resources<V1Pod>().FindAsync(sandbox.Namespace, $"{_metadata.Name}-0", cancel);
+    public Task<V1Pod?> PodAsync(CancellationToken cancel) =>
+        api.Resources<V1Pod>().FindAsync(sandbox.Namespace, $"{_metadata.Name}-0", cancel);
 
     /// <param name="pod">Has one container, with a shell.</param>
     public async Task CreateAsync(V1PodSpec pod, CancellationToken cancel)
@@ -53,8 +55,20 @@ internal sealed class SharedFile(ApiClient api, Sandbox sandbox)
             Metadata = new() { Labels = new Dictionary<string, string>(selector) { [FencingMarks.Label] = "true" } },
             Spec = Writing(pod),
         };
-        var set = new V1StatefulSetSpec { Selector = new() { MatchLabels = selector }, Template = template };
-        await api.Resources<V1PersistentVolume>().CreateAsync(new() { Metadata = new() { Name = VolumeName }, Spec = volume }, cancel);
+        var set = new V1StatefulSetSpec
+        {
+            Selector = new() { MatchLabels = selector },
+            Template = template,
+        };
+        await api.Resources<V1PersistentVolume>()
+            .CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = VolumeName },
+                    Spec = volume,
+                },
+                cancel
+            );
         await api.Resources<V1PersistentVolumeClaim>().CreateAsync(new() { Metadata = _metadata, Spec = claim }, cancel);
         await api.Resources<V1StatefulSet>().CreateAsync(new() { Metadata = _metadata, Spec = set }, cancel);
     }
@@ -81,13 +95,27 @@ internal sealed class SharedFile(ApiClient api, Sandbox sandbox)
         pod with
         {
             TerminationGracePeriodSeconds = 1,
-            Volumes = [new() { Name = "shared", PersistentVolumeClaim = new() { ClaimName = _metadata.Name } }],
+            Volumes =
+            [
+                new()
+                {
+                    Name = "shared",
+                    PersistentVolumeClaim = new() { ClaimName = _metadata.Name },
+                },
+            ],
             Containers =
             [
                 pod.Containers[0] with
                 {
                     Command = ["sh", "-c", "while :; do echo $WRITER >>/shared/log; sleep 0.2; done"],
-                    Env = [new() { Name = "WRITER", ValueFrom = new() { FieldRef = new() { FieldPath = "metadata.uid" } } }],
+                    Env =
+                    [
+                        new()
+                        {
+                            Name = "WRITER",
+                            ValueFrom = new() { FieldRef = new() { FieldPath = "metadata.uid" } },
+                        },
+                    ],
                     VolumeMounts = [new() { Name = "shared", MountPath = "/shared" }],
                     ReadinessProbe = null,
                 },

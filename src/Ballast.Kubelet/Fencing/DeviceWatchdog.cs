@@ -79,7 +79,8 @@ internal sealed class DeviceWatchdog : IWatchdog
     }
 
     /// <summary>Also starts it over. Returns what the driver made of it; null if it refused.</summary>
-    private static int? Timeout(SafeFileHandle device, int seconds) => Libc.Control(device, WDIOC_SETTIMEOUT, ref seconds) == 0 ? seconds : null;
+    private static int? Timeout(SafeFileHandle device, int seconds) =>
+        Libc.Control(device, WDIOC_SETTIMEOUT, ref seconds) == 0 ? seconds : null;
 
     /// <summary>The kernel's "magic close": without the V it goes on running.</summary>
     private static void Close(SafeFileHandle device)

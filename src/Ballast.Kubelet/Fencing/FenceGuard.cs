@@ -8,7 +8,14 @@ namespace Ballast.Kubelet.Fencing;
 /// network or the runtime, and costs nothing without a promise.
 /// </summary>
 /// <param name="hurryLease">Has the Lease renewed now.</param>
-internal sealed class FenceGuard(NodeFence fence, IFencedPods pods, IKubelets kubelets, Action hurryLease, TimeProvider time, ILogger logger)
+internal sealed class FenceGuard(
+    NodeFence fence,
+    IFencedPods pods,
+    IKubelets kubelets,
+    Action hurryLease,
+    TimeProvider time,
+    ILogger logger
+)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan BetweenQuestions = TimeSpan.FromSeconds(1);

@@ -19,14 +19,22 @@ internal sealed class FencedPods(PodWorkers workers, IRuntime runtime, Task deli
 
     public IReadOnlyList<string>? OptedIn =>
         delivered.IsCompleted
-            ? [.. workers.Pods.Where(pod => !pod.IsStatic && !pod.IsTerminal && FencingMarks.HasOptedIn(pod)).Select(pod => pod.Uid()).Order(StringComparer.Ordinal)]
+            ?
+            [
+                .. workers
+                    .Pods.Where(pod => !pod.IsStatic && !pod.IsTerminal && FencingMarks.HasOptedIn(pod))
+                    .Select(pod => pod.Uid())
+                    .Order(StringComparer.Ordinal),
+            ]
             : null;
 
     public bool AreStopped(IReadOnlyList<string> pods) =>
         runtime.ReadyAsync(CancellationToken.None).IsCompletedSuccessfully
         && !WorkersOf(pods).Any()
         && !SandboxesOf(pods).Any()
-        && pods.All(pod => environment.Folders.Volumes(pod, PodFolders.Csi).Length + environment.Folders.Volumes(pod, NfsVolumes.Kind).Length == 0);
+        && pods.All(pod =>
+            environment.Folders.Volumes(pod, PodFolders.Csi).Length + environment.Folders.Volumes(pod, NfsVolumes.Kind).Length == 0
+        );
 
     public async Task StopAsync(IReadOnlyList<string> pods, CancellationToken cancel)
     {

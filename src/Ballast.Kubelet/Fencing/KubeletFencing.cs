@@ -10,7 +10,14 @@ namespace Ballast.Kubelet.Fencing;
 internal static class KubeletFencing
 {
     /// <summary>Does nothing for a node without a host.</summary>
-    public static async Task RunAsync(string? kubeconfig, PodEnvironment environment, IFencedPods pods, NodeLease lease, IEventRecorder events, CancellationToken cancel)
+    public static async Task RunAsync(
+        string? kubeconfig,
+        PodEnvironment environment,
+        IFencedPods pods,
+        NodeLease lease,
+        IEventRecorder events,
+        CancellationToken cancel
+    )
     {
         if (kubeconfig is null || environment is not { Fence: { } fence, Node: { } node })
             return;

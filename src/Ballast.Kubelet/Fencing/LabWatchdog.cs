@@ -30,7 +30,10 @@ internal sealed class LabWatchdog : IWatchdog
         if (IsRunning())
             return;
         Directory.CreateDirectory(Folder);
-        var start = new ProcessSpec("setsid", "--fork", Environment.ProcessPath!, "watchdog", $"--root-dir={_root}") { CapturesOutput = false };
+        var start = new ProcessSpec("setsid", "--fork", Environment.ProcessPath!, "watchdog", $"--root-dir={_root}")
+        {
+            CapturesOutput = false,
+        };
         var poll = new Poll(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(20), _time);
         if ((await start.RunAsync(cancel)).ExitCode != 0 || !await poll.UntilAsync(IsRunning, cancel))
             throw new IOException("the host's watchdog has not started");

@@ -64,7 +64,8 @@ internal sealed class NodeFence
 
     /// <exception cref="IOException">There is no watchdog.</exception>
     public Task PrepareAsync(CancellationToken cancel) =>
-        _watchdog?.PrepareAsync(cancel) ?? throw new IOException("it is in a container, or its kubelet was not set up by Ballast, so it has no watchdog");
+        _watchdog?.PrepareAsync(cancel)
+        ?? throw new IOException("it is in a container, or its kubelet was not set up by Ballast, so it has no watchdog");
 
     /// <summary>True if the promise may be written now.</summary>
     public bool Propose(FencingPromise promise)

@@ -12,7 +12,15 @@ namespace Ballast.Kubelet.Fencing;
 /// Keeps the <see cref="FencingPromise"/> on the Node up to date: for the pods that have opted in, with the peers that the controller
 /// manager names. A node that cannot keep a promise makes none, and its pods run as they would without fencing.
 /// </summary>
-internal sealed class PromiseWriter(OwnNode own, NodeFence fence, FenceGuard guard, IFencedPods fenced, IEventRecorder events, TimeProvider time, ILogger logger)
+internal sealed class PromiseWriter(
+    OwnNode own,
+    NodeFence fence,
+    FenceGuard guard,
+    IFencedPods fenced,
+    IEventRecorder events,
+    TimeProvider time,
+    ILogger logger
+)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(1);
@@ -25,7 +33,9 @@ internal sealed class PromiseWriter(OwnNode own, NodeFence fence, FenceGuard gua
     {
         try
         {
-            while (!await TryAsync(async () => fence.Found(await own.ReadAsync(cancel) is { } node ? FencingPromise.Of(node) : null), cancel)) { }
+            while (
+                !await TryAsync(async () => fence.Found(await own.ReadAsync(cancel) is { } node ? FencingPromise.Of(node) : null), cancel)
+            ) { }
             while (true)
             {
                 var changed = own.Changed;

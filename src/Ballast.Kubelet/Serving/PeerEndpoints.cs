@@ -34,7 +34,8 @@ internal sealed class PeerEndpoints(string nodeName, CertificateAuthorities? aut
         {
             ("reach", ControllerManager) => await ReachesAsync(about, http.RequestAborted),
             ("vouched" or "withdraw", ControllerManager) => _vouchers.SinceVouched(about, withdraw: question == "withdraw"),
-            ("vouch", var name) when name.StartsWith(NodePrefix, StringComparison.Ordinal) && caller.Organizations.Contains("system:nodes") =>
+            ("vouch", var name)
+                when name.StartsWith(NodePrefix, StringComparison.Ordinal) && caller.Organizations.Contains("system:nodes") =>
                 _vouchers.Vouch(name[NodePrefix.Length..]),
             _ => throw new RequestRefusedException(StatusCodes.Status403Forbidden, $"Forbidden (user={caller.CommonName})"),
         };

@@ -15,7 +15,9 @@ internal sealed class OwnNode
     {
         (_nodes, Name) = (api.Resources<V1Node>(), name);
         Informer = new(_nodes, ListScope.One(null, name), time, logger);
-        Informer.AddHandler(changed: _ => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult());
+        Informer.AddHandler(changed: _ =>
+            Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult()
+        );
     }
 
     public Informer<V1Node> Informer { get; }

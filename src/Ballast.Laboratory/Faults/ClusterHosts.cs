@@ -81,7 +81,8 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
     public HostFaults Partition(string host, IReadOnlyList<string> from) =>
         ChangeFaults([host, .. from], faults => faults.Partition(host, from));
 
-    internal HostFaults CutOneWay(string host, bool isMute, bool isDeaf) => ChangeFaults([host], faults => faults.CutOneWay(host, isMute, isDeaf));
+    internal HostFaults CutOneWay(string host, bool isMute, bool isDeaf) =>
+        ChangeFaults([host], faults => faults.CutOneWay(host, isMute, isDeaf));
 
     /// <summary>Adds packet delay, packet loss, disk latency or a bandwidth limit to a host.</summary>
     /// <returns>As above.</returns>

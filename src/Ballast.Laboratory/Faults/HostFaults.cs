@@ -80,7 +80,8 @@ public sealed record HostFaults(IReadOnlyList<HostFault> All)
         );
     }
 
-    internal HostFaults CutOneWay(string host, bool isMute, bool isDeaf) => Change(host, fault => fault with { IsMute = isMute, IsDeaf = isDeaf });
+    internal HostFaults CutOneWay(string host, bool isMute, bool isDeaf) =>
+        Change(host, fault => fault with { IsMute = isMute, IsDeaf = isDeaf });
 
     public HostFaults Slow(string host, TimeSpan delay, int lostPerMille, TimeSpan diskDelay = default, int kilobitsPerSecond = 0) =>
         Change(host, fault =>

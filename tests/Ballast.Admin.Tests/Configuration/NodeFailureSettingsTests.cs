@@ -66,6 +66,8 @@ public sealed class NodeFailureSettingsTests
     private static ClusterConfiguration Read(string line)
     {
         var text = $"hosts: [{{address: 192.0.2.11, role: control-plane}}]\nkubernetesVersion: '1.36'\n{line}\n";
-        return ConfigurationTests.Init(ClusterFile.Read(ConfigurationFile.Parse(text, "f"), "/", ClusterFileUse.Machines).Cluster.Render()).Cluster;
+        return ConfigurationTests
+            .Init(ClusterFile.Read(ConfigurationFile.Parse(text, "f"), "/", ClusterFileUse.Machines).Cluster.Render())
+            .Cluster;
     }
 }

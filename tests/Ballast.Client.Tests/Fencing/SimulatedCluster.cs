@@ -112,7 +112,8 @@ internal sealed class SimulatedCluster
     private void Check() => TwoWriters ??= _running.Overlaps(_replaced) ? _world.Now : null;
 
     /// <summary>Compare-and-swap. Null after a conflict.</summary>
-    private StoredNode? Write(StoredNode wanted) => wanted.Version == _stored.Version ? _stored = wanted with { Version = wanted.Version + 1 } : null;
+    private StoredNode? Write(StoredNode wanted) =>
+        wanted.Version == _stored.Version ? _stored = wanted with { Version = wanted.Version + 1 } : null;
 
     private Process StartKubelet()
     {
@@ -153,11 +154,16 @@ internal sealed class SimulatedCluster
         {
             var (sent, vouched) = (process.GetTimestamp(), new List<string>());
             foreach (var peer in fence.Promises.SelectMany(promise => promise.Peers).Select(peer => peer.Node).Distinct())
-                _world.Call(process, peer, () => _vouchers[peer].Vouch(Node), vouches =>
-                {
-                    vouched.AddRange(vouches ? [peer] : []);
-                    fence.Vouched(vouched, sent);
-                });
+                _world.Call(
+                    process,
+                    peer,
+                    () => _vouchers[peer].Vouch(Node),
+                    vouches =>
+                    {
+                        vouched.AddRange(vouches ? [peer] : []);
+                        fence.Vouched(vouched, sent);
+                    }
+                );
             if (fence.PermitAge is not { TotalSeconds: < 3 })
                 Renew();
         }
@@ -179,8 +185,16 @@ internal sealed class SimulatedCluster
                 return;
             if (read.Node.IsFenced || Peers.Count == 0 || wanted.Count == 0)
                 Withdraw(read.Node);
-            else if (fence is not { Promises: [var kept], HoldsPods: false } || kept != read.Node.Promise || !kept.Pods.SequenceEqual(wanted) || !kept.Peers.Select(peer => peer.Node).SequenceEqual(Peers))
-                Promise(read.Node, new($"{++_ids}", [.. Peers.Select(peer => new KubeletAddress(peer, new(IPAddress.Loopback, 1)))], wanted));
+            else if (
+                fence is not { Promises: [var kept], HoldsPods: false }
+                || kept != read.Node.Promise
+                || !kept.Pods.SequenceEqual(wanted)
+                || !kept.Peers.Select(peer => peer.Node).SequenceEqual(Peers)
+            )
+                Promise(
+                    read.Node,
+                    new($"{++_ids}", [.. Peers.Select(peer => new KubeletAddress(peer, new(IPAddress.Loopback, 1)))], wanted)
+                );
         }
 
         void Promise(StoredNode node, FencingPromise promise)
@@ -209,14 +223,19 @@ internal sealed class SimulatedCluster
     private void WriteInTurn(Process process, StoredNode wanted, Action written)
     {
         var turn = _turn = new(process, _world.Now + 5);
-        _world.Call(process, Api, () => Write(wanted), stored =>
-        {
-            if (!ReferenceEquals(_turn, turn) || !IsWriting)
-                return;
-            _turn = null;
-            if (stored is not null)
-                written();
-        });
+        _world.Call(
+            process,
+            Api,
+            () => Write(wanted),
+            stored =>
+            {
+                if (!ReferenceEquals(_turn, turn) || !IsWriting)
+                    return;
+                _turn = null;
+                if (stored is not null)
+                    written();
+            }
+        );
     }
 
     private Process StartManager()
@@ -244,12 +263,22 @@ internal sealed class SimulatedCluster
                 return;
             var (proof, withdraw) = (new FenceProof(promise, unchanged, process), Withdraws);
             foreach (var peer in promise.Peers.Select(peer => peer.Node))
-                _world.Call(process, peer, () => _vouchers[peer].SinceVouched(Node, withdraw), quiet =>
-                {
-                    proof.Testify(peer, quiet);
-                    if (proof.Holds)
-                        _world.Call(process, Api, () => _lease == lease, isUnchanged => _world.Call(process, Api, () => isUnchanged && Fence(node), _ => { }));
-                });
+                _world.Call(
+                    process,
+                    peer,
+                    () => _vouchers[peer].SinceVouched(Node, withdraw),
+                    quiet =>
+                    {
+                        proof.Testify(peer, quiet);
+                        if (proof.Holds)
+                            _world.Call(
+                                process,
+                                Api,
+                                () => _lease == lease,
+                                isUnchanged => _world.Call(process, Api, () => isUnchanged && Fence(node), _ => { })
+                            );
+                    }
+                );
         }
     }
 

@@ -25,8 +25,7 @@ internal sealed class World(int seed)
 
     public void After(double seconds, Action action) => _due.Enqueue(action, (Now + seconds, _order++));
 
-    public void Every(double seconds, Action action) =>
-        After(seconds, () =>
+    public void Every(double seconds, Action action) => After(seconds, () =>
         {
             action();
             Every(seconds, action);
@@ -44,8 +43,7 @@ internal sealed class World(int seed)
     }
 
     /// <summary>A request and its answer. Either may be lost or late, and the answer waits while its process is frozen.</summary>
-    public void Call<T>(Process from, string to, Func<T> serve, Action<T> answered) =>
-        Send(from.Host, to, () =>
+    public void Call<T>(Process from, string to, Func<T> serve, Action<T> answered) => Send(from.Host, to, () =>
         {
             var answer = serve();
             Send(to, from.Host, () => from.Do(() => answered(answer)));
@@ -87,12 +85,9 @@ internal sealed class Process(World world, string host) : TimeProvider
             step();
     }
 
-    public void Every(double seconds, Action step) =>
-        world.After(seconds, () =>
-            Do(() =>
+    public void Every(double seconds, Action step) => world.After(seconds, () => Do(() =>
             {
                 step();
                 Every(seconds, step);
-            })
-        );
+            }));
 }

@@ -34,7 +34,11 @@ public sealed class FencingTests : IAsyncDisposable
         Assert.Empty(FencingMarks.PeersOf(await _nodes.NodeAsync("w2-b")));
 
         var metadata = new V1ObjectMeta { NamespaceProperty = RemediationLog.Namespace, Name = RemediationLog.Name };
-        var pause = new V1ConfigMap { Metadata = metadata, Data = new Dictionary<string, string> { ["pause"] = """{"until": null, "reason": ""}""" } };
+        var pause = new V1ConfigMap
+        {
+            Metadata = metadata,
+            Data = new Dictionary<string, string> { ["pause"] = """{"until": null, "reason": ""}""" },
+        };
         await _nodes.Cluster.Client.Resources<V1ConfigMap>().CreateAsync(pause, Cluster.Cancel);
         await PassUntilAsync(node => FencingMarks.PeersOf(node).Count == 0);
     }
@@ -108,7 +112,11 @@ public sealed class FencingTests : IAsyncDisposable
     public async Task A_node_is_out_of_service_only_when_the_command_has_powered_it_off()
     {
         var command = Path.Combine(Directory.CreateDirectory($"{_folder}/fencing").FullName, "off");
-        await File.WriteAllTextAsync(command, $"#!/bin/sh\n[ -e '{_folder}/works' ] || {{ echo no BMC >&2; exit 1; }}\necho \"$@\" >'{_folder}/off'\n", Cluster.Cancel);
+        await File.WriteAllTextAsync(
+            command,
+            $"#!/bin/sh\n[ -e '{_folder}/works' ] || {{ echo no BMC >&2; exit 1; }}\necho \"$@\" >'{_folder}/off'\n",
+            Cluster.Cancel
+        );
         File.SetUnixFileMode(command, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         await StartAsync("command: 'off'");
         Hosts.Gone = [Node];
@@ -190,14 +198,22 @@ public sealed class FencingTests : IAsyncDisposable
     private async Task PromiseAsync()
     {
         var peers = FencingMarks.PeersOf(await _nodes.NodeAsync(Node));
-        await AnnotateAsync(new("1", peers, [.. (await _nodes.Cluster.ListAsync<V1Pod>()).Where(FencingMarks.HasOptedIn).Select(pod => pod.Uid())]));
+        await AnnotateAsync(
+            new("1", peers, [.. (await _nodes.Cluster.ListAsync<V1Pod>()).Where(FencingMarks.HasOptedIn).Select(pod => pod.Uid())])
+        );
         _nodes.EveryTick = () => _isRefused |= !Hosts.IsGone(Node) && peers.Count(peer => Hosts.VouchersOf(peer.Node).Vouch(Node)) == 0;
         await _nodes.PassAsync(6);
     }
 
     private Task<V1Node> AnnotateAsync(FencingPromise promise) =>
-        _nodes.Cluster.Client.Resources<V1Node>()
-            .MergePatchAsync(null, Node, new { metadata = new { annotations = new JsonObject { [FencingPromise.Annotation] = $"{promise}" } } }, Cluster.Cancel);
+        _nodes
+            .Cluster.Client.Resources<V1Node>()
+            .MergePatchAsync(
+                null,
+                Node,
+                new { metadata = new { annotations = new JsonObject { [FencingPromise.Annotation] = $"{promise}" } } },
+                Cluster.Cancel
+            );
 
     private async Task<string?> FenceAsync() => FencingMarks.FenceOf(await _nodes.NodeAsync(Node));
 

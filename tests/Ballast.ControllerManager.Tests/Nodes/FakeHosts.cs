@@ -43,7 +43,11 @@ internal sealed class FakeHosts(TimeProvider time) : IKubelets, IRemediationGate
     public async Task<bool?> ReachesAsync(KubeletAddress witness, KubeletAddress node, CancellationToken cancel) =>
         !Reaches(witness.Node) ? null
         : Liars.Contains(witness.Node) ? false
-        : await WithinAsync(KubeletClient.WitnessPatience, () => witness.Node.StartsWith("cp", StringComparison.Ordinal) ? Reaches(node.Node) : !IsGone(node.Node), cancel);
+        : await WithinAsync(
+            KubeletClient.WitnessPatience,
+            () => witness.Node.StartsWith("cp", StringComparison.Ordinal) ? Reaches(node.Node) : !IsGone(node.Node),
+            cancel
+        );
 
     public Task<bool?> VouchAsync(KubeletAddress peer, CancellationToken cancel) => throw new NotSupportedException("only nodes ask this");
 

@@ -16,7 +16,12 @@ internal sealed record Mutant(string Project, string Source, string Original, st
                 "using var response =",
                 "if (await AcceptsAsync(address, cancel) == true) return null; using var response ="
             ),
-            ["fenced pods not stopped"] = new("Ballast.Kubelet", "Fencing/FencedPods.cs", "while (!AreStopped(pods))", "while (pods.Count == 0)"),
+            ["fenced pods not stopped"] = new(
+                "Ballast.Kubelet",
+                "Fencing/FencedPods.cs",
+                "while (!AreStopped(pods))",
+                "while (pods.Count == 0)"
+            ),
             // These two spare the cluster's own objects, so that it comes up.
             ["cache ahead of etcd"] = new(
                 "Ballast.ApiServer",

@@ -16,7 +16,9 @@ public sealed class MutantTests(ITestOutputHelper output)
         var scratch = Directory.CreateTempSubdirectory("ballast-mutant-");
         try
         {
-            await using var cluster = await FencingDrillTests.UpAsync(await Mutant.All["fenced pods not stopped"].BuildAsync(scratch.FullName));
+            await using var cluster = await FencingDrillTests.UpAsync(
+                await Mutant.All["fenced pods not stopped"].BuildAsync(scratch.FullName)
+            );
 
             var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(8), "drill", "writer-cut-off");
 

@@ -97,7 +97,15 @@ public sealed class NodeFenceTests : IAsyncDisposable
     {
         var node = NewNode();
         node.SetAnnotation(FencingPromise.Annotation, $"{new FencingPromise("1", FencingMarks.PeersOf(node), [Pod])}");
-        node.Spec.Taints = [new() { Key = FencingMarks.OutOfService, Value = FencingMarks.SelfFenced, Effect = "NoSchedule" }];
+        node.Spec.Taints =
+        [
+            new()
+            {
+                Key = FencingMarks.OutOfService,
+                Value = FencingMarks.SelfFenced,
+                Effect = "NoSchedule",
+            },
+        ];
         await _api.Resources<V1Node>().CreateAsync(node, Cancel);
         _host.RuntimeHangs = true;
         Start();
@@ -136,7 +144,11 @@ public sealed class NodeFenceTests : IAsyncDisposable
     private static V1Node NewNode() =>
         new()
         {
-            Metadata = new() { Name = "node", Annotations = new Dictionary<string, string> { [FencingMarks.PeersAnnotation] = "peer=192.0.2.2:10250" } },
+            Metadata = new()
+            {
+                Name = "node",
+                Annotations = new Dictionary<string, string> { [FencingMarks.PeersAnnotation] = "peer=192.0.2.2:10250" },
+            },
             Spec = new(),
         };
 
@@ -232,11 +244,14 @@ public sealed class NodeFenceTests : IAsyncDisposable
 
         public Task<bool> KnockAsync(KubeletAddress node, TimeSpan patience, CancellationToken cancel) => throw new NotSupportedException();
 
-        public Task<bool?> ReachesAsync(KubeletAddress witness, KubeletAddress node, CancellationToken cancel) => throw new NotSupportedException();
+        public Task<bool?> ReachesAsync(KubeletAddress witness, KubeletAddress node, CancellationToken cancel) =>
+            throw new NotSupportedException();
 
-        public Task<TimeSpan?> SinceVouchedAsync(KubeletAddress peer, string node, bool withdraw, CancellationToken cancel) => throw new NotSupportedException();
+        public Task<TimeSpan?> SinceVouchedAsync(KubeletAddress peer, string node, bool withdraw, CancellationToken cancel) =>
+            throw new NotSupportedException();
 
-        public void Event(V1ObjectReference about, string type, string reason, string message, string? action = null) => Events.Enqueue(message);
+        public void Event(V1ObjectReference about, string type, string reason, string message, string? action = null) =>
+            Events.Enqueue(message);
 
         public void Dispose() => Directory.Delete(Folder, recursive: true);
     }

@@ -59,7 +59,12 @@ public sealed class PeerEndpointsTests : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var certificate = subject is null
             ? null
-            : new CertificateRequest(subject, key, HashAlgorithmName.SHA256).Create(_authority, _authority.NotBefore, _authority.NotAfter, [1]);
+            : new CertificateRequest(subject, key, HashAlgorithmName.SHA256).Create(
+                _authority,
+                _authority.NotBefore,
+                _authority.NotAfter,
+                [1]
+            );
         using var body = new MemoryStream();
         var http = new DefaultHttpContext { Connection = { ClientCertificate = certificate }, Response = { Body = body } };
         var url = new Uri($"https://peer/peer/{question}");
