@@ -23,6 +23,7 @@ public sealed class KubernetesVersion
             ],
             GatesOn =
             [
+                "AllowUnsafeMalformedObjectDeletion",
                 "ClusterTrustBundle",
                 "ClusterTrustBundleProjection",
                 "DRADeviceTaintRules",
@@ -36,14 +37,17 @@ public sealed class KubernetesVersion
                 "SELinuxMount",
                 "StorageVersionMigrator",
                 "VolumeLimitScaling",
+                "WatchListCompression",
             ],
             Behaviors =
             [
                 VersionedBehavior.BindingsAreValidated,
                 VersionedBehavior.CrdColumns,
+                VersionedBehavior.EffectiveDefaultClass,
                 VersionedBehavior.EvictionCauses,
                 VersionedBehavior.PodStatusKeepsClaims,
                 VersionedBehavior.PoolNameSelector,
+                VersionedBehavior.TemplatesNeedImageReference,
                 VersionedBehavior.UpdatesOutliveNamespace,
                 VersionedBehavior.WebhooksSkipReviews,
             ],
@@ -123,6 +127,9 @@ public enum VersionedBehavior
     /// <summary><c>kubectl get crd</c> shows the group, the scope and the versions.</summary>
     CrdColumns,
 
+    /// <summary>Of several default StorageClasses, <c>kubectl get</c> marks only the one that claims get.</summary>
+    EffectiveDefaultClass,
+
     /// <summary>An eviction that a broken budget forbids has the cause <c>DisruptionBudget</c>.</summary>
     EvictionCauses,
 
@@ -131,6 +138,9 @@ public enum VersionedBehavior
 
     /// <summary>ResourceSlices can be selected by <c>spec.pool.name</c>.</summary>
     PoolNameSelector,
+
+    /// <summary>An image volume needs its <c>reference</c> in a pod template too.</summary>
+    TemplatesNeedImageReference,
 
     /// <summary>An object whose namespace is gone can be updated, to remove its finalizers.</summary>
     UpdatesOutliveNamespace,

@@ -21,7 +21,7 @@ public sealed class ApiServerTests
         ],
         ["OpenApi"] = ["Discovery", "Handlers", "Groups", "Registry"],
         ["Discovery"] = ["Handlers", "Groups", "Registry"],
-        ["Handlers"] = ["Admission", "Authentication", "Groups", "Registry", "Storage"],
+        ["Handlers"] = ["Admission", "Backends", "Authentication", "Groups", "Registry", "Storage"],
         ["CustomResources"] = ["Backends", "Discovery", "Admission", "Authorization", "Authentication", "Groups", "Registry", "Storage"],
         ["Admission"] = ["Backends", "Authorization", "Authentication", "Groups", "Registry", "Storage"],
         ["Audit"] = ["Handlers", "Authentication", "Registry"],

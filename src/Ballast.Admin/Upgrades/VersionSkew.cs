@@ -20,13 +20,13 @@ internal sealed record ComponentVersion(string Host, string Component, int Minor
 /// <code>
 /// API servers                     at most one minor version apart
 /// controller managers, schedulers not newer than any API server, at most one older
-/// kubelets                        not newer than any API server, at most three older
+/// kubelets, kube-proxies          not newer than any API server, at most three older
 /// </code>
 /// So API servers go forward first, and back last. Ballast's kubelet takes its version from the API server.
 /// </summary>
 /// <param name="controlPlane">The API servers, controller managers and schedulers.</param>
-/// <param name="foreignKubelets">Those that do not follow the API server.</param>
-internal sealed class VersionSkew(IReadOnlyList<ComponentVersion> controlPlane, IReadOnlyList<ComponentVersion> foreignKubelets)
+/// <param name="onNodes">The kubelets and kube-proxies that do not follow the API server.</param>
+internal sealed class VersionSkew(IReadOnlyList<ComponentVersion> controlPlane, IReadOnlyList<ComponentVersion> onNodes)
 {
     private const string EndpointAnnotation = "kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint";
 
@@ -42,6 +42,7 @@ internal sealed class VersionSkew(IReadOnlyList<ComponentVersion> controlPlane, 
             return new([], []);
         var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items;
         var mirrors = MirrorPods.Credible((await api.Resources<V1Pod>().ListAsync(MirrorPods.Scope, cancel)).Items, nodes);
+        var proxies = (await api.Resources<V1Pod>().ListAsync(new("kube-system", "k8s-app=kube-proxy"), cancel)).Items;
         var manifests =
             from managed in hostSet.Hosts
             from component in ManifestVersion.Components
@@ -59,29 +60,39 @@ internal sealed class VersionSkew(IReadOnlyList<ComponentVersion> controlPlane, 
                 where minor is not null
                 select new ComponentVersion(found.Host, component, minor.Value, EndpointOf(found.Pod)),
             ],
-            [
-                .. from node in nodes
-                let version = node.Status?.NodeInfo?.KubeletVersion
-                where KubernetesVersion.All.All(own => own.GitVersion != version)
-                let minor = KubernetesVersion.MinorOf(version)
-                where minor is not null
-                select new ComponentVersion(node.Name(), "kubelet", minor.Value),
-            ]
+            ForeignOf(nodes, proxies)
         );
     }
+
+    /// <summary>Upstream's kubelets, and the pods of kubeadm's DaemonSet <c>kube-proxy</c>.</summary>
+    public static IReadOnlyList<ComponentVersion> ForeignOf(IEnumerable<V1Node> nodes, IEnumerable<V1Pod> proxies) =>
+        [
+            .. from node in nodes
+            let version = node.Status?.NodeInfo?.KubeletVersion
+            where KubernetesVersion.All.All(own => own.GitVersion != version)
+            let minor = KubernetesVersion.MinorOf(version)
+            where minor is not null
+            select new ComponentVersion(node.Name(), "kubelet", minor.Value),
+            .. from proxy in proxies
+            where !proxy.Spec.Containers[0].Image.StartsWith("ballast/", StringComparison.Ordinal)
+            let minor = KubernetesVersion.MinorOf(ManifestDifference.VersionOf(proxy))
+            where minor is not null
+            select new ComponentVersion(proxy.Spec.NodeName, "kube-proxy", minor.Value),
+        ];
 
     /// <exception cref="ClusterException">No order of steps could keep the rules.</exception>
     public void Check(KubernetesVersion wanted)
     {
         var broken = controlPlane
             .Where(c => Math.Abs(c.Minor - wanted.Minor) > 1)
-            .Concat(foreignKubelets.Where(k => k.Minor > wanted.Minor || k.Minor < wanted.Minor - 3))
+            .Concat(onNodes.Where(k => k.Minor > wanted.Minor || k.Minor < wanted.Minor - 3))
             .ToList();
         if (broken.Count > 0)
             throw new ClusterException($"Kubernetes {wanted} would break the rules for version skew: {string.Join(", ", broken)}", 2)
             {
                 Hint =
-                    $"bring the control plane within one minor version of {wanted}, and kubelets to between 1.{wanted.Minor - 3} and {wanted}",
+                    $"bring the control plane within one minor version of {wanted}, "
+                    + $"and kubelets and kube-proxies to between 1.{wanted.Minor - 3} and {wanted}",
             };
     }
 

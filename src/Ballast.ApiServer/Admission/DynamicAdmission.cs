@@ -2,7 +2,9 @@ using Ballast.ApiServer.Admission.Policies;
 using Ballast.ApiServer.Admission.Webhooks;
 using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Backends;
+using Ballast.ApiServer.Groups.AdmissionRegistration;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Supervision;
 using Microsoft.Extensions.Logging;
 
@@ -25,10 +27,10 @@ internal sealed class DynamicAdmission
     {
         var failSafe = new FailSafe(new(new(catalog), authorizer), catalog, time, log);
         var caller = new WebhookCaller(hasFailSafe ? failSafe : null, time, log);
-        var mutatingWebhooks = Webhooks("mutatingwebhookconfigurations", CredentialsOf("MutatingAdmissionWebhook"));
-        var validatingWebhooks = Webhooks("validatingwebhookconfigurations", CredentialsOf("ValidatingAdmissionWebhook"));
-        var mutatingPolicies = new BoundPolicies("mutating", catalog, authorizer);
-        var validatingPolicies = new BoundPolicies("validating", catalog, authorizer);
+        var mutatingWebhooks = Webhooks("MutatingAdmissionWebhook", MutatingWebhookConfigurations.Definition(catalog.Version));
+        var validatingWebhooks = Webhooks("ValidatingAdmissionWebhook", ValidatingWebhookConfigurations.Definition(catalog.Version));
+        var mutatingPolicies = Policies(MutatingAdmissionPolicies.Definition, MutatingAdmissionPolicyBindings.Definition);
+        var validatingPolicies = Policies(ValidatingAdmissionPolicies.Definition, ValidatingAdmissionPolicyBindings.Definition);
         Plugins =
         [
             new MutatingAdmissionPolicy(mutatingPolicies, catalog),
@@ -38,24 +40,21 @@ internal sealed class DynamicAdmission
         ];
         _background =
         [
-            cancel => mutatingWebhooks.RunAsync(catalog, time, log, cancel),
-            cancel => validatingWebhooks.RunAsync(catalog, time, log, cancel),
+            cancel => mutatingWebhooks.RunAsync(time, log, cancel),
+            cancel => validatingWebhooks.RunAsync(time, log, cancel),
             cancel => mutatingPolicies.RunAsync(time, log, cancel),
             cancel => validatingPolicies.RunAsync(time, log, cancel),
             failSafe.RunAsync,
         ];
 
-        WebhookCredentials? CredentialsOf(string plugin) =>
-            settings.Optional(plugin, document => WebhookCredentials.Read(document, settings.Context));
+        ConfiguredWebhooks Webhooks(string plugin, ResourceDefinition kind) =>
+            Configured(plugin, document => new ConfiguredWebhooks(plugin, kind, document, catalog, connections, settings.Context));
 
-        WatchedObjects<Webhook[]> Webhooks(string resource, WebhookCredentials? credentials) =>
-            new(new("admissionregistration.k8s.io", resource), configuration =>
-                [
-                    .. configuration
-                        .Objects("webhooks")
-                        .Select(webhook => new Webhook(configuration, webhook, connections, credentials, time)),
-                ]
-            );
+        BoundPolicies Policies(ResourceDefinition policies, ResourceDefinition bindings) =>
+            Configured(policies.Kind, document => new BoundPolicies(policies, bindings, document, catalog, authorizer, settings.Context));
+
+        T Configured<T>(string plugin, Func<ConfigurationField?, T> make)
+            where T : class => settings.Optional(plugin, make) ?? make(null);
     }
 
     public IReadOnlyList<IAdmissionPlugin> Plugins { get; }

@@ -54,7 +54,8 @@ internal sealed class ServiceResolver(IResourceCatalog catalog)
         service.Objects("spec", "ports").FirstOrDefault(p => p.Long("port") == reference.Port && p.Text("protocol") == "TCP")?.Text("name")
         ?? throw new NoEndpointsException("ServicePortError", $"no service port {reference.Port} found for service \"{reference.Name}\"");
 
-    private async Task<IEnumerable<(string Host, long Port)>> ReadyAsync(
+    /// <summary>The ready endpoints of the port with that name.</summary>
+    public async Task<IEnumerable<(string Host, long Port)>> ReadyAsync(
         ServiceReference reference,
         string portName,
         CancellationToken cancel

@@ -14,7 +14,8 @@ internal sealed class ReloadingConfiguration<T>
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    private readonly FlagFile _file;
+    private readonly string _source;
+    private readonly Func<string> _readText;
     private readonly Func<string, T> _parse;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
@@ -30,10 +31,22 @@ internal sealed class ReloadingConfiguration<T>
     /// <exception cref="UsageException">The file cannot be used as it is now.</exception>
     public ReloadingConfiguration(FlagFile file, string subject, Func<ConfigurationField, T> read, ComponentContext context)
     {
-        (_file, _parse, _time) = (file, text => file.Parse(text, read, context), context.Time);
+        (_source, _readText) = ($"{file}", () => ConfigurationFile.ReadText(file.Path));
+        (_parse, _time, _log) = (text => file.Parse(text, read, context), context.Time, context.Logs.CreateLogger("Configuration"));
         (_textInForce, _current) = file.Load(text => (text, _parse(text)));
-        _log = context.Logs.CreateLogger("Configuration");
-        _metrics = new(subject);
+        _metrics = new(subject, plugin: null);
+        _metrics.InForce(_textInForce);
+    }
+
+    /// <summary>Follows the manifests of an admission plugin.</summary>
+    /// <param name="readText">All of them as one text.</param>
+    /// <exception cref="FormatException">They cannot be used as they are now.</exception>
+    public ReloadingConfiguration(string plugin, Func<string> readText, Func<string, T> parse, ComponentContext context)
+    {
+        (_source, _readText) = ($"the manifests of {plugin}", readText);
+        (_parse, _time, _log) = (parse, context.Time, context.Logs.CreateLogger("Configuration"));
+        _current = parse(_textInForce = readText());
+        _metrics = new("manifest_admission", plugin);
         _metrics.InForce(_textInForce);
     }
 
@@ -56,7 +69,7 @@ internal sealed class ReloadingConfiguration<T>
         try
         {
             var before = _textLastSeen;
-            var text = _textLastSeen = ConfigurationFile.ReadText(_file.Path);
+            var text = _textLastSeen = _readText();
             if (text == _textInForce)
                 _reported = null;
             // Half of a YAML file is often valid YAML, so a change counts only once it has been seen twice.
@@ -69,7 +82,7 @@ internal sealed class ReloadingConfiguration<T>
                 return;
             _reported = (_textLastSeen, failure.Message);
             _metrics.Reloaded("failure", _time.GetUtcNow());
-            _log.LogError("Cannot reload {File}, the previous configuration stays in force: {Error}", _file, failure.Message);
+            _log.LogError("Cannot reload {File}, the previous configuration stays in force: {Error}", _source, failure.Message);
         }
     }
 
@@ -80,42 +93,44 @@ internal sealed class ReloadingConfiguration<T>
         (_current, _textInForce) = (next, text);
         _metrics.InForce(text);
         _metrics.Reloaded("success", _time.GetUtcNow());
-        _log.LogInformation("Reloaded {File}", _file);
+        _log.LogInformation("Reloaded {File}", _source);
     }
 
-    private sealed class ReloadMetrics(string subject)
+    private sealed class ReloadMetrics(string subject, string? plugin)
     {
         private readonly Counter _reloads = Metrics.CreateCounter(
             $"apiserver_{subject}_config_controller_automatic_reloads_total",
             $"Reloads of the {subject} configuration, by status.",
-            "status",
-            "apiserver_id_hash"
+            Labels("status", plugin)
         );
         private readonly Gauge _lastReload = Metrics.CreateGauge(
             $"apiserver_{subject}_config_controller_automatic_reload_last_timestamp_seconds",
             $"Time of the last reload of the {subject} configuration, by status.",
-            "status",
-            "apiserver_id_hash"
+            Labels("status", plugin)
         );
         private readonly Gauge _info = Metrics.CreateGauge(
             $"apiserver_{subject}_config_controller_last_config_info",
             $"The hash of the {subject} configuration that is in force.",
-            "hash",
-            "apiserver_id_hash"
+            Labels("hash", plugin)
         );
         private Gauge.Child? _inForce;
 
         public void Reloaded(string status, DateTimeOffset now)
         {
-            _reloads.WithLabels(status, HashLabel.OfServer).Inc();
-            _lastReload.WithLabels(status, HashLabel.OfServer).SetToTimeUtc(now);
+            _reloads.WithLabels(Values(status)).Inc();
+            _lastReload.WithLabels(Values(status)).SetToTimeUtc(now);
         }
 
         public void InForce(string text)
         {
             _inForce?.Remove();
-            _inForce = _info.WithLabels(HashLabel.Of(text), HashLabel.OfServer);
+            _inForce = _info.WithLabels(Values(HashLabel.Of(text)));
             _inForce.Set(1);
         }
+
+        private static string[] Labels(string first, string? plugin) =>
+            plugin is null ? [first, "apiserver_id_hash"] : [first, "plugin", "apiserver_id_hash"];
+
+        private string[] Values(string first) => plugin is null ? [first, HashLabel.OfServer] : [first, plugin, HashLabel.OfServer];
     }
 }

@@ -108,7 +108,7 @@ public static class BuiltInResources
             CsiDrivers.Definition(gates),
             CsiNodes.Definition,
             CsiStorageCapacities.Definition,
-            StorageClasses.Definition,
+            StorageClasses.Definition(gates.Version),
             VolumeAttachments.Definition,
             VolumeAttributesClasses.Definition,
             MutatingAdmissionPolicies.Definition,

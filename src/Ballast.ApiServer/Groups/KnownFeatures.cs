@@ -9,9 +9,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Groups;
 
-/// <summary>The feature gates that decide what an object may contain.</summary>
+/// <summary>The server's feature gates. Most decide what an object may contain.</summary>
 internal static class KnownFeatures
 {
+    public const string UnsafeDeletion = "AllowUnsafeMalformedObjectDeletion";
+    public const string WatchListCompression = "WatchListCompression";
+
     private const string Containers = "containers|initContainers|ephemeralContainers.*";
     private const string Statuses = "status.containerStatuses|initContainerStatuses|ephemeralContainerStatuses.*";
     private const string Probes = "livenessProbe|readinessProbe|startupProbe";
@@ -21,6 +24,7 @@ internal static class KnownFeatures
     /// <summary>Unless <see cref="KubernetesVersion"/> switches them on.</summary>
     public static string[] OffByDefault { get; } =
     [
+        UnsafeDeletion,
         "ClusterTrustBundleProjection",
         "ContainerStopSignals",
         "CoordinatedLeaderElection",
@@ -39,6 +43,7 @@ internal static class KnownFeatures
         "TaintTolerationComparisonOperators",
         "UserNamespacesHostNetworkSupport",
         "VolumeLimitScaling",
+        WatchListCompression,
     ];
 
     public static string[] OnByDefault { get; } =
@@ -106,6 +111,7 @@ internal static class KnownFeatures
                 .. Of(resource.Resource)
                     .Where(feature => !gates.IsEnabled(feature.Gate))
                     .Select(feature => feature with { IsNeverKept = NeverOn.Contains(feature.Gate) }),
+                .. gates.Version.Has(VersionedBehavior.TemplatesNeedImageReference) ? EmptyImageReferences(resource.Resource) : [],
             ]),
             // A server of the next version stores new fields in these, which must survive a write through this one. Their gates keep
             // them out of other objects.
@@ -173,6 +179,23 @@ internal static class KnownFeatures
 
     /// <summary>Whether new objects get the gate's field with its default. A gate that only the flag switches on never did that.</summary>
     public static bool SetsDefault(FeatureGates gates, string gate) => gates.IsEnabled(gate) && gates.Version.DefaultGates.Contains(gate);
+
+    /// <summary>As with a gate that is off, a template that has one already can still be updated. Pods were always refused.</summary>
+    private static GatedFeature[] EmptyImageReferences(string resource)
+    {
+        var template = resource switch
+        {
+            "podtemplates" => "template",
+            "cronjobs" => "spec.jobTemplate.spec.template",
+            "daemonsets" or "deployments" or "jobs" or "replicasets" or "replicationcontrollers" or "statefulsets" => "spec.template",
+            _ => null,
+        };
+        return template is null
+            ? []
+            : [new(GatedFeature.NoGate, Refuse($"{template}.spec.volumes.*.image", IsUnnamed, image => image["reference"].Required()))];
+
+        static bool IsUnnamed(JsonNode image) => (image as JsonObject).Text("reference").Length == 0;
+    }
 
     private static GatedFeature[] OfJobSpec(string spec) =>
         [.. OfPodSpec($"{spec}.template.spec"), new("WorkloadWithJob", Drop($"{spec}.scheduling"))];

@@ -121,17 +121,27 @@ internal static class Answer
     }
 
     public static bool WantsGzip(HttpRequest request, long length) =>
-        length >= CompressFrom
-        && HttpMethods.IsGet(request.Method)
-        && request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.Ordinal);
+        length >= CompressFrom && HttpMethods.IsGet(request.Method) && AcceptsGzip(request);
+
+    public static bool AcceptsGzip(HttpRequest request) =>
+        request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.Ordinal);
 
     /// <summary>A compressed body; the caller disposes it when all is written.</summary>
     public static GZipStream Compress(HttpResponse response)
     {
-        response.Headers.ContentEncoding = "gzip";
-        response.Headers.Vary = "Accept-Encoding";
+        AnnounceGzip(response);
         return new(response.Body, CompressionLevel.Fastest);
     }
+
+    /// <summary>A compressed body that may stay open for long.</summary>
+    public static PipeWriter CompressEachFlush(HttpResponse response)
+    {
+        AnnounceGzip(response);
+        return new CompressingWriter(response.BodyWriter);
+    }
+
+    private static void AnnounceGzip(HttpResponse response) =>
+        (response.Headers.ContentEncoding, response.Headers.Vary) = ("gzip", "Accept-Encoding");
 
     /// <summary>Indented JSON is requested by the parameter, or implied by an interactive user agent.</summary>
     public static bool WantsPretty(HttpRequest request)

@@ -22,8 +22,8 @@ public sealed class ApiRequest(HttpContext http)
 
     public UserInfo User { get; set; } = UserInfo.Anonymous;
 
-    /// <summary>Rejects a client that may not create the object. An update or apply can turn out to be a create.</summary>
-    public Func<Task> AuthorizeCreation { get; set; } = () => Task.CompletedTask;
+    /// <summary>Rejects a client that lacks another verb on the same object. An update or apply can turn out to be a create.</summary>
+    public Func<string, Task> Authorize { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>The permit to process a large object, sent or stored. Acquired by the first stage that encounters one.</summary>
     public LargeObjectLimiter.Permit? Permit { get; set; }

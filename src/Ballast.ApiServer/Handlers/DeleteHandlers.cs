@@ -7,12 +7,20 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Handlers;
 
 /// <summary>delete and deletecollection.</summary>
-internal sealed class DeleteHandlers(ObjectResponder responder)
+/// <param name="allowsUnsafe">Without it, the option of <see cref="UnsafeDeletion"/> is ignored, as upstream does.</param>
+internal sealed class DeleteHandlers(ObjectResponder responder, bool allowsUnsafe)
 {
     public async Task DeleteAsync(ApiRequest request, ResourceScope scope)
     {
         var media = MediaTypes.Negotiate(request.Http.Request, scope);
-        var (options, dryRun) = WriteOptions.ParseDelete(request.Http.Request, await ReadOptionsAsync(request, scope));
+        var body = await ReadOptionsAsync(request, scope);
+        var (options, dryRun) = WriteOptions.ParseDelete(request.Http.Request, body);
+        if (allowsUnsafe && UnsafeDeletion.IsAsked(request.Http.Request, body))
+        {
+            await UnsafeDeletion.RunAsync(request, scope, body, dryRun);
+            await Answer.DocumentAsync(request, 200, Success(scope, request.Info.Name, uid: null), media.Format);
+            return;
+        }
         var (stored, gone) = await scope.Store.DeleteAsync(
             RequestOf(request, scope, request.Info.Name, request.Info.Namespace, dryRun),
             options,
@@ -20,7 +28,7 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
         );
         if (gone && !scope.Definition.Strategy.ReturnsDeletedObject)
         {
-            await Answer.DocumentAsync(request, 200, Success(scope, stored), media.Format);
+            await Answer.DocumentAsync(request, 200, Success(scope, stored.Attributes.Name, stored.Attributes.Uid), media.Format);
             return;
         }
         // Accepted: a foreground deletion has begun, and is not done.
@@ -32,7 +40,10 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
     {
         var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var selection = ListOptions.Parse(request.Http.Request.Query, watch: false);
-        var (options, dryRun) = WriteOptions.ParseDelete(request.Http.Request, await ReadOptionsAsync(request, scope));
+        var body = await ReadOptionsAsync(request, scope);
+        var (options, dryRun) = WriteOptions.ParseDelete(request.Http.Request, body);
+        if (allowsUnsafe && UnsafeDeletion.IsAsked(request.Http.Request, body))
+            throw UnsafeDeletion.Refusal("is not allowed with DELETECOLLECTION, try again after removing the option");
         var query = new ListQuery(ReadHandlers.PrefixOf(scope, request.Info))
         {
             Predicate = ObjectSelection.Compile(scope.Definition, selection),
@@ -137,13 +148,14 @@ internal sealed class DeleteHandlers(ObjectResponder responder)
         }
     }
 
-    private static JsonObject Success(ResourceScope scope, StoredObject stored)
+    private static JsonObject Success(ResourceScope scope, string name, string? uid)
     {
-        var details = new JsonObject { ["name"] = stored.Attributes.Name };
+        var details = new JsonObject { ["name"] = name };
         if (scope.Definition.Group.Length > 0)
             details["group"] = scope.Definition.Group;
         details["kind"] = scope.Definition.Resource;
-        details["uid"] = stored.Attributes.Uid;
+        if (uid is not null)
+            details["uid"] = uid;
         return new JsonObject
         {
             ["kind"] = "Status",

@@ -48,7 +48,7 @@ internal sealed class ObjectResponder(TimeProvider time)
             await new ProtobufView(scope, media).ListAsync(request, objects, meta);
             return;
         }
-        var (http, view) = (request.Http, ViewOf(request, scope, media));
+        var (http, view) = (request.Http, ViewOf(request, scope, media, objects));
         // Only stored bytes can go out as they are; other shapes and forms are put together first, which tells their size.
         if (!view.IsStoredForm || media.Format == WireFormat.Yaml || Answer.WantsPretty(http.Request))
         {
@@ -63,7 +63,7 @@ internal sealed class ObjectResponder(TimeProvider time)
     public IWatchEncoder WatchEncoderOf(ApiRequest request, ResourceScope scope, AcceptedMedia media) =>
         media.Format == WireFormat.Protobuf ? new ProtobufView(scope, media) : new JsonWatchEncoder(ViewOf(request, scope, media));
 
-    private IObjectView ViewOf(ApiRequest request, ResourceScope scope, AcceptedMedia media) =>
+    private IObjectView ViewOf(ApiRequest request, ResourceScope scope, AcceptedMedia media, IReadOnlyList<StoredObject>? list = null) =>
         media.Shape switch
         {
             ObjectShape.Table => new TableView(
@@ -71,7 +71,10 @@ internal sealed class ObjectResponder(TimeProvider time)
                 media.ShapeVersion,
                 TableView.ParseInclude(request.Http.Request.Query["includeObject"]),
                 time
-            ),
+            )
+            {
+                Convertor = list is null ? scope.Version.Columns : scope.Version.Columns.ForList(list.Select(scope.Decode)),
+            },
             ObjectShape.PartialObjectMetadata => new MetadataView(scope, media.ShapeVersion),
             _ => new FullView(scope),
         };

@@ -1,5 +1,7 @@
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase.Flags;
 
 namespace Ballast.ApiServer.Handlers;
 
@@ -17,14 +19,21 @@ public sealed class ResourceHandlers
     /// <param name="catalog">What is served.</param>
     /// <param name="admission">Asked for documents that are posted to an object; stores ask it themselves.</param>
     /// <param name="minimumWatch">How long a watch without a timeout of its own lasts at least.</param>
-    public ResourceHandlers(IResourceCatalog catalog, IWriteAdmission admission, TimeSpan minimumWatch, TimeProvider time)
+    /// <param name="gates">Null if all are off.</param>
+    public ResourceHandlers(
+        IResourceCatalog catalog,
+        IWriteAdmission admission,
+        TimeSpan minimumWatch,
+        TimeProvider time,
+        FeatureGates? gates = null
+    )
     {
         _catalog = catalog;
         var responder = new ObjectResponder(time);
         _reads = new(responder);
-        _watch = new(responder, minimumWatch, time);
+        _watch = new(responder, minimumWatch, gates?.IsEnabled(KnownFeatures.WatchListCompression) == true, time);
         _writes = new(responder, catalog, time);
-        _deletes = new(responder);
+        _deletes = new(responder, gates?.IsEnabled(KnownFeatures.UnsafeDeletion) == true);
         _subresources = new(_reads, _writes, admission);
         _virtual = new(responder, admission);
     }

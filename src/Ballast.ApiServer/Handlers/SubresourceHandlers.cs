@@ -31,7 +31,7 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
     private async Task ConnectAsync(ApiRequest request, ResourceScope scope, Subresource subresource, IConnectSubresource connected)
     {
         if (request.Info.Verb != "create" && connected.NeedsCreate(request.Http))
-            await request.AuthorizeCreation();
+            await request.Authorize("create");
         var target = RequestOf(request, scope);
         var options = connected.OptionsOf(request.Http.Request, request.Info.Rest);
         if (options is not null)

@@ -22,6 +22,8 @@ internal sealed class TableView(ResourceScope scope, string version, IncludeObje
 
     public bool IsStoredForm => false;
 
+    public ITableConvertor Convertor { private get; init; } = scope.Version.Columns;
+
     /// <exception cref="StatusException">BadRequest: not a value of the parameter.</exception>
     public static IncludeObject ParseInclude(string? text) =>
         text switch
@@ -53,7 +55,7 @@ internal sealed class TableView(ResourceScope scope, string version, IncludeObje
         if (!isFirst)
             output.Write(","u8);
         output.Write("{\"cells\":"u8);
-        output.Write(Documents.Encode(scope.Version.Columns.Cells(scope.Decode(stored), time.GetUtcNow())));
+        output.Write(Documents.Encode(Convertor.Cells(scope.Decode(stored), time.GetUtcNow())));
         if (include != IncludeObject.None)
         {
             output.Write(",\"object\":"u8);

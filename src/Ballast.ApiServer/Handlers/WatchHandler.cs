@@ -14,7 +14,8 @@ namespace Ballast.ApiServer.Handlers;
 /// <param name="minimumTimeout">
 /// A watch without a timeout of its own lasts this long to twice as long, so that watches do not all end at once.
 /// </param>
-internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTimeout, TimeProvider time)
+/// <param name="compressesLists">A watch that begins with a streaming list is sent in gzip, if the client accepts that.</param>
+internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTimeout, bool compressesLists, TimeProvider time)
 {
     // As upstream, so that the client can resume from a recent version.
     private static readonly TimeSpan BookmarkBeforeEnd = TimeSpan.FromSeconds(2);
@@ -44,7 +45,8 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         using var timeout = new CancellationTokenSource(lasts, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, timeout.Token);
         Answer.Begin(request, 200, encoder.MediaType);
-        var output = request.Http.Response.BodyWriter;
+        var isCompressed = compressesLists && query.SendInitialEventsEnd && Answer.AcceptsGzip(request.Http.Request);
+        var output = isCompressed ? Answer.CompressEachFlush(request.Http.Response) : request.Http.Response.BodyWriter;
         // Confirm the watch immediately, however late the first event comes.
         await output.FlushAsync(end.Token);
         try
@@ -61,6 +63,9 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
             encoder.WriteError(output, ToStatus(scope, options, failure));
             await output.FlushAsync(request.Cancel);
         }
+        // Kestrel sends the rest of a plain body by itself.
+        if (isCompressed && output.UnflushedBytes > 0)
+            await output.FlushAsync(request.Cancel);
     }
 
     private async Task StreamAsync(

@@ -128,7 +128,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
             Warnings = request.Warnings,
             AuditAnnotations = request.AuditAnnotations,
             ApiVersion = scope.GroupVersion.ToString(),
-            AuthorizeCreation = request.AuthorizeCreation,
+            Authorize = request.Authorize,
             Fence = request.Fence,
             Permit = request.Permit,
             Waits = request.Waits,

@@ -10,6 +10,9 @@ namespace Ballast.ApiServer.Registry;
 /// <param name="Fields">An object that has one of them already may go on using all.</param>
 internal sealed record GatedFeature(string Gate, params GatedField[] Fields)
 {
+    /// <summary>Stands for the gate of what only an earlier version of Kubernetes allows.</summary>
+    public const string NoGate = "";
+
     /// <summary>Refuses the changes that only the gate allows.</summary>
     public Action<Field, JsonObject>? CheckUpdate { get; init; }
 
@@ -84,7 +87,7 @@ internal sealed class DisabledFeatures(GatedFeature[] features)
             if (old is not null)
                 feature.CheckUpdate?.Invoke(root, old);
         });
-        if (errors.Count > 0 && request.Subresource.Length == 0)
+        if (errors.Count > 0 && request.Subresource.Length == 0 && feature.Gate != GatedFeature.NoGate)
             request.Warnings.Add($"{errors[0].Field}: needs the feature gate {feature.Gate}, which is off");
         return errors;
     }

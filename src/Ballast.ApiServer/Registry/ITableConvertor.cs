@@ -11,6 +11,10 @@ public interface ITableConvertor
     /// <param name="document">The object, in the version this convertor belongs to.</param>
     /// <param name="now">For ages.</param>
     JsonArray Cells(JsonObject document, DateTimeOffset now);
+
+    /// <summary>For the rows of a list, where a cell may depend on the other objects.</summary>
+    /// <param name="documents">Decoded only as they are enumerated.</param>
+    ITableConvertor ForList(IEnumerable<JsonObject> documents) => this;
 }
 
 /// <param name="Name">As printed, before kubectl makes it upper case.</param>

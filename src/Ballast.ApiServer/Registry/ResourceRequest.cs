@@ -29,8 +29,8 @@ public sealed record ResourceRequest(UserInfo User, string Namespace, string Nam
     /// <summary>A server-side apply: the document says itself who owns what, and creates the object if there is none.</summary>
     public bool IsApply { get; init; }
 
-    /// <summary>Rejects a client that may not create the object. Called when an update finds no existing object.</summary>
-    public Func<Task> AuthorizeCreation { get; init; } = () => Task.CompletedTask;
+    /// <summary>Rejects a client that lacks another verb on the object: <c>create</c>, when an update finds none.</summary>
+    public Func<string, Task> Authorize { get; init; } = _ => Task.CompletedTask;
 
     /// <summary>The request's permit for processing large objects; null for the server's own requests.</summary>
     public LargeObjectLimiter.Permit? Permit { get; init; }

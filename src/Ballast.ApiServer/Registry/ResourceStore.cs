@@ -175,7 +175,7 @@ public sealed partial class ResourceStore(
         CancellationToken cancel
     )
     {
-        await request.AuthorizeCreation();
+        await request.Authorize("create");
         var made = await change(null);
         made.Metadata.Remove("resourceVersion");
         made.Name = request.Name;

@@ -192,7 +192,7 @@ public sealed class ApiServer : IAsyncDisposable
                 Routes(discovery, new IssuerDiscovery(security.ServiceAccounts, $"{options.AdvertiseAddress}:{options.SecurePort}")),
                 () => discovery.Paths
             ),
-            new ResourceHandlers(_catalog, admission, options.MinRequestTimeout, context.Time),
+            new ResourceHandlers(_catalog, admission, options.MinRequestTimeout, context.Time, gates),
             () => _customResources.NotReadyBecause ?? _extensions.Aggregator.NotReadyBecause,
             _lifecycle,
             options.RequestTimeout,

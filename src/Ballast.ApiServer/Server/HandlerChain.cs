@@ -110,7 +110,7 @@ public sealed class HandlerChain(
 
             // Authorize before routing, so that unauthorized users cannot learn what exists.
             await AuthorizeAsync(request, request.Info.Verb);
-            request.AuthorizeCreation = () => AuthorizeAsync(request, "create").AsTask();
+            request.Authorize = verb => AuthorizeAsync(request, verb).AsTask();
 
             // Not every resource may be known yet. Controllers would trust a 404 and start cleaning up.
             request.IsServed = resources.Serves(request.Info);

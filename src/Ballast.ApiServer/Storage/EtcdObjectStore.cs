@@ -31,6 +31,8 @@ internal sealed class EtcdObjectStore(
 
     public long Revision => Volatile.Read(ref _revision);
 
+    private ListMetrics Lists => field ??= metrics.ListsOf(resource, "etcd");
+
     public bool IsStale(StoredObject stored) => codec.IsStale(stored);
 
     public IObjectWriter While(IReadOnlyList<WriteCondition> conditions) => new Writes(this, conditions);
@@ -81,7 +83,7 @@ internal sealed class EtcdObjectStore(
 
     public async Task<ObjectList> ListAsync(ListQuery query, CancellationToken cancel)
     {
-        var objects = new List<StoredObject>();
+        var (objects, read) = (new List<StoredObject>(), 0);
         var start = codec.Root + (query.StartKey ?? query.Prefix);
         var end = KeyRange.PrefixEnd(codec.Root + query.Prefix);
         var version = query.ExactVersion ?? 0;
@@ -95,6 +97,7 @@ internal sealed class EtcdObjectStore(
                 etcd.KeyValues.RangeAsync(new KeyRange(start, end), options, cancel)
             );
             Saw(page.Revision);
+            read += page.KeyValues.Count;
             if (version == 0)
                 version = page.Revision >= query.MinimumVersion ? page.Revision : throw TooLarge(query.MinimumVersion, page.Revision);
             for (var i = 0; i < page.KeyValues.Count; i++)
@@ -106,15 +109,11 @@ internal sealed class EtcdObjectStore(
                 if (objects.Count != query.Limit)
                     continue;
                 var following = page.Count - i - 1;
-                return new ObjectList(
-                    objects,
-                    version,
-                    following > 0 ? found.Key + '\0' : null,
-                    query.Predicate is null ? following : null
-                );
+                var next = following > 0 ? found.Key + '\0' : null;
+                return Lists.Served(new(objects, version, next, query.Predicate is null ? following : null), read);
             }
             if (!page.More || page.KeyValues.Count == 0)
-                return new ObjectList(objects, version, null, query.Predicate is null ? 0 : null);
+                return Lists.Served(new(objects, version, null, query.Predicate is null ? 0 : null), read);
             start = page.KeyValues[^1].Key + '\0';
         }
     }

@@ -47,6 +47,6 @@ public sealed class StorageException(StorageError error, string message, Excepti
     /// <summary>With ConditionFailed: the first that did not hold.</summary>
     public WriteCondition Condition { get; init; }
 
-    /// <summary>Newest (TooLargeVersion) or oldest (Compacted) revision there is; 0 if unknown.</summary>
+    /// <summary>Newest (TooLargeVersion) or oldest (Compacted) revision there is, or that of the value (Corrupt); 0 if unknown.</summary>
     public long Version { get; init; }
 }

@@ -14,6 +14,10 @@ public sealed class StorageMetrics
     private readonly Counter _requestErrors;
     private readonly Gauge _objects;
     private readonly Gauge _size;
+    private readonly Counter _lists;
+    private readonly Counter _fetched;
+    private readonly Counter _evaluated;
+    private readonly Counter _returned;
 
     public StorageMetrics(CollectorRegistry registry)
     {
@@ -47,6 +51,15 @@ public sealed class StorageMetrics
             "Size of the storage database file physically allocated in bytes.",
             ["storage_cluster_id"]
         );
+        string[] byStorage = [.. ByResource, "storage"];
+        _lists = factory.CreateCounter("apiserver_storage_list_total", "Lists that were served.", [.. byStorage, "index"]);
+        _fetched = factory.CreateCounter(
+            "apiserver_storage_list_fetched_objects_total",
+            "Objects read for lists.",
+            [.. byStorage, "index"]
+        );
+        _evaluated = factory.CreateCounter("apiserver_storage_list_evaluated_objects_total", "Objects tested for lists.", byStorage);
+        _returned = factory.CreateCounter("apiserver_storage_list_returned_objects_total", "Objects returned by lists.", byStorage);
         EventsReceived = factory.CreateCounter(
             "apiserver_watch_cache_events_received_total",
             "Counter of events received in watch cache broken by resource type.",
@@ -104,6 +117,15 @@ public sealed class StorageMetrics
 
     internal Gauge.Child ObjectsOf(GroupResource resource) => _objects.WithLabels(resource.ToString());
 
+    /// <param name="storage"><c>etcd</c> or <c>watchcache</c>.</param>
+    internal ListMetrics ListsOf(GroupResource resource, string storage) =>
+        new(
+            _lists.WithLabels(resource.Group, resource.Resource, storage, ""),
+            _fetched.WithLabels(resource.Group, resource.Resource, storage, ""),
+            _evaluated.WithLabels(resource.Group, resource.Resource, storage),
+            _returned.WithLabels(resource.Group, resource.Resource, storage)
+        );
+
     internal void SetDatabaseSize(long bytes) => _size.WithLabels("etcd-0").Set(bytes);
 
     /// <summary>Makes a call to etcd, measured, with its failures in storage's terms.</summary>
@@ -122,5 +144,19 @@ public sealed class StorageMetrics
                 throw e.ToStorage();
             }
         }
+    }
+}
+
+/// <summary>What the lists of one resource cost in one storage.</summary>
+internal sealed class ListMetrics(Counter.Child lists, Counter.Child fetched, Counter.Child evaluated, Counter.Child returned)
+{
+    /// <param name="read">How many objects it took to find those of <paramref name="list"/>.</param>
+    public ObjectList Served(ObjectList list, int read)
+    {
+        lists.Inc();
+        fetched.Inc(read);
+        evaluated.Inc(read);
+        returned.Inc(list.Objects.Count);
+        return list;
     }
 }

@@ -33,7 +33,10 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
         }
         catch (JsonException e)
         {
-            throw new StorageException(StorageError.Corrupt, $"the value stored at {key} is not a JSON object: {e.Message}", e);
+            throw new StorageException(StorageError.Corrupt, $"the value stored at {key} is not a JSON object: {e.Message}", e)
+            {
+                Version = version,
+            };
         }
     }
 

@@ -81,5 +81,8 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
     public bool IsStale(StoredObject stored) => stored.KeyId != Providers.Writer.KeyId;
 
     private static StorageException Unreadable(EtcdKeyValue stored, Exception failure) =>
-        new(StorageError.Corrupt, $"the value stored at {stored.Key} cannot be read: {failure.Message}", failure);
+        new(StorageError.Corrupt, $"the value stored at {stored.Key} cannot be read: {failure.Message}", failure)
+        {
+            Version = stored.ModRevision,
+        };
 }

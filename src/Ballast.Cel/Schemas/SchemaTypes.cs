@@ -19,11 +19,16 @@ internal static class SchemaTypes
     private static readonly CelType Key = CelType.String.With(new JsonShape { MinJsonSize = 2 });
 
     private static readonly Schema Text = new() { Type = "string" };
-    private static readonly Schema Metadata = new()
-    {
-        Type = "object",
-        Properties = new Dictionary<string, Schema> { ["name"] = Text, ["generateName"] = Text },
-    };
+    private static readonly Schema Metadata = MetadataOf(Text);
+
+    /// <summary>The names of custom resources are DNS subdomains. Those of embedded ones may be anything.</summary>
+    private static readonly Schema RootMetadata = MetadataOf(
+        new()
+        {
+            Type = "string",
+            Rules = new() { MaxLength = 253 },
+        }
+    );
 
     /// <param name="schema">The value's schema.</param>
     /// <param name="name">The type's name, if it is an object; those inside are named after it.</param>
@@ -79,7 +84,7 @@ internal static class SchemaTypes
         var fields = new Dictionary<string, CelType>();
         var names = new Dictionary<string, string>();
         long size = 2;
-        foreach (var (field, property) in isResource ? WithMetadata(schema.Properties) : schema.Properties)
+        foreach (var (field, property) in isResource ? WithMetadata(schema) : schema.Properties)
         {
             var escaped = FieldNames.Escape(field);
             if (Of(property, $"{name}.{escaped}", property.EmbeddedResource, within) is not { } type)
@@ -97,8 +102,9 @@ internal static class SchemaTypes
         return CelType.Object(name, fields).With(Shape(schema, 0, size) with { FieldNames = names });
     }
 
-    private static IEnumerable<KeyValuePair<string, Schema>> WithMetadata(IReadOnlyDictionary<string, Schema> properties)
+    private static IEnumerable<KeyValuePair<string, Schema>> WithMetadata(Schema schema)
     {
+        var properties = schema.Properties;
         bool IsText(IReadOnlyDictionary<string, Schema> of, string name) => of.GetValueOrDefault(name)?.Type == "string";
         if (
             IsText(properties, "kind")
@@ -112,9 +118,16 @@ internal static class SchemaTypes
         {
             ["kind"] = Text,
             ["apiVersion"] = Text,
-            ["metadata"] = Metadata,
+            ["metadata"] = schema.EmbeddedResource ? Metadata : RootMetadata,
         };
     }
+
+    private static Schema MetadataOf(Schema name) =>
+        new()
+        {
+            Type = "object",
+            Properties = new Dictionary<string, Schema> { ["name"] = name, ["generateName"] = name },
+        };
 
     private static CelType OfString(Schema schema)
     {

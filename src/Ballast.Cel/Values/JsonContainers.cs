@@ -98,7 +98,8 @@ internal sealed class JsonList : CelList
         var ours = new Dictionary<CelValue, CelValue>();
         foreach (var element in this)
             ours[KeyOf(element)] = element;
-        return other.All(theirs => ours.TryGetValue(KeyOf(theirs), out var found) && found.Equals(theirs));
+        // Each of ours matches once, or [a, b] would equal [a, a]. A list with duplicates still equals itself.
+        return other.All(theirs => ours.Remove(KeyOf(theirs), out var found) && found.Equals(theirs)) || base.Equals(other);
     }
 
     public override CelList Concat(CelList other)

@@ -85,4 +85,20 @@ public sealed class KubernetesVersionTests
         var skew = new VersionSkew([new("a", Server, server)], [new("w", "kubelet", kubelet)]);
         Assert.Equal(named, Record.Exception(() => skew.Check(KubernetesVersion.Find(wanted)!))?.Message.Split(": ")[1]);
     }
+
+    [Theory]
+    [InlineData("registry.example.com:5000/kube-proxy:v1.33.4", "kube-proxy@w is 1.33")]
+    [InlineData("registry.example.com/kube-proxy:v1.34.0", null)]
+    [InlineData("ballast/kube-proxy:v1.0.0", null)]
+    public void Upstreams_kube_proxy_may_be_three_versions_behind(string image, string? named)
+    {
+        var proxy = new k8s.Models.V1Pod
+        {
+            Spec = new() { NodeName = "w", Containers = [new() { Image = image }] },
+        };
+
+        var skew = new VersionSkew([], VersionSkew.ForeignOf([], [proxy]));
+
+        Assert.Equal(named, Record.Exception(() => skew.Check(New))?.Message.Split(": ")[1]);
+    }
 }

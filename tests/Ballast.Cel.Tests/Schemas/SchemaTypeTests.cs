@@ -53,6 +53,9 @@ public sealed class SchemaTypeTests
         "dyn(self.ports) == dyn(self.ports2)",
         """{"ports": [{"name": "a", "port": 1}, {"name": "b"}], "ports2": [{"name": "b"}, {"name": "a", "port": 1}]}"""
     )]
+    [InlineData("self.set != ['a', 'a'] && self.set + ['c', 'c'] == ['c', 'b', 'a']", """{"set": ["a", "b"]}""")]
+    [InlineData("self.set == self.set2", """{"set": ["a", "a"], "set2": ["a", "a"]}""")]
+    [InlineData("self.ports != [self.ports[0], self.ports[0]]", """{"ports": [{"name": "a"}, {"name": "b"}]}""")]
     [InlineData("dyn(self.open) != dyn(self.open2)", """{"open": {"a": 1, "x": [1]}, "open2": {"a": 1, "x": [2]}}""")]
     [InlineData("dyn(self.open) == dyn(self.open2)", """{"open": {"a": 1, "x": [1]}, "open2": {"x": [1], "a": 1}}""")]
     public void Rules_see_the_data(string rule, string data) => Assert.Equal(CelValue.True, Expressions.Evaluate(rule, Schema, data));
@@ -81,5 +84,15 @@ public sealed class SchemaTypeTests
         var environment = CelEnvironment.Kubernetes.With("self", Expressions.TypeOf("""{"type": "object"}""", isResource: true));
         Assert.Equal(CelType.String, environment.Compile("self.metadata.name + self.kind").ResultType);
         Assert.Throws<CelCompilationException>(() => environment.Compile("self.metadata.labels"));
+    }
+
+    [Theory]
+    [InlineData("""{"type": "object"}""", true)]
+    [InlineData("""{"type": "object", "x-kubernetes-embedded-resource": true}""", false)]
+    public void Only_the_name_of_a_custom_resource_is_known_to_be_short(string schema, bool isCheap)
+    {
+        var environment = CelEnvironment.Kubernetes.With("self", Expressions.TypeOf(schema, isResource: true));
+
+        Assert.Equal(isCheap, environment.Compile("self.metadata.name.contains(self.metadata.generateName)").EstimatedCost.Max < 20_000);
     }
 }

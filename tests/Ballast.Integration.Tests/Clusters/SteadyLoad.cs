@@ -21,6 +21,7 @@ public sealed class SteadyLoad : IAsyncDisposable
     private readonly Task _reader;
     private readonly ConcurrentQueue<string> _acknowledged = [];
     private readonly ConcurrentQueue<(TimeSpan At, string Failure)> _unserved = [];
+    private readonly ConcurrentQueue<string> _failedWrites = [];
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private int _connections;
 
@@ -37,6 +38,9 @@ public sealed class SteadyLoad : IAsyncDisposable
 
     /// <summary>Names of the ConfigMaps whose creation was answered with 201.</summary>
     public IReadOnlyCollection<string> Acknowledged => _acknowledged;
+
+    /// <summary>What became of each of the other writes.</summary>
+    public IReadOnlyCollection<string> FailedWrites => _failedWrites;
 
     public int Connections => _connections;
 
@@ -71,10 +75,14 @@ public sealed class SteadyLoad : IAsyncDisposable
                 using var answer = await http.PostAsync(new Uri("/api/v1/namespaces/default/configmaps", UriKind.Relative), body, cancel);
                 if (answer.StatusCode == HttpStatusCode.Created)
                     _acknowledged.Enqueue(name);
+                else
+                    _failedWrites.Enqueue($"{Now.TotalSeconds:0.00} s: answered {(int)answer.StatusCode}");
             }
             catch (Exception lost) when (lost is HttpRequestException or IOException or OperationCanceledException)
             {
                 // Not acknowledged: it may be there or not. The next one has another name.
+                if (!cancel.IsCancellationRequested)
+                    _failedWrites.Enqueue($"{Now.TotalSeconds:0.00} s: {lost.GetBaseException().Message}");
             }
             await PauseAsync(50, cancel);
         }

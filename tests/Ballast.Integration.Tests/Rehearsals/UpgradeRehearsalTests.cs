@@ -67,7 +67,10 @@ public sealed class UpgradeRehearsalTests : IDisposable
         var findings = JsonNode.Parse(run.Output)!["findings"]!
             .AsArray()
             .ToDictionary(f => $"{f!["check"]} {f["name"]}", f => $"{f!["detail"]}");
-        Assert.Equal(["drain default/db", "drain default/pinned", "unreadable default/torn"], findings.Keys.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["drain default/db", "drain default/pinned", "invalid default/lax", "unreadable default/torn"],
+            findings.Keys.Order(StringComparer.Ordinal)
+        );
         Assert.Contains("needs 2 healthy pods and has 2", findings["drain default/db"], StringComparison.Ordinal);
         Assert.StartsWith("blocks worker-1: no new pod can run elsewhere", findings["drain default/pinned"], StringComparison.Ordinal);
         (await cluster.EtcdctlAsync("del", "/registry/limitranges/default/torn")).MustSucceed();

@@ -159,6 +159,19 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
         Assert.Single(Fake.Sandboxes);
     }
 
+    [Theory]
+    [InlineData("net.ipv4.tcp_notsent_lowat")]
+    [InlineData("net.ipv4.tcp_slow_start_after_idle")]
+    public async Task What_Pod_Security_takes_as_safe_reaches_the_sandbox(string sysctl)
+    {
+        Run(Runtime);
+        await StartAsync(
+            "pod",
+            $"securityContext: {{sysctls: [{{name: {sysctl}, value: '1'}}]}}\ncontainers: [{{name: app, image: image}}]"
+        );
+        Assert.Equal("1", Fake.LastSandbox!.Config.Linux.Sysctls[sysctl]);
+    }
+
     [Fact]
     public async Task A_resize_waits_for_room_even_across_a_restart_of_the_kubelet()
     {

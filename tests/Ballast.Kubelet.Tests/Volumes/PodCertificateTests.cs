@@ -1,5 +1,8 @@
 using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Ballast.Kubelet.Tests.Cri;
 using Ballast.Kubelet.Volumes.PodCertificates;
 using Ballast.Testing;
@@ -88,6 +91,67 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task Two_pods_speak_mutual_TLS_with_what_they_have_mounted()
+    {
+        using var caKey = ECDsa.Create();
+        var (from, until) = (DateTimeOffset.UtcNow.AddMinutes(-5), DateTimeOffset.UtcNow.AddHours(1));
+        var caRequest = new CertificateRequest("CN=signer", caKey, HashAlgorithmName.SHA256);
+        caRequest.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using var ca = caRequest.CreateSelfSigned(from, until);
+        await PrepareAsync();
+        using var serverCertificate = await IssuedAsync("server");
+        using var clientCertificate = await IssuedAsync("client");
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var connection = new TcpClient();
+        await connection.ConnectAsync((IPEndPoint)listener.LocalEndpoint, Cancel);
+        await using var server = new SslStream(new NetworkStream(await listener.AcceptSocketAsync(Cancel), ownsSocket: true));
+        await using var client = new SslStream(connection.GetStream());
+
+        await Task.WhenAll(
+            server.AuthenticateAsServerAsync(
+                new()
+                {
+                    ServerCertificate = serverCertificate,
+                    ClientCertificateRequired = true,
+                    CertificateChainPolicy = Trust(),
+                },
+                Cancel
+            ),
+            client.AuthenticateAsClientAsync(
+                new()
+                {
+                    TargetHost = "server",
+                    ClientCertificates = [clientCertificate],
+                    CertificateChainPolicy = Trust(),
+                },
+                Cancel
+            )
+        );
+
+        Assert.Equal(("CN=client", "CN=server"), (server.RemoteCertificate!.Subject, client.RemoteCertificate!.Subject));
+
+        X509ChainPolicy Trust() =>
+            new()
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { ca },
+                RevocationMode = X509RevocationMode.NoCheck,
+            };
+
+        async Task<X509Certificate2> IssuedAsync(string name)
+        {
+            var pod = await CreatePodAsync(name, Spec.Replace("ED25519", "ECDSAP256"));
+            var request = await RequestAsync();
+            var key = CertificateRequest.LoadSigningRequest(request.Spec.StubPKCS10Request, HashAlgorithmName.SHA256).PublicKey;
+            using var issued = new CertificateRequest(new($"CN={name}"), key, HashAlgorithmName.SHA256).Create(ca, from, until, [1]);
+            await AnswerAsync(request, "Issued", 0, until.UtcDateTime, issued.ExportCertificatePem());
+            await Until("default", name, IsReady, "its start");
+            return X509Certificate2.CreateFromPemFile(Folder[$"pods/{pod.Uid()}/volumes/kubernetes.io~projected/v/bundle"]);
+        }
+    }
+
+    [Fact]
     public async Task A_signer_that_denies_keeps_the_pod_from_starting()
     {
         await StartAsync();
@@ -124,6 +188,12 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
 
     private async Task<V1Pod> StartAsync()
     {
+        await PrepareAsync();
+        return await CreateWithAsync(Spec);
+    }
+
+    private async Task PrepareAsync()
+    {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a projected volume is mounted, which takes root");
         await Client
             .Resources<V1ServiceAccount>()
@@ -135,7 +205,6 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
                 Cancel
             );
         Run(Runtime);
-        return await CreateWithAsync(Spec);
     }
 
     private async Task<V1PodCertificateRequest> RequestAsync()
@@ -154,7 +223,13 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
         return open!;
     }
 
-    private Task<V1PodCertificateRequest> AnswerAsync(V1PodCertificateRequest request, string type, byte serial, DateTime refreshAt)
+    private Task<V1PodCertificateRequest> AnswerAsync(
+        V1PodCertificateRequest request,
+        string type,
+        byte serial,
+        DateTime refreshAt,
+        string? chain = null
+    )
     {
         request.Status = new()
         {
@@ -167,7 +242,7 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
                     Reason = "Because",
                 },
             ],
-            CertificateChain = "a comment\n" + Chain(serial),
+            CertificateChain = "a comment\n" + (chain ?? Chain(serial)),
             BeginRefreshAt = refreshAt,
             NotAfter = refreshAt.AddHours(1),
         };

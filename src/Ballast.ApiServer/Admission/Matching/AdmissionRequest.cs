@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Registry;
-using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Admission.Matching;
 
@@ -45,12 +44,10 @@ internal sealed class AdmissionRequest(AdmissionAttributes attributes, IResource
             ? found
             : null;
 
-    /// <summary>Webhooks and policies never see their own configuration, so a broken one can always be repaired.</summary>
-    public static bool IsExempt(AdmissionAttributes attributes) =>
-        attributes.Request.SkipsDynamicAdmission || attributes.Definition.Group == "admissionregistration.k8s.io";
-
-    public static bool IsExemptFromWebhooks(AdmissionAttributes attributes, IResourceCatalog catalog) =>
-        IsExempt(attributes) || (attributes.IsReview && catalog.Version.Has(VersionedBehavior.WebhooksSkipReviews));
+    /// <summary>
+    /// The API's webhooks and policies never see their own configuration, so a broken one can always be repaired. Those of manifests do.
+    /// </summary>
+    public static bool IsConfiguration(AdmissionAttributes attributes) => attributes.Definition.Group == "admissionregistration.k8s.io";
 
     /// <summary>Whether <paramref name="version"/> is another way to reach the same objects.</summary>
     public bool IsEquivalent(GroupVersion version) =>

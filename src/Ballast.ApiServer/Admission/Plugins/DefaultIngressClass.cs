@@ -1,4 +1,5 @@
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins;

@@ -1,9 +1,13 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Admission.Expressions;
+using Ballast.ApiServer.Admission.Manifests;
 using Ballast.ApiServer.Admission.Matching;
 using Ballast.ApiServer.Authorization;
+using Ballast.ApiServer.Configuration;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Supervision;
 using Microsoft.Extensions.Logging;
 
@@ -39,38 +43,82 @@ internal sealed record PolicyMatch(
     }
 }
 
-/// <summary>The policies of one kind and their bindings.</summary>
-/// <param name="kind"><c>validating</c> or <c>mutating</c>.</param>
-/// <param name="catalog">What is served.</param>
-/// <param name="authorizer">For expressions that ask it.</param>
-internal sealed class BoundPolicies(string kind, IResourceCatalog catalog, IAuthorizer authorizer)
+/// <summary>The policies of one kind and their bindings: those of the plugin's manifests, and those of the API.</summary>
+internal sealed class BoundPolicies
 {
-    private const string Group = "admissionregistration.k8s.io";
+    private readonly IResourceCatalog _catalog;
+    private readonly IAuthorizer _authorizer;
+    private readonly WatchedObjects<Policy> _policies;
+    private readonly WatchedObjects<PolicyBinding> _bindings;
+    private readonly StaticManifests<Set> _manifests;
 
-    private readonly WatchedObjects<PolicyBinding> _bindings = new(new(Group, $"{kind}admissionpolicybindings"), binding => new(binding));
-    private readonly WatchedObjects<Policy> _policies = new(new(Group, $"{kind}admissionpolicies"), policy => new(policy));
+    /// <param name="document">The plugin's settings; null for none.</param>
+    /// <param name="authorizer">For expressions that ask it.</param>
+    /// <exception cref="FormatException">The settings, or a file that they name, cannot be used.</exception>
+    public BoundPolicies(
+        ResourceDefinition policies,
+        ResourceDefinition bindings,
+        ConfigurationField? document,
+        IResourceCatalog catalog,
+        IAuthorizer authorizer,
+        ComponentContext context
+    )
+    {
+        var kind = new ConfigurationKind<ManifestSettings>($"{policies.Kind}Configuration", "apiserver.config.k8s.io/v1")
+        {
+            ValidateRead = read => read.Validate(),
+        };
+        (_catalog, _authorizer) = (catalog, authorizer);
+        _policies = new(policies.GroupResource, policy => new(policy));
+        _bindings = new(bindings.GroupResource, binding => new(binding));
+        _manifests = new(
+            policies.Kind,
+            document is null ? "" : kind.Read(document).StaticManifestsDir,
+            [policies, bindings],
+            Read,
+            context
+        );
+
+        Set Read(IReadOnlyList<JsonObject> all) =>
+            new(
+                [.. all.Where(one => one.Kind == policies.Kind).Select(policy => new Policy(policy))],
+                [.. all.Where(one => one.Kind == bindings.Kind).Select(binding => new PolicyBinding(binding))]
+            );
+    }
 
     public Task RunAsync(TimeProvider time, ILogger log, CancellationToken cancel) =>
         Supervisor.RunAsync(
-            [stop => _policies.RunAsync(catalog, time, log, stop), stop => _bindings.RunAsync(catalog, time, log, stop)],
+            [
+                stop => _policies.RunAsync(_catalog, time, log, stop),
+                stop => _bindings.RunAsync(_catalog, time, log, stop),
+                _manifests.RunAsync,
+            ],
             cancel
         );
 
-    /// <returns>Ordered by the names of the policies, then by those of the bindings.</returns>
+    /// <returns>The manifests' first. Then ordered by the names of the policies, and by those of the bindings.</returns>
     public async ValueTask<PolicyMatch[]> MatchAsync(AdmissionAttributes attributes, CancellationToken cancel)
     {
-        if (AdmissionRequest.IsExempt(attributes) || attributes.IsReview || await _bindings.GetAsync(cancel) is not { Count: > 0 } bindings)
+        if (attributes.Request.SkipsDynamicAdmission || attributes.IsReview)
             return [];
-        var (request, inputs) = (new AdmissionRequest(attributes, catalog), new ExpressionInputs(authorizer));
+        var manifests = _manifests.Current;
+        var bindings = AdmissionRequest.IsConfiguration(attributes) ? [] : await _bindings.GetAsync(cancel);
+        if (manifests.Bindings.Count + bindings.Count == 0)
+            return [];
+        var (request, inputs) = (new AdmissionRequest(attributes, _catalog), new ExpressionInputs(_authorizer));
         var matches = new List<PolicyMatch>();
-        foreach (var policy in await _policies.GetAsync(cancel))
+        foreach (var set in (Set[])[manifests, new(bindings.Count == 0 ? [] : await _policies.GetAsync(cancel), bindings)])
+        foreach (var policy in set.Policies)
         {
             if (await policy.Matcher.MatchAsync(request, cancel) is not { } version)
                 continue;
-            foreach (var binding in bindings)
+            foreach (var binding in set.Bindings)
                 if (binding.PolicyName == policy.Name && await binding.Matcher.MatchAsync(request, cancel) is not null)
                     matches.Add(new(policy, binding, request, version, inputs));
         }
         return [.. matches];
     }
+
+    /// <summary>A binding finds its policy only in its own set.</summary>
+    private sealed record Set(IReadOnlyList<Policy> Policies, IReadOnlyList<PolicyBinding> Bindings);
 }

@@ -10,7 +10,7 @@ namespace Ballast.ApiServer.Admission.Webhooks;
 
 /// <summary>Calls mutating webhooks one after the other. Each is matched against the object as the one before left it.</summary>
 internal sealed class MutatingAdmissionWebhook(
-    WatchedObjects<Webhook[]> configurations,
+    ConfiguredWebhooks configurations,
     WebhookCaller caller,
     IResourceCatalog catalog,
     IAuthorizer authorizer
@@ -22,7 +22,7 @@ internal sealed class MutatingAdmissionWebhook(
 
     public async ValueTask AdmitAsync(AdmissionAttributes attributes, CancellationToken cancel)
     {
-        if (AdmissionRequest.IsExemptFromWebhooks(attributes, catalog) || await configurations.GetAsync(cancel) is not { Count: > 0 } all)
+        if (await configurations.ForAsync(attributes, cancel) is not { Count: > 0 } all)
             return;
         var (request, inputs) = (new AdmissionRequest(attributes, catalog), new ExpressionInputs(authorizer));
         foreach (var (index, webhook) in all.SelectMany(webhooks => webhooks).Index())

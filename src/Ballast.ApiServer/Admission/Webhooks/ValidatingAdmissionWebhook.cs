@@ -9,7 +9,7 @@ namespace Ballast.ApiServer.Admission.Webhooks;
 /// Calls validating webhooks in parallel. If several reject the request, the client gets the first rejection in webhook order.
 /// </summary>
 internal sealed class ValidatingAdmissionWebhook(
-    WatchedObjects<Webhook[]> configurations,
+    ConfiguredWebhooks configurations,
     WebhookCaller caller,
     IResourceCatalog catalog,
     IAuthorizer authorizer
@@ -21,7 +21,7 @@ internal sealed class ValidatingAdmissionWebhook(
 
     public async ValueTask ValidateAsync(AdmissionAttributes attributes, CancellationToken cancel)
     {
-        if (AdmissionRequest.IsExemptFromWebhooks(attributes, catalog) || await configurations.GetAsync(cancel) is not { Count: > 0 } all)
+        if (await configurations.ForAsync(attributes, cancel) is not { Count: > 0 } all)
             return;
         var (request, inputs) = (new AdmissionRequest(attributes, catalog), new ExpressionInputs(authorizer));
         var matches = new List<(Webhook, VersionedRequest)>();

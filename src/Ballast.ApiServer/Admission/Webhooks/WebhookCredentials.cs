@@ -1,4 +1,3 @@
-using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Configuration;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
@@ -10,18 +9,10 @@ internal sealed class WebhookCredentials(Dictionary<string, ClientCredentials> u
 {
     private const int MostLabels = 127; // of a DNS name
 
-    private static readonly ConfigurationKind<Settings> Kind = new("WebhookAdmissionConfiguration", "apiserver.config.k8s.io/v1")
+    /// <exception cref="FormatException">The file, or one that it names, cannot be used.</exception>
+    public static WebhookCredentials Read(string path, ComponentContext context)
     {
-        ValidateRead = read =>
-            Path.IsPathRooted(read.KubeConfigFile)
-                ? []
-                : [FieldError.Invalid(FieldPath.Of("kubeConfigFile"), read.KubeConfigFile, "must be an absolute file path")],
-    };
-
-    /// <exception cref="FormatException">The settings, or a file that they name, cannot be used.</exception>
-    public static WebhookCredentials Read(ConfigurationField settings, ComponentContext context)
-    {
-        var file = ConfigurationFile.Read(Kind.Read(settings).KubeConfigFile);
+        var file = ConfigurationFile.Read(path);
         var kubeconfig = new KubeconfigDocument(file);
         var users = kubeconfig
             .Entries("user")
@@ -48,6 +39,4 @@ internal sealed class WebhookCredentials(Dictionary<string, ClientCredentials> u
         string[] names = [.. hosts.Select(host => $"{host}:{webhook.Port}"), .. webhook.IsDefaultPort ? hosts : [], "*", currentUser];
         return Array.Find(names, users.ContainsKey) is { } name ? users[name] : null;
     }
-
-    private sealed record Settings(string KubeConfigFile = "");
 }

@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Backends;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using Ballast.ComponentBase.Serving;
@@ -90,9 +92,9 @@ internal sealed class ServiceProxy(IResourceCatalog catalog, HttpMessageInvoker 
             ?? throw StatusException.NotFound(services.Definition.GroupResource, target.Name)
         ).ToDocument();
         var portName = PortNameOf(service, target.Port);
-        var endpoints = catalog.Find(new GroupResource("", "endpoints")) ?? throw StatusException.PathNotFound();
-        var stored = await endpoints.Objects.GetAsync($"{request.Namespace}/{target.Name}", ReadConsistency.Any, cancel);
-        var choices = Choices(stored?.ToDocument(), portName).ToArray();
+        var ready = await new ServiceResolver(catalog).ReadyAsync(new(request.Namespace, target.Name, 0), portName, cancel);
+        // A slice may also hold names of hosts.
+        var choices = ready.Where(endpoint => IPAddress.TryParse(endpoint.Host, out _)).ToArray();
         if (choices.Length == 0)
             throw StatusException.ServiceUnavailable($"no endpoints available for service \"{target.Name}\"");
         var (address, port) = choices[Random.Shared.Next(choices.Length)];
@@ -113,13 +115,6 @@ internal sealed class ServiceProxy(IResourceCatalog catalog, HttpMessageInvoker 
             ? throw StatusException.ServiceUnavailable($"no service port \"{asked}\" found for service \"{service.Name}\"")
             : found.StringAt("name") ?? "";
     }
-
-    private static IEnumerable<(string Address, long Port)> Choices(JsonObject? endpoints, string portName) =>
-        from subset in (endpoints?["subsets"] as JsonArray ?? []).OfType<JsonObject>()
-        from port in (subset["ports"] as JsonArray ?? []).OfType<JsonObject>()
-        where (port.StringAt("name") ?? "") == portName
-        from address in (subset["addresses"] as JsonArray ?? []).OfType<JsonObject>()
-        select (address.StringAt("ip") ?? "", port.LongAt("port") ?? 0);
 }
 
 /// <summary>The parsed name in a proxy path: <c>name</c>, <c>name:port</c> or <c>scheme:name:port</c>.</summary>

@@ -75,17 +75,20 @@ internal sealed class CachedObjectStore(
         return List(state.Objects, query, query.ExactVersion ?? version, cancel);
     }
 
-    private static ObjectList List(Snapshot objects, ListQuery query, long version, CancellationToken cancel)
+    private ObjectList List(Snapshot objects, ListQuery query, long version, CancellationToken cancel)
     {
         var range = objects.Under(query.Prefix, query.StartKey);
         if (query.Predicate is null)
         {
             var count = range.Count;
             var page = range.Take(query.Limit == 0 ? count : Math.Min(query.Limit, count));
-            return new ObjectList(page, version, page.Length < count ? page[^1].Key + '\0' : null, count - page.Length);
+            return metrics.Lists.Served(
+                new(page, version, page.Length < count ? page[^1].Key + '\0' : null, count - page.Length),
+                page.Length
+            );
         }
         var matching = new List<StoredObject>();
-        string? next = null;
+        var (next, read) = ((string?)null, 0);
         foreach (var found in range.Each())
         {
             cancel.ThrowIfCancellationRequested();
@@ -94,10 +97,11 @@ internal sealed class CachedObjectStore(
                 next = matching[^1].Key + '\0';
                 break;
             }
+            read++;
             if (query.Predicate(found))
                 matching.Add(found);
         }
-        return new ObjectList(matching, version, next, null);
+        return metrics.Lists.Served(new(matching, version, next, null), read);
     }
 
     public async IAsyncEnumerable<WatchEvent> WatchAsync(WatchQuery query, [EnumeratorCancellation] CancellationToken cancel)

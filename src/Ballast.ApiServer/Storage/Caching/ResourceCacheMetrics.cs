@@ -15,6 +15,8 @@ internal sealed class ResourceCacheMetrics(StorageMetrics metrics, GroupResource
     private readonly Gauge.Child _objects = metrics.ObjectsOf(resource);
     private readonly Histogram.Child _readWait = metrics.ReadWait.WithLabels(resource.Group, resource.Resource);
 
+    public ListMetrics Lists => field ??= metrics.ListsOf(resource, "watchcache");
+
     public void Initialized(int objects)
     {
         _initializations.Inc();

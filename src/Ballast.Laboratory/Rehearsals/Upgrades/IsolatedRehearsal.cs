@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Backups.Copies;
@@ -37,7 +38,16 @@ public sealed class IsolatedRehearsal(RehearsalFolder folder, string program, IS
         {
             folder.Write(new RehearsalFailure(failed.Message, failed.Hint, failed.ExitCode));
         }
-        catch (Exception failed) when (failed is HttpOperationException or HttpRequestException or EtcdException or IOException)
+        catch (Exception failed)
+            when (!cancel.IsCancellationRequested
+                && failed
+                    is HttpOperationException
+                        or HttpRequestException
+                        or EtcdException
+                        or IOException
+                        or JsonException
+                        or OperationCanceledException
+            )
         {
             folder.Write(new RehearsalFailure($"the copy does not work: {failed.ApiMessage}", null, 1));
         }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
 using k8s;
@@ -24,6 +25,13 @@ internal sealed record StoredItem(string Key, string Resource, string Name, long
 
     /// <summary>By field: what refuses it as a new object. Some always do, for what the server itself has added.</summary>
     public Dictionary<string, string>? CreateErrors { get; init; }
+
+    /// <summary>The reference to the owner that controls it; null if none does.</summary>
+    [JsonIgnore]
+    public JsonObject? Controller =>
+        (ToDocument().Metadata["ownerReferences"] as JsonArray ?? [])
+            .OfType<JsonObject>()
+            .FirstOrDefault(o => o.BoolAt("controller") == true);
 
     public JsonObject ToDocument() => JsonNode.Parse(Content, null, JsonText.Stored)!.AsObject();
 

@@ -69,6 +69,27 @@ public sealed class ProxyTests(FakeNode node) : IClassFixture<FakeNode>, IAsyncL
         }
     }
 
+    [Theory]
+    [InlineData("api/v1", "endpoints", """ "subsets":[{"addresses":[{"ip":"127.0.0.1"}],"ports":[{"port":PORT}]}]""")]
+    [InlineData(
+        "apis/discovery.k8s.io/v1",
+        "endpointslices",
+        """ "addressType":"IPv4","endpoints":[{"addresses":["127.0.0.1"]}],"ports":[{"port":PORT}]"""
+    )]
+    public async Task A_service_leads_to_its_endpoints_of_either_kind(string api, string resource, string fields)
+    {
+        await node.CreateAsync(_namespace + "/services", """{"metadata":{"name":"web"},"spec":{"ports":[{"port":80}]}}""");
+        await node.CreateAsync(
+            $"{_namespace.Replace("api/v1", api)}/{resource}",
+            $$"""{"metadata":{"name":"web","labels":{"kubernetes.io/service-name":"web"} },{{fields.Replace("PORT", $"{new Uri(_backend.Urls.Single()).Port}")}} }"""
+        );
+
+        await Eventually.TrueAsync(
+            async () => (await _client.GetAsync(_namespace + "/services/web/proxy/", Cancel)).IsSuccessStatusCode,
+            "the service's proxy"
+        );
+    }
+
     [Fact]
     public async Task Another_method_needs_a_permission_and_a_proxy()
     {

@@ -83,6 +83,7 @@ public sealed class CheckTests
         var stuck = job with { UpdateErrors = new() { ["spec.old"] = "Invalid value" } };
 
         Assert.Empty(ObjectChecks.Invalid(State(job), State(job)));
+        Assert.Empty(ObjectChecks.Invalid(State(Set), State(Set with { CreateErrors = worse.CreateErrors })));
         Assert.Equal("!a/x: cannot be created again: spec.new: Required value", ObjectChecks.Invalid(State(job), State(worse)).Text());
         Assert.Equal("!a/x: cannot be updated: spec.old: Invalid value", ObjectChecks.Invalid(State(stuck), State(stuck)).Text());
     }

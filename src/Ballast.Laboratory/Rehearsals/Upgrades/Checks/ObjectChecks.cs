@@ -21,7 +21,8 @@ internal static class ObjectChecks
         where old is not null
         let problem = First("cannot be updated", item.UpdateErrors ?? [])
             ?? First("cannot be created again", (item.CreateErrors ?? []).ExceptBy((old.CreateErrors ?? []).Keys, error => error.Key))
-        where problem is not null
+        // What a controller has made is mended in its owner.
+        where problem is not null && (item.UpdateErrors is not null || item.Controller is null)
         select new Finding("invalid", Breaks: true, item.Resource, item.Name, problem);
 
     private static string? First(string consequence, IEnumerable<KeyValuePair<string, string>> errors) =>

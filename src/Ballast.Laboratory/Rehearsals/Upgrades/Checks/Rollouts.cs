@@ -41,18 +41,14 @@ internal static class Rollouts
     /// <summary>The topmost of the built-in controllers above an object; null if it has none.</summary>
     private static StoredItem? WorkloadOf(StoredItem item, StoredState state)
     {
-        var document = item.ToDocument();
-        var owner = (document.Metadata["ownerReferences"] as JsonArray ?? []).OfType<JsonObject>().FirstOrDefault(IsController);
         if (
-            owner is null
+            item.Controller is not { } owner
             || Prefixes.GetValueOrDefault($"{owner.ApiVersion} {owner.Kind}") is not { } prefix
-            || state.Find($"{prefix}/{document.Namespace}/{owner.StringAt("name")}") is not { } found
+            || state.Find($"{prefix}/{item.Name.Split('/')[0]}/{owner.StringAt("name")}") is not { } found
             || found.ToDocument().Uid != owner.StringAt("uid")
         )
             return null;
         return item.Resource == "pods" && prefix == "replicasets" ? WorkloadOf(found, state) ?? found : found;
-
-        static bool IsController(JsonObject reference) => reference.BoolAt("controller") == true;
     }
 
     /// <summary>A rollout that was under way goes on in the copy, and is not the upgrade's doing.</summary>
