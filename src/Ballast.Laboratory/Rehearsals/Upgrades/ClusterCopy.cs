@@ -92,8 +92,9 @@ internal sealed class ClusterCopy : IDisposable
             // Its hint leads to a folder that is about to be removed.
             throw new ClusterException($"the copy does not come up: {failed.Message}{LastWords()}");
         }
-        // An upgrade writes the manifests from this.
-        await ClusterObjects.ChangeConfigurationAsync(Api, _spec.Configuration with { LoadBalancerServices = null }, cancel);
+        // An upgrade writes the manifests from this. With fencing, the only host would reset itself while its API server restarts.
+        var own = _spec.Configuration with { LoadBalancerServices = null, Fencing = new(Enabled: false) };
+        await ClusterObjects.ChangeConfigurationAsync(Api, own, cancel);
         return $"Kubernetes {_spec.KubernetesVersion}, {Seed.Of("nodes").Count()} hollow nodes";
     }
 

@@ -15,6 +15,8 @@ internal static partial class CopiedConfiguration
     private static readonly string[] IdleControllers =
     [
         "node-lifecycle-controller",
+        "dead-node-controller",
+        "node-fencing-controller",
         "taint-eviction-controller",
         "pod-garbage-collector-controller",
         "horizontal-pod-autoscaler-controller",

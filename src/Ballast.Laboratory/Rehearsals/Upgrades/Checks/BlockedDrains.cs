@@ -1,3 +1,4 @@
+using Ballast.Admin;
 using Ballast.Admin.Rollouts;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
@@ -8,7 +9,7 @@ using k8s.Models;
 namespace Ballast.Laboratory.Rehearsals.Upgrades.Checks;
 
 /// <summary>
-/// The PodDisruptionBudgets that would block a drain. Each pod's eviction is tried as a dry run. Where a node has more pods of a budget
+/// The PodDisruptionBudgets that would block a drain. Evictions are tried as dry runs. Where a node has more pods of a budget
 /// than may go at once, the drain needs their replacements to run elsewhere, so that node is really drained of them.
 /// </summary>
 internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvider time)
@@ -69,11 +70,12 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
     private async Task<bool> IsRefusedAtOnceAsync(Guarded budget, CancellationToken cancel)
     {
         var (nodes, why) = (new SortedSet<string>(StringComparer.Ordinal), "");
-        foreach (var pod in budget.Pods)
+        // The answer depends only on which budgets select a pod, and on whether it is Ready.
+        foreach (var alike in budget.Pods.GroupBy(pod => (pod.IsReady, string.Join(',', pod.Labels() ?? new Dictionary<string, string>()))))
         {
-            if (nodes.Contains(pod.Spec.NodeName) || await RefusalAsync(pod, isDryRun: true, cancel) is not { } refusal)
+            if (await RefusalAsync(alike.First(), isDryRun: true, cancel) is not { } refusal)
                 continue;
-            nodes.Add(pod.Spec.NodeName);
+            nodes.UnionWith(alike.Select(pod => pod.Spec.NodeName));
             why = refusal;
         }
         if (nodes.Count > 0)
