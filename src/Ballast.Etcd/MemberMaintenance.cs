@@ -40,6 +40,9 @@ public sealed record EtcdStatus(
 /// <param name="Alarm"><c>NOSPACE</c> or <c>CORRUPT</c>.</param>
 public sealed record EtcdAlarm(ulong MemberId, string Alarm);
 
+/// <summary>The hash of a member's keys up to a revision. Two are comparable only if they have the same compact revision.</summary>
+public readonly record struct EtcdHash(uint Hash, long CompactRevision);
+
 /// <param name="IsActive">Whether it is connected. etcd notices a silent link after 5 s.</param>
 /// <param name="BytesSent">Written since the member started. The peer need not have received them.</param>
 public readonly record struct EtcdPeerLink(bool IsActive, double BytesSent);
@@ -60,6 +63,9 @@ public interface IMemberMaintenance
     /// </summary>
     Task DefragmentAsync(Uri member, CancellationToken cancel);
 
+    /// <summary>The member reads its whole database for this. It answers also while an alarm is raised.</summary>
+    Task<EtcdHash> HashAsync(Uri member, long revision, CancellationToken cancel);
+
     Task<IReadOnlyList<EtcdAlarm>> AlarmsAsync(Uri member, CancellationToken cancel);
 
     /// <summary>Clears all active alarms.</summary>
@@ -78,6 +84,7 @@ public interface IMemberMaintenance
 internal sealed partial class MaintenanceCalls(Calls calls, EndpointPool pool, EtcdOptions options) : IMemberMaintenance
 {
     private static readonly TimeSpan DefragmentTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(1);
 
     public async Task<EtcdStatus> StatusAsync(Uri member, CancellationToken cancel)
     {
@@ -138,6 +145,19 @@ internal sealed partial class MaintenanceCalls(Calls calls, EndpointPool pool, E
             DefragmentTimeout,
             cancel
         );
+
+    public async Task<EtcdHash> HashAsync(Uri member, long revision, CancellationToken cancel)
+    {
+        var response = await calls
+            .AtAsync(
+                member,
+                (invoker, o) => new Maintenance.MaintenanceClient(invoker).HashKVAsync(new HashKVRequest { Revision = revision }, o),
+                HashTimeout,
+                cancel
+            )
+            .ConfigureAwait(false);
+        return new(response.Hash, response.CompactRevision);
+    }
 
     public async Task<IReadOnlyList<EtcdAlarm>> AlarmsAsync(Uri member, CancellationToken cancel)
     {

@@ -4,6 +4,7 @@ using Ballast.Client;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
+using Ballast.ComponentBase.Supervision;
 using Ballast.Kubelet.Certificates;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Runtimes;
@@ -16,11 +17,12 @@ namespace Ballast.Kubelet;
 public static class KubeletCommand
 {
     /// <param name="validatePod">The API's rules for a pod, which manifests must follow too.</param>
-    public static Command Create(PodValidator validatePod) =>
+    /// <param name="keeper">Makes the keeper of this host's components; null where there is none.</param>
+    public static Command Create(PodValidator validatePod, Func<ComponentContext, ComponentKeeper?>? keeper = null) =>
         ComponentCommand.Create("kubelet", "The node's agent: runs the pods that its manifests and the API server give it.", flagSet =>
         {
             var flags = new KubeletFlags(flagSet);
-            return (context, cancel) => RunAsync(flags.Read() with { ValidatePod = validatePod }, context, cancel);
+            return (context, cancel) => RunAsync(flags.Read() with { ValidatePod = validatePod, Keeper = keeper?.Invoke(context) }, context, cancel);
         });
 
     /// <summary>Reports to its file what the kubelet would say of a KubeletConfiguration.</summary>
@@ -39,6 +41,9 @@ public static class KubeletCommand
         await BootstrapAsync(options, context, cancel);
         await using var runtimes = RuntimeEndpoint.Create(options, context.Time, context.Logs);
         using var api = options.KubeconfigPath is { } kubeconfig ? ClientFactory.FromFlag("kubeconfig", kubeconfig, "kubelet") : null;
+        await using var beside = new Supervisor(logger, cancel);
+        if (options.Keeper is { } keeper)
+            _ = beside.Start("keeper", keeper.RunAsync);
         await new Kubelet(options, runtimes, api, context).RunAsync(cancel);
         return 0;
     }

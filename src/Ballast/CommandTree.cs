@@ -56,7 +56,7 @@ internal static class CommandTree
         // One component each.
         ["kube-scheduler"] = () => KubeSchedulerCommand.Create(),
         ["kube-controller-manager"] = () => KubeControllerManagerCommand.Create(),
-        ["kubelet"] = () => KubeletCommand.Create(pod => StaticPodValidation.Errors(pod)),
+        ["kubelet"] = () => KubeletCommand.Create(pod => StaticPodValidation.Errors(pod), context => KeeperOfEtcd(context)),
         ["kube-proxy"] = () => KubeProxyCommand.Create(),
         ["containerd"] = () => ContainerdCommand.Create(),
         ["load-balancer"] = () => LoadBalancerCommand.Create(),
@@ -83,4 +83,8 @@ internal static class CommandTree
         root.ShowExamplesInHelp();
         return root;
     }
+
+    /// <summary>The kubelet is the one process that every host with an etcd member has.</summary>
+    private static Kubelet.Runtimes.ComponentKeeper? KeeperOfEtcd(ComponentBase.Commands.ComponentContext context) =>
+        Admin.SelfRepair.EtcdKeeper.OfThisHost(context) is { } keeper ? new(keeper.ObstacleTo, keeper.RunAsync) : null;
 }

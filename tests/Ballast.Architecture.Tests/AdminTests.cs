@@ -23,6 +23,7 @@ public sealed class AdminTests
         "EtcdQuorum",
         "Rollouts",
         "Certificates",
+        "SelfRepair",
         // Making hosts, and clusters of them.
         "Phases",
         "Status",

@@ -16,6 +16,8 @@ internal static partial class ClusterDocument
 {
     public const string Kind = "ClusterConfiguration";
 
+    public const string EtcdSelfRepair = "etcdSelfRepair";
+
     private const string NoImages = "the control plane runs from this program and the machine's etcd, not from images";
 
     /// <summary>The components other than etcd, and their fields.</summary>
@@ -37,6 +39,7 @@ internal static partial class ClusterDocument
             LoadBalancerServices = LoadBalancerServices.Read(document[LoadBalancerServices.Field]),
             EvictDeadNodes = document[DeadNodeSetting.Field].Flag(),
             Fencing = FencingSettings.Read(document[FencingSettings.Field]),
+            EtcdSelfRepair = document[EtcdSelfRepair].Flag(),
             KeyAlgorithm = document["encryptionAlgorithm"].KeyAlgorithm() ?? defaults.KeyAlgorithm,
             DnsDomain = networking["dnsDomain"].Text() ?? defaults.DnsDomain,
             ServiceSubnet = networking["serviceSubnet"].Parsed(ClusterConfiguration.Ranges) ?? defaults.ServiceSubnet,
@@ -76,6 +79,7 @@ internal static partial class ClusterDocument
             [LoadBalancerServices.Field] = cluster.LoadBalancerServices?.ToJson(),
             [DeadNodeSetting.Field] = cluster.EvictDeadNodes,
             [FencingSettings.Field] = cluster.Fencing?.ToJson(),
+            [EtcdSelfRepair] = cluster.EtcdSelfRepair,
             ["encryptionAlgorithm"] = cluster.KeyAlgorithm.Name(),
             ["kubernetesVersion"] = cluster.KubernetesVersion?.GitVersion,
             ["networking"] = Map(

@@ -108,6 +108,7 @@ internal sealed class ClusterFileReader
             KubernetesVersion = _shared["kubernetesVersion"].Text() is null ? ClusterDocument.Version(version) : cluster.KubernetesVersion,
             ClusterName = Either(_root["name"], _shared["clusterName"]).Text() ?? cluster.ClusterName,
             KeyAlgorithm = Either(_root["keyAlgorithm"], _shared["encryptionAlgorithm"]).KeyAlgorithm() ?? cluster.KeyAlgorithm,
+            EtcdSelfRepair = _root[ClusterDocument.EtcdSelfRepair].Flag(),
             ControlPlaneEndpoint = Endpoint(read, places.Endpoint, cluster.ApiPort),
             PodSubnet = places.Pods.Parsed(ClusterConfiguration.Ranges) ?? cluster.PodSubnet,
             ServiceSubnet = places.Services.Parsed(ClusterConfiguration.Ranges) ?? cluster.ServiceSubnet,
@@ -129,11 +130,8 @@ internal sealed class ClusterFileReader
     /// <summary>The settings that kubeadm lacks. Where the file says nothing, a cluster that exists keeps its own.</summary>
     private ClusterConfiguration WithOwnKeys(ClusterConfiguration cluster, ClusterFile read)
     {
-        foreach (
-            var key in new[] { "virtualAddress", LoadBalancerServices.Field, DeadNodeSetting.Field, FencingSettings.Field }.Where(key =>
-                _shared[key].IsSet
-            )
-        )
+        string[] own = ["virtualAddress", LoadBalancerServices.Field, DeadNodeSetting.Field, FencingSettings.Field, ClusterDocument.EtcdSelfRepair];
+        foreach (var key in own.Where(key => _shared[key].IsSet))
             _shared[key].Refuse("belongs in the first document of this file, beside hosts");
         var services = read.LoadBalancerServices;
         return cluster with

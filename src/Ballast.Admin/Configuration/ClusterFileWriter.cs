@@ -24,6 +24,7 @@ internal static class ClusterFileWriter
             ("backups", Backups(file.Backups)),
             ("keyAlgorithm", Take("encryptionAlgorithm")),
             ("encryptSecrets", file.EncryptSecrets ? true : null),
+            (ClusterDocument.EtcdSelfRepair, Take(ClusterDocument.EtcdSelfRepair)),
             ("allowEvenEtcd", MembersOf(file) is > 0 and var members && members % 2 == 0 ? true : null),
         ];
         _ = (Take("networking"), Take("certificatesDir"));

@@ -73,6 +73,7 @@ virtualAddress: 10.0.0.10
 # encryptSecrets: true
 # keyAlgorithm: ECDSA-P256
 # allowEvenEtcd: false
+# etcdSelfRepair: true
 
 ## kubeadm's documents say the rest: ClusterConfiguration, KubeletConfiguration, KubeProxyConfiguration,
 ## and InitConfiguration or JoinConfiguration with what all hosts share.

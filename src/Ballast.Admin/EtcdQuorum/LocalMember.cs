@@ -1,3 +1,4 @@
+using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.ComponentBase.Waiting;
 
@@ -14,8 +15,7 @@ internal sealed class LocalMember(Host host, TimeProvider time)
     /// <param name="hint">What to try if it does not stop; by default the kubelet's log.</param>
     public async Task StopAsync(string? hint, CancellationToken cancel)
     {
-        if (File.Exists(_paths.Manifest("etcd")))
-            File.Delete(_paths.Manifest("etcd"));
+        AtomicFile.Delete(_paths.Manifest("etcd"));
         var poll = new Poll(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(60), time);
         if (!await poll.UntilAsync(() => new HostProcesses(_paths).List().All(p => p.Component != "etcd"), cancel))
             throw new ClusterException($"etcd on {host.Name} did not stop {poll.Within}") { Hint = hint ?? KubeletLogHint };

@@ -1,10 +1,13 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Setup;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
 
 namespace Ballast.Admin.EtcdQuorum;
+
+/// <summary>Writes the manifest of a host's etcd, which has none.</summary>
+/// <param name="members">Every member's name and peer URL, this one's included.</param>
+internal delegate void EtcdManifestWriter(IReadOnlyList<(string Name, string PeerUrl)> members, InitialClusterState state);
 
 /// <summary>
 /// Makes a host's etcd a member of the quorum: first as a learner, which cannot hurt it, then, once it has caught up, with a vote.
@@ -12,9 +15,8 @@ namespace Ballast.Admin.EtcdQuorum;
 /// kubelet runs by then.
 /// </summary>
 /// <param name="etcd">A client for the existing members.</param>
-/// <param name="files">Its files.</param>
 /// <param name="steps">Is told what had to be cleared away.</param>
-internal sealed class MemberJoin(EtcdClient etcd, Host host, HostFiles files, ISteps steps, TimeProvider time)
+internal sealed class MemberJoin(EtcdClient etcd, Host host, EtcdManifestWriter writeManifest, ISteps steps, TimeProvider time)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
 
@@ -111,7 +113,8 @@ internal sealed class MemberJoin(EtcdClient etcd, Host host, HostFiles files, IS
     {
         var members = await _membership.AgreedAsync(all => all.Any(m => m.Id == own.Id), cancel);
         File.Delete(host.Paths.Manifest("etcd"));
-        files.Etcd([.. members.Select(m => (m.Id == own.Id ? host.Name : m.Name, m.PeerUrls[0]))], InitialClusterState.Existing);
+        MemberRecord.Forget(host.Paths);
+        writeManifest([.. members.Select(m => (m.Id == own.Id ? host.Name : m.Name, m.PeerUrls[0]))], InitialClusterState.Existing);
     }
 
     /// <summary>A vote in the member list says nothing about the process.</summary>

@@ -1,5 +1,4 @@
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Setup;
 using Ballast.Etcd;
 
 namespace Ballast.Admin.EtcdQuorum;
@@ -9,7 +8,6 @@ namespace Ballast.Admin.EtcdQuorum;
 /// interrupted command resumes it. The old data is set aside and never reused: a member must not rejoin with part of its log missing.
 /// </summary>
 /// <param name="etcd">A client of the members of the quorum.</param>
-/// <param name="files">Its files.</param>
 /// <param name="startKubelet">Starts the host's kubelet if it does not run.</param>
 /// <param name="clusterAgain">
 /// The flags that a follow-up command needs to find the cluster on this machine; null on a machine of its own.
@@ -17,17 +15,20 @@ namespace Ballast.Admin.EtcdQuorum;
 internal sealed class MemberReplacement(
     EtcdClient etcd,
     Host host,
-    HostFiles files,
+    EtcdManifestWriter writeManifest,
     Func<Task> startKubelet,
     string? clusterAgain,
     ISteps steps,
     TimeProvider time
 )
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly LocalMember _local = new(host, time);
     private readonly HostProcesses _processes = new(host.Paths);
+
+    /// <summary>The id of a member whose data is known to be damaged. That one is replaced even if it answers.</summary>
+    public string? Damaged { get; init; }
 
     /// <exception cref="ClusterException">The member is healthy, the others have no quorum, or the installed etcd does not fit.</exception>
     public async Task RunAsync(CancellationToken cancel)
@@ -63,14 +64,14 @@ internal sealed class MemberReplacement(
         await steps.RunAsync("Keep its data aside", _ => Task.FromResult(_local.SetAside() ?? "there was none"), cancel);
         await steps.RunAsync(
             "Start the new member",
-            async token => $"{await new MemberJoin(etcd, host, files, steps, time).RunAsync(Timeout, token)} voting members",
+            async token => $"{await new MemberJoin(etcd, host, writeManifest, steps, time).RunAsync(Timeout, token)} voting members",
             cancel
         );
     }
 
     private void RefuseUnlessDead(IReadOnlyList<MemberStatus> members, MemberStatus? member)
     {
-        if (member is { Healthy: true, Learner: false })
+        if (member is { Healthy: true, Learner: false } && member.Id != Damaged)
         {
             throw new ClusterException($"the etcd member of {host.Name} is healthy: there is nothing to replace")
             {

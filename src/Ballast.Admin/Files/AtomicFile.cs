@@ -1,9 +1,13 @@
 using System.Runtime.InteropServices;
 using Ballast.ComponentBase.Linux;
+using Microsoft.Win32.SafeHandles;
 
 namespace Ballast.Admin.Files;
 
-/// <summary>Atomic writes: a temporary file next to the target is synced, then renamed.</summary>
+/// <summary>
+/// Changes that are atomic, and survive a power cut once they return: a temporary file next to the target is synced and renamed, and then
+/// its folder is synced.
+/// </summary>
 public static class AtomicFile
 {
     /// <summary>Owner-only access, for keys and files that contain them.</summary>
@@ -11,6 +15,8 @@ public static class AtomicFile
 
     /// <summary>World-readable.</summary>
     public const UnixFileMode Public = Secret | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+
+    private const int CloseOnExec = 0x80000;
 
     /// <summary>Makes missing folders (0700 below one made here) and replaces the file.</summary>
     public static void Write(string path, string text, UnixFileMode mode)
@@ -44,7 +50,7 @@ public static class AtomicFile
             }
             // The mode of a new file is cut by the umask.
             File.SetUnixFileMode(temporary, mode);
-            File.Move(temporary, path, overwrite: true);
+            Move(temporary, path);
         }
         finally
         {
@@ -61,11 +67,50 @@ public static class AtomicFile
         // File.Move follows a link to a folder.
         if (Libc.Rename(temporary, path) != 0)
             throw new IOException($"{path} cannot be made a link: {Marshal.GetLastPInvokeErrorMessage()}");
+        SyncFolderOf(path);
+    }
+
+    /// <summary>Renames a file whose content is synced.</summary>
+    public static void Move(string from, string to, bool overwrite = true)
+    {
+        File.Move(from, to, overwrite);
+        SyncFolderOf(to);
+    }
+
+    /// <summary>A file that is not there is no error.</summary>
+    public static void Delete(string path)
+    {
+        if (!File.Exists(path))
+            return;
+        File.Delete(path);
+        SyncFolderOf(path);
     }
 
     /// <summary>Creates a folder that only its owner may enter, if it is not there yet.</summary>
-    public static void Folder(string path) =>
+    public static void Folder(string path)
+    {
+        List<string> missing = [];
+        for (var folder = Path.GetFullPath(path); !Directory.Exists(folder); folder = Path.GetDirectoryName(folder)!)
+            missing.Add(folder);
         Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        missing.ForEach(SyncFolderOf);
+    }
+
+    /// <summary>A name is on the disk only when the folder that lists it is.</summary>
+    public static void SyncFolderOf(string path)
+    {
+        var folder = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)))!;
+        // .NET opens no folders.
+        var descriptor = Libc.Open(folder, Libc.O_RDONLY | CloseOnExec);
+        if (descriptor < 0)
+        {
+            // A folder may let its user write, but not read.
+            SyncAll();
+            return;
+        }
+        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        RandomAccess.FlushToDisk(handle);
+    }
 
     /// <summary>Flushes all pending writes on the machine to disk, including directories.</summary>
     public static void SyncAll() => Libc.Sync();

@@ -110,7 +110,7 @@ public abstract class EtcdHosts(IHostSet hostSet, TimeProvider time)
             using var etcd = await (
                 hostSet.IsWhole ? hostSet.ConnectEtcdAsync(cancel) : QuorumToJoin.ConnectAsync(host, api, time, cancel)
             );
-            await new MemberReplacement(etcd, host, files, StartAsync, hostSet.IsWhole ? Flags : null, steps, time).RunAsync(cancel);
+            await new MemberReplacement(etcd, host, files.Etcd, StartAsync, hostSet.IsWhole ? Flags : null, steps, time).RunAsync(cancel);
             return true;
 
             Task StartAsync()

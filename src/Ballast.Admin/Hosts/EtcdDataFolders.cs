@@ -31,6 +31,8 @@ public static class EtcdDataFolders
             return;
         AtomicFile.Folder(to);
         Directory.Move(DataIn(from), DataIn(to));
+        AtomicFile.SyncFolderOf(DataIn(to));
+        AtomicFile.SyncFolderOf(DataIn(from));
     }
 
     private static bool IsMountPoint(string folder) => DriveInfo.GetDrives().Any(d => d.Name == folder);

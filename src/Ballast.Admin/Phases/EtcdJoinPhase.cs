@@ -42,7 +42,7 @@ internal sealed class EtcdJoinPhase : IPhase
     private static async Task<string> JoinAsync(PhaseContext context, CancellationToken cancel)
     {
         using var etcd = await ConnectAsync(context, context.ExternalMembers is null ? context.Admin : null, cancel);
-        var join = new MemberJoin(etcd, context.Host, context.Files, context.Steps, context.Time);
+        var join = new MemberJoin(etcd, context.Host, context.Files.Etcd, context.Steps, context.Time);
         return $"{await join.RunAsync(context.Timeout, cancel)} voting members";
     }
 

@@ -33,6 +33,7 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                 LoadBalancerServices = File.LoadBalancerServices ?? current.LoadBalancerServices,
                 EvictDeadNodes = File.EvictDeadNodes ?? current.EvictDeadNodes,
                 Fencing = File.Fencing ?? current.Fencing,
+                EtcdSelfRepair = File.EtcdSelfRepair ?? current.EtcdSelfRepair,
             };
         wanted = Arguments.Aggregate(wanted, With) with
         {

@@ -31,6 +31,8 @@ public abstract class Scenario
         new EtcdFollowerFrozen(),
         new QuorumLost(),
         new EtcdMemberReplaced(),
+        new EtcdDataLost(),
+        new EtcdDataCorrupt(),
         new EtcdLeaderPartitioned(),
         new SlowDisk(),
         new SlowNetwork(),

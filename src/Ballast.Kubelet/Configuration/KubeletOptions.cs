@@ -45,6 +45,8 @@ internal sealed record KubeletOptions(
     /// <summary>Checks the pods of manifests.</summary>
     public StaticPods.PodValidator ValidatePod { get; init; } = _ => [];
 
+    public Runtimes.ComponentKeeper? Keeper { get; init; }
+
     /// <summary>The cgroup that <c>kubepods</c> is made in.</summary>
     public string CgroupRoot { get; init; } = "/";
 

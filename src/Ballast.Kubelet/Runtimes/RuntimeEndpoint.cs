@@ -44,6 +44,7 @@ internal static class RuntimeEndpoint
             )
             {
                 OwnComponentsOnly = options.RuntimeEndpoint != Processes,
+                Keeper = options.Keeper,
             },
             "hollow://" => new HollowRuntime(options.PodCidr, options.NodeIP.ToString(), time),
             _ when endpoint.StartsWith(Sockets, StringComparison.Ordinal) => CriRuntimeAt(endpoint[Sockets.Length..], options, time, logs),

@@ -58,6 +58,8 @@ internal sealed class ProcessRuntime : IRuntime
     /// <summary>The <c>oom_score_adj</c> of its processes: upstream's for critical pods.</summary>
     public int OomScore { get; init; } = -997;
 
+    public ComponentKeeper? Keeper { get; init; }
+
     public string Name => "process";
 
     public IRuntimeStats Stats => new ProcessStats(_containers.Select(c => c.Value.Record), _time);
@@ -147,6 +149,8 @@ internal sealed class ProcessRuntime : IRuntime
             throw new RuntimeException(
                 $"the process runtime cannot show {moved.HostPath} as {moved.ContainerPath}: a process sees the node's paths as they are"
             );
+        if (Keeper?.ObstacleTo(config.Command) is { } obstacle)
+            throw new RuntimeException(obstacle);
         var container = new Container(NewId(), sandboxId, sandbox.Config.Uid, config, ContainerState.Created, _time.GetUtcNow());
         var record = new ContainerRecord(container, Process: null);
         _records.Write(record);

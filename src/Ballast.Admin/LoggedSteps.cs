@@ -1,10 +1,9 @@
-using Ballast.Admin;
 using Microsoft.Extensions.Logging;
 
-namespace Ballast.Backups.Schedules;
+namespace Ballast.Admin;
 
 /// <summary>Steps as lines of a component's log.</summary>
-internal sealed class LoggedSteps(ILogger logger) : ISteps
+public sealed class LoggedSteps(ILogger logger) : ISteps
 {
     public async Task RunAsync(string title, Func<CancellationToken, Task<string>> work, CancellationToken cancel) =>
         logger.LogInformation("{Step}: {Found}", title, await work(cancel));

@@ -1,0 +1,78 @@
+using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
+using Ballast.Client;
+using Ballast.Client.Events;
+using Ballast.Client.Remediation;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Admin.SelfRepair;
+
+/// <summary>Asks the API, on a host that has an administrator's kubeconfig. It holds no connection between two requests.</summary>
+internal sealed class ApiPermits(string kubeconfig, TimeProvider time, ILogger logger) : IPermits
+{
+    private const string Component = "etcd-self-repair";
+
+    /// <summary>Each refusal is an event, and takes the lock from a person who wants to step in.</summary>
+    private static readonly TimeSpan AfterRateLimit = TimeSpan.FromMinutes(5);
+
+    private readonly Dictionary<string, long> _limited = [];
+
+    public async Task RequireEnabledAsync(CancellationToken cancel)
+    {
+        using var api = ClientFactory.Create(kubeconfig, Component);
+        if ((await ClusterObjects.CachedConfigurationAsync(api, cancel)).EtcdSelfRepair == false)
+            throw new ClusterException("etcdSelfRepair is off");
+        var log = RemediationLog.In((await api.Resources<V1ConfigMap>().ListCachedAsync(RemediationLog.Scope, cancel)).FirstOrDefault());
+        if (log.PauseAt(time.GetUtcNow()) is not null)
+            throw Paused();
+    }
+
+    public async Task RunAsync(PermitRequest request, Func<CancellationToken, Task> work, CancellationToken cancel)
+    {
+        await RequireEnabledAsync(cancel);
+        if (!request.IsResumed && _limited.TryGetValue(request.Kind, out var at) && time.GetElapsedTime(at) < AfterRateLimit)
+            throw RateLimited(request);
+        await ChangeLock.HoldAsync(
+            kubeconfig,
+            $"{request.Kind} of {request.Host} by the kubelet",
+            new LoggedSteps(logger),
+            time,
+            async (_, token) =>
+            {
+                if (!request.IsResumed)
+                    await PassGateAsync(request, token);
+                await work(token);
+                return true;
+            },
+            cancel
+        );
+    }
+
+    private async Task PassGateAsync(PermitRequest request, CancellationToken cancel)
+    {
+        var kind = RemediationKind.All.Single(known => known.Name == request.Kind);
+        using var api = ClientFactory.Create(kubeconfig, Component);
+        await using var events = new EventRecorder(api, Component, request.Host, time, logger);
+        var node = new V1ObjectReference
+        {
+            ApiVersion = "v1",
+            Kind = "Node",
+            Name = request.Host,
+            Uid = request.Host,
+        };
+        switch (await new RemediationGate(api, events, time).TryBeginAsync(kind, node, request.Reason, cancel))
+        {
+            case RemediationDecision.Paused:
+                throw Paused();
+            case RemediationDecision.RateLimited:
+                _limited[request.Kind] = time.GetTimestamp();
+                throw RateLimited(request);
+        }
+    }
+
+    private static ClusterException Paused() => new("remediation is paused") { Hint = "ballast remediation resume" };
+
+    private static ClusterException RateLimited(PermitRequest request) =>
+        new($"{request.Kind} has reached its rate limit") { Hint = "ballast remediation list" };
+}

@@ -1,0 +1,119 @@
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+using Ballast.Admin.Hosts;
+
+namespace Ballast.Admin.SelfRepair;
+
+/// <summary>
+/// Tells from etcd's last words whether it died of its data. Its exit code does not: a wrong flag and a damaged database both give 2.
+/// A death that is not known here is left to a person.
+/// </summary>
+internal static partial class CrashLog
+{
+    /// <summary>A fault prints the stack of every goroutine.</summary>
+    private const int MostBytes = 1 << 20;
+
+    /// <summary>Words of etcd 3.4 to 3.6.</summary>
+    private static readonly (string Damage, string[] Words)[] Known =
+    [
+        (
+            "its write-ahead log is damaged",
+            [
+                "crc mismatch",
+                "wal: max entry size limit exceeded",
+                "wal: snapshot not found",
+                "wal: snapshot mismatch",
+                "wal: file not found",
+                "wal: conflicting metadata found",
+                "wal: slice bounds out of range",
+                "cannot use none as id",
+                "illegal tag",
+                "illegal wireType",
+                "wrong wireType",
+                "unexpected block type",
+            ]
+        ),
+        ("it has lost entries that it had acknowledged", ["Was the raft log corrupted, truncated, or lost?"]),
+        ("its database is missing or too old", ["failed to find database snapshot file"]),
+        (
+            "its database is damaged",
+            [
+                "invalid database",
+                "checksum error",
+                "file size too small",
+                "freepages: failed to get all reachable pages",
+                "Page expected to be",
+                "invalid page type",
+                "invalid freelist page",
+                "already freed",
+                "cannot unmarshal event",
+                "failed to unmarshal mvccpb.KeyValue",
+                "range failed to find revision pair",
+                "range cannot find rev",
+            ]
+        ),
+    ];
+
+    /// <summary>A new member would fail in the same way.</summary>
+    private static readonly string[] OfTheHost =
+    [
+        "no space left on device",
+        "disk quota exceeded",
+        "input/output error",
+        "read-only file system",
+        "permission denied",
+        "too many open files",
+        "cannot allocate memory",
+    ];
+
+    /// <summary>The damage that etcd's last two starts both died of; null if either did not. It mends a torn write by itself.</summary>
+    public static string? DamageOn(Host host) =>
+        ComponentLog.OfPod(host.Paths, "etcd", host.Name) is { } last
+        && int.TryParse(Path.GetFileNameWithoutExtension(last), CultureInfo.InvariantCulture, out var attempt)
+        && DamageIn(Tail(Path.Combine(Path.GetDirectoryName(last)!, $"{attempt - 1}.log"))) is not null
+            ? DamageIn(Tail(last))
+            : null;
+
+    /// <summary>Only lines that end the process count. Others may quote a key, which any client chooses.</summary>
+    internal static string? DamageIn(string log)
+    {
+        var words = string.Join('\n', LastWords().Matches(log).Select(line => line.Value));
+        return Has(OfTheHost) ? null
+            : Array.Find(Known, kind => Has(kind.Words)).Damage is { } damage ? damage
+            : FaultInDatabase().IsMatch(log) ? "its database is damaged"
+            : null;
+
+        bool Has(string[] any) => any.Any(phrase => words.Contains(phrase, StringComparison.Ordinal));
+    }
+
+    private static string Tail(string path)
+    {
+        try
+        {
+            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            file.Position = Math.Max(0, file.Length - MostBytes);
+            using var reader = new StreamReader(file, Encoding.UTF8);
+            return reader.ReadToEnd();
+        }
+        catch (Exception gone) when (gone is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return "";
+        }
+    }
+
+    /// <summary>Go's panic, a fatal line of either of etcd's loggers, or the bare error with which a server that embeds etcd exits.</summary>
+    [GeneratedRegex(
+        """^(panic: |\{"level":"(fatal|panic)"|\S+ \S+ C \| |walpb: |wal: |proto: ).*""",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture
+    )]
+    private static partial Regex LastWords();
+
+    /// <summary>The database is mapped into memory, so a page beyond its end, or a wild offset, is a fault in bbolt's code.</summary>
+    [GeneratedRegex(
+        @"^(fatal error: fault|panic: runtime error: (index|slice bounds) out of range).*\n(.+\n)*\ngoroutine .*\n"
+            + @"((runtime[./]|panic\(|bytes\.|internal/|\t).*\n)*go\.etcd\.io/bbolt",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking
+    )]
+    private static partial Regex FaultInDatabase();
+}

@@ -1,0 +1,48 @@
+using Ballast.Admin.Files;
+using Ballast.ComponentBase.Linux;
+
+namespace Ballast.Admin.SelfRepair;
+
+/// <summary>The file system of a member's data folder, which itself may be gone.</summary>
+internal sealed class DataDisk(string folder)
+{
+    /// <summary>etcd reserves two files of 64 MiB for its log.</summary>
+    private const long Reserve = 256L << 20;
+
+    public string MountPoint
+    {
+        get
+        {
+            var real = Libc.RealPath(Nearest, 0) + "/";
+            return MountTable.All.Where(m => real.StartsWith(m.TrimEnd('/') + "/", StringComparison.Ordinal)).MaxBy(m => m.Length) ?? "/";
+        }
+    }
+
+    private string Nearest
+    {
+        get
+        {
+            var existing = Path.GetFullPath(folder);
+            while (!Directory.Exists(existing))
+                existing = Path.GetDirectoryName(existing)!;
+            return existing;
+        }
+    }
+
+    /// <exception cref="ClusterException">It has no room for another database of this size, or cannot be written.</exception>
+    public void RequireRoomFor(long databaseBytes)
+    {
+        if (new DriveInfo(Nearest).AvailableFreeSpace < databaseBytes + Reserve)
+            throw new ClusterException($"the disk of {folder} has no room for another copy of the database") { Hint = $"df -h {Nearest}" };
+        var probe = Path.Combine(Nearest, ".ballast-probe");
+        try
+        {
+            AtomicFile.Write(probe, "probe", AtomicFile.Secret);
+            File.Delete(probe);
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            throw new ClusterException($"the disk of {folder} cannot be written") { Hint = "look for its errors: dmesg" };
+        }
+    }
+}

@@ -1,0 +1,216 @@
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.Hosts;
+using Ballast.Client;
+using Ballast.ComponentBase.Commands;
+using Ballast.Etcd;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Admin.SelfRepair;
+
+/// <summary>
+/// Looks after the etcd member of one host, in that host's kubelet. Only the host itself can tell damaged data from a member that is slow
+/// or cut off, so nobody ever replaces another's member.
+/// </summary>
+public sealed class EtcdKeeper
+{
+    /// <summary>While all is well, a round is two small requests to the host's own member.</summary>
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(2);
+
+    private const string Lost = "its data is gone";
+
+    private readonly HostPaths _paths;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly LoggedSteps _steps;
+    private readonly HashCheck _hashes;
+    private readonly TaskCompletionSource _firstStart = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private MemberManifest? _manifest;
+    private EtcdClient? _own;
+
+    /// <summary>That of the data which the running etcd has opened. A node's mount table is too long to read in every round.</summary>
+    private volatile string? _mount;
+
+    /// <summary>What a failure of this round means, for the log.</summary>
+    private string _subject = "";
+
+    internal EtcdKeeper(HostPaths paths, TimeProvider time, ILogger logger) =>
+        (_paths, _time, _logger, _steps, _hashes) = (paths, time, logger, new(logger), new(time));
+
+    /// <summary>Null in a process that no host's daemon has started.</summary>
+    public static EtcdKeeper? OfThisHost(ComponentContext context) =>
+        Environment.GetEnvironmentVariable(HostProcesses.Marker) is { Length: > 0 } root
+            ? new(new(root), context.Time, context.Logs.CreateLogger<EtcdKeeper>())
+            : null;
+
+    /// <summary>Whether a host has its member on record, and so can tell that the data is lost.</summary>
+    public static bool KnowsMemberOn(HostPaths paths) => MemberRecord.Exists(paths);
+
+    /// <summary>A host without <c>admin.conf</c> is one of an external etcd.</summary>
+    internal IPermits Permits
+    {
+        get =>
+            field
+            ?? (
+                File.Exists(_paths.Kubeconfig("admin.conf")) ? Api : new RelayedPermits(() => _own!.For(OtherUrls), _time)
+            );
+        init;
+    }
+
+    private ApiPermits Api => field ??= new(_paths.Kubeconfig("admin.conf"), _time, _logger);
+
+    private MemberDefragmentation Defragmentation => field ??= new(Permits, _steps, _time);
+
+    private IEnumerable<Uri> OtherUrls => (RepairJournal.Find(_paths)?.Old ?? MemberRecord.Find(_paths))!.Others.Select(url => new Uri(url));
+
+    /// <summary>
+    /// Why a command must not start; null if it may. Without its data, a first member would found a new cluster, and any other would vote
+    /// without the entries that it has acknowledged. Safe to call from any thread.
+    /// </summary>
+    public string? ObstacleTo(IReadOnlyList<string> command)
+    {
+        if (command is not [var program, ..] || Path.GetFileName(program) != "etcd" || Flag("name") is null)
+            return null;
+        if (Flag("data-dir") is { } folder && MemberRecord.Exists(_paths) && !MemberManifest.HasLogIn(folder, Flag("wal-dir")))
+            return $"etcd is not started, because its data in {folder} is gone: the host gets a new member if the others have a quorum, "
+                + "and the kubelet's log says what prevents that";
+        _mount = null;
+        _hashes.NoteRestart();
+        _firstStart.TrySetResult();
+        return null;
+
+        string? Flag(string name) => command.LastOrDefault(w => w.StartsWith($"--{name}=", StringComparison.Ordinal))?[(name.Length + 3)..];
+    }
+
+    /// <summary>Runs until it is cancelled. What fails is logged once, and tried again.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        try
+        {
+            for (var (said, failures) = ("", 0); ; )
+            {
+                var pause = Idle;
+                try
+                {
+                    _subject = "etcd is not looked after";
+                    pause = await RoundAsync(cancel);
+                    (said, failures) = ("", 0);
+                }
+                catch (Exception failed) when (!cancel.IsCancellationRequested)
+                {
+                    var reason = failed is ClusterException { Hint: { } hint } ? $"{failed.Message}; {hint}" : failed.ApiMessage;
+                    if (reason != said)
+                        _logger.LogWarning("{Subject}: {Reason}", _subject, reason);
+                    (said, pause) = (reason, ++failures < 5 ? Soon : Idle);
+                }
+                // A new member is put on record as soon as it votes.
+                var waiting = Task.Delay(pause, _time, cancel);
+                await await (_firstStart.Task.IsCompleted ? Task.FromResult(waiting) : Task.WhenAny(waiting, _firstStart.Task));
+            }
+        }
+        finally
+        {
+            _own?.Dispose();
+        }
+    }
+
+    /// <returns>How long to wait for the next round.</returns>
+    internal async Task<TimeSpan> RoundAsync(CancellationToken cancel)
+    {
+        var repair = RepairJournal.Find(_paths);
+        if (Manifest(repair) is not { } manifest)
+            return await RelayAsync(cancel);
+        var own = _own!;
+        var status = await EtcdMembership.AskAsync(own, own.Endpoints[0], cancel);
+        var isVoting = status is { Leader: not 0, IsLearner: false };
+        if (repair is not null && !(isVoting && EtcdMembership.Text(status!.MemberId) != repair.Old.Member))
+        {
+            _subject = $"The repair of the etcd member {repair.Old.Member} waits";
+            await new MemberRepair(own, new(repair.Manifest, _paths), Permits, _steps, _time).ResumeAsync(repair, cancel);
+            return TimeSpan.Zero;
+        }
+        if (repair is not null)
+            RepairJournal.Close(_paths);
+        if ((isVoting && manifest.HasLog ? await RecordAsync(own, manifest, status!, cancel) : MemberRecord.Find(_paths)) is not { } member)
+            return Soon;
+        if (await DamageAsync(own, manifest, member, status, cancel) is { } damage)
+        {
+            _subject = $"The etcd member {member.Member} is not replaced yet, though {damage}";
+            await new MemberRepair(own, manifest, Permits, _steps, _time).BeginAsync(member, damage, cancel);
+            return TimeSpan.Zero;
+        }
+        if (!isVoting)
+            return Soon;
+        _subject = "etcd is not defragmented yet";
+        await Defragmentation.RunAsync(own, status!, manifest.Host.Name, manifest.DataDir, manifest.Quota, cancel);
+        return Idle;
+    }
+
+    /// <summary>Null on a host without a member. It is parsed only when it has changed.</summary>
+    private MemberManifest? Manifest(RepairJournal? repair)
+    {
+        if ((File.Exists(_paths.Manifest("etcd")) ? File.ReadAllText(_paths.Manifest("etcd")) : repair?.Manifest) is not { } text)
+            return null;
+        if (text == _manifest?.Text)
+            return _manifest;
+        _manifest = new(text, _paths);
+        _own?.Dispose();
+        _own = ClusterEtcd.Connect([_manifest.Host], _time);
+        return _manifest;
+    }
+
+    private async Task<MemberRecord> RecordAsync(EtcdClient own, MemberManifest manifest, EtcdStatus status, CancellationToken cancel)
+    {
+        var others = (await own.Members.ListAsync(cancel)).Where(m => m.Id != status.MemberId).SelectMany(m => m.ClientUrls.Take(1));
+        var (cluster, id) = (EtcdMembership.Text(status.ClusterId), EtcdMembership.Text(status.MemberId));
+        var mount = _mount ??= new DataDisk(manifest.DataDir).MountPoint;
+        var record = new MemberRecord(cluster, id, manifest.DataDir, mount, [.. others.Order(StringComparer.Ordinal)]);
+        record.KeepOn(_paths);
+        return record;
+    }
+
+    /// <summary>What is wrong with the member's data, as a clause; null without proof that anything is.</summary>
+    private async Task<string?> DamageAsync(
+        EtcdClient own,
+        MemberManifest manifest,
+        MemberRecord member,
+        EtcdStatus? status,
+        CancellationToken cancel
+    )
+    {
+        if (!manifest.HasLog)
+            return Lost;
+        if (status is null)
+            return CrashLog.DamageOn(manifest.Host);
+        // Of two members that differ, nobody can tell which is right.
+        if (status is not { Leader: not 0, IsLearner: false } || member.Others.Count < 2)
+            return null;
+        _subject = "The etcd member's keys are not compared with the others'";
+        await _hashes.RunAsync(status, CompareAsync, cancel);
+        return _hashes.Differing == status.MemberId ? "its keys differ from those of the other members" : null;
+
+        async Task<HashVerdict> CompareAsync()
+        {
+            using var others = await OtherMembers.FindAsync(own, manifest.Host, member, cancel);
+            return await HashCheck.CompareAsync(own, others, cancel);
+        }
+    }
+
+    /// <summary>A control plane whose etcd is external speaks to the API for that etcd's hosts.</summary>
+    private async Task<TimeSpan> RelayAsync(CancellationToken cancel)
+    {
+        if (_manifest is not null || !HostIdentity.IsControlPlane(_paths))
+            return Idle;
+        if (_own is null)
+        {
+            if (new MachineEtcd(HostIdentity.Read(_paths), _time) is not { IsExternal: true } external)
+                return Idle;
+            _own = ClusterEtcd.Connect(external.Named, external.Tls, _time);
+        }
+        _subject = "No request of an etcd host is granted";
+        await RelayedPermits.RelayAsync(_own, Api, _time, cancel);
+        return Idle;
+    }
+}

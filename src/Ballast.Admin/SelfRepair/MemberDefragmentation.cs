@@ -1,0 +1,109 @@
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Client.Remediation;
+using Ballast.ComponentBase.Waiting;
+using Ballast.Etcd;
+
+namespace Ballast.Admin.SelfRepair;
+
+/// <summary>Gives the free pages of a host's member back, in its turn. The member answers nobody meanwhile.</summary>
+internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, TimeProvider time)
+{
+    private const long WorthReturning = 512L << 20;
+
+    /// <summary>Free pages are used again, so a database that fills up at once gains nothing from another pause.</summary>
+    private static readonly TimeSpan AtMostEvery = TimeSpan.FromHours(1);
+
+    /// <summary>A follower's host may be of an older build, or have no room.</summary>
+    private static readonly TimeSpan LeaderWaits = TimeSpan.FromMinutes(5);
+
+    /// <summary>A witness hands the leadership on within that time, perhaps back to this member.</summary>
+    private static readonly TimeSpan AfterHandover = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan UntilCaughtUp = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
+
+    private long? _doneAt;
+    private long? _dueSince;
+
+    /// <summary>The quota counts the file's size, free pages included.</summary>
+    internal static bool IsDue(long size, long inUse, long quota) =>
+        inUse > 0 && ((size >= quota / 4 * 3 && size - inUse >= quota / 10) || size - inUse >= Math.Max(size / 2, WorthReturning));
+
+    /// <summary>Why this member must not stop answering now; null if it may.</summary>
+    internal static string? Obstacle(IReadOnlyList<MemberStatus> members) =>
+        MemberStatus.Problem(members, _ => true)
+        ?? (
+            members.Any(m => m.Learner) ? "a member is joining"
+            : EtcdMembership.SizeOf(members).MayFail == 0 ? "the quorum cannot spare a member"
+            : members.Any(m => m.Error.Length > 0) ? "etcd has raised an alarm"
+            : null
+        );
+
+    /// <summary>Does nothing unless it is due.</summary>
+    /// <param name="own">A client of the host's member alone.</param>
+    /// <param name="status">What that member has just said.</param>
+    /// <exception cref="ClusterException">It is due, but is not done now, for the reason in the message.</exception>
+    public async Task RunAsync(EtcdClient own, EtcdStatus status, string host, string dataDir, long quota, CancellationToken cancel)
+    {
+        if (!IsDue(status.DatabaseSize, status.DatabaseSizeInUse, quota) || (_doneAt is { } at && time.GetElapsedTime(at) < AtMostEvery))
+        {
+            _dueSince = null;
+            return;
+        }
+        _dueSince ??= time.GetTimestamp();
+        using var etcd = own.For((await own.Members.ListAsync(cancel)).SelectMany(m => m.ClientUrls).Select(url => new Uri(url)));
+        var (membership, id) = (new EtcdMembership(etcd, time), EtcdMembership.Text(status.MemberId));
+        var members = await SpareAsync(membership, cancel);
+        if (
+            status.IsLeader
+            && members.Any(m => m.Id != id && IsDue(m.DatabaseBytes, m.InUseBytes, quota))
+            && time.GetElapsedTime(_dueSince.Value) < LeaderWaits
+        )
+            throw new ClusterException("it leads, and the others go first");
+        new DataDisk(dataDir).RequireRoomFor(status.DatabaseSizeInUse);
+        var reason =
+            $"The etcd member of {host} is defragmented: {status.DatabaseSizeInUse >> 20}Mi of its {status.DatabaseSize >> 20}Mi are in "
+            + $"use, and its quota is {quota >> 20}Mi";
+        await permits.RunAsync(
+            new(RemediationKind.EtcdDefragmentation.Name, host, reason, IsResumed: false),
+            token => DefragmentAsync(etcd, membership, id, token),
+            cancel
+        );
+    }
+
+    private static async Task<IReadOnlyList<MemberStatus>> SpareAsync(EtcdMembership membership, CancellationToken cancel)
+    {
+        var members = await membership.ListAsync(cancel);
+        return Obstacle(members) is { } obstacle ? throw new ClusterException(obstacle) : members;
+    }
+
+    private async Task DefragmentAsync(EtcdClient etcd, EtcdMembership membership, string id, CancellationToken cancel)
+    {
+        var members = await SpareAsync(membership, cancel);
+        foreach (var successor in members.Where(m => m.Id != id).Shuffle().ToList())
+        {
+            if (EtcdMembership.Find(members, id) is not { Leader: true } leader)
+                break;
+            await etcd.Maintenance.MoveLeaderAsync(new(leader.ClientUrl), EtcdMembership.IdOf(successor), cancel);
+            await Task.Delay(AfterHandover, time, cancel);
+            members = await SpareAsync(membership, cancel);
+        }
+        var before = EtcdMembership.Find(members, id);
+        if (before.Leader)
+            throw new ClusterException("the leadership keeps coming back to it");
+        _doneAt = time.GetTimestamp();
+        try
+        {
+            await etcd.Maintenance.DefragmentAsync(new(before.ClientUrl), cancel);
+        }
+        finally
+        {
+            // The lock is kept until the next member can be spared, also if only the answer timed out.
+            await new Poll(PollEvery, UntilCaughtUp, time).UntilAsync(
+                async () => Obstacle(members = await membership.ListAsync(cancel)) is null,
+                cancel
+            );
+        }
+        steps.Tell($"Defragmented etcd: {before.DatabaseBytes >> 10}Ki before, {EtcdMembership.Find(members, id).DatabaseBytes >> 10}Ki after");
+    }
+}

@@ -1,0 +1,134 @@
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.Hosts;
+using Ballast.Client.Remediation;
+using Ballast.Etcd;
+
+namespace Ballast.Admin.SelfRepair;
+
+/// <summary>
+/// Decides whether a member that is known to be damaged may be replaced, and has <see cref="MemberReplacement"/> do it. Every attempt
+/// starts from the journal and from what the other members say, so it may be killed at any point.
+/// </summary>
+/// <param name="own">A client of the host's member alone.</param>
+internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPermits permits, ISteps steps, TimeProvider time)
+{
+    private readonly Host _host = manifest.Host;
+
+    /// <summary>Begins a repair.</summary>
+    /// <param name="damage">What is wrong with the member, as a clause.</param>
+    /// <exception cref="ClusterException">It is not replaced now, for the reason in the message.</exception>
+    public async Task BeginAsync(MemberRecord member, string damage, CancellationToken cancel)
+    {
+        var repair = new RepairJournal(member, damage, manifest.Text, IsAllowed: false);
+        using (var others = await OthersAsync(repair, cancel))
+        {
+            if (others.Own is { Name.Length: 0 } && !EtcdDataFolders.HasData(manifest.DataDir))
+            {
+                steps.Warn($"somebody has added the new member {others.OwnId} at this host's address: it may start without data");
+                MemberRecord.Forget(_host.Paths);
+                return;
+            }
+            RequireSameMember(others, repair);
+            await RequireFitHostAsync(others, member, cancel);
+            if (others.HaveCorruptAlarm)
+                await ClearAlarmAsync(others, repair, cancel);
+        }
+        await PermittedAsync(repair, cancel);
+    }
+
+    /// <inheritdoc cref="BeginAsync"/>
+    public async Task ResumeAsync(RepairJournal repair, CancellationToken cancel)
+    {
+        using (var others = await OthersAsync(repair, cancel))
+        {
+            if (!repair.IsAllowed && others.HaveCorruptAlarm)
+                await ClearAlarmAsync(others, repair, cancel);
+        }
+        await PermittedAsync(repair, cancel);
+    }
+
+    private Task<OtherMembers> OthersAsync(RepairJournal repair, CancellationToken cancel) =>
+        OtherMembers.FindAsync(own, _host, repair.Old, cancel);
+
+    /// <summary>A member that somebody has removed is meant to stay away.</summary>
+    private static void RequireSameMember(OtherMembers others, RepairJournal repair)
+    {
+        if (others.OwnId != repair.Old.Member)
+            throw new ClusterException($"somebody has removed the member {repair.Old.Member}")
+            {
+                Hint = "to give this host a new one: ballast etcd replace",
+            };
+    }
+
+    /// <summary>A new member must not meet the same fate, and data that is only out of sight is not lost.</summary>
+    private async Task RequireFitHostAsync(OtherMembers others, MemberRecord member, CancellationToken cancel)
+    {
+        if (manifest.DataDir != member.DataDir || manifest.DataDir != _host.Paths.EtcdData || manifest.WalDir is not null)
+            throw new ClusterException($"the manifest does not keep all data in {_host.Paths.EtcdData}, where it is expected")
+            {
+                Hint = "check its --data-dir and --wal-dir",
+            };
+        var disk = new DataDisk(manifest.DataDir);
+        if (disk.MountPoint != member.Mount)
+            throw new ClusterException($"{manifest.DataDir} was on the mount {member.Mount}, and is on {disk.MountPoint} now")
+            {
+                Hint = "mount its disk again; if that is gone for good: ballast etcd replace",
+            };
+        disk.RequireRoomFor(others.DatabaseBytes);
+        await JoinCheck.RunAsync(others.Etcd, _host, time, cancel);
+    }
+
+    /// <summary>
+    /// Under a CORRUPT alarm all members refuse every request, so neither the lock nor the gate can be had. Stopping the damaged member
+    /// loses nothing, and makes it safe to clear the alarm.
+    /// </summary>
+    private async Task ClearAlarmAsync(OtherMembers others, RepairJournal repair, CancellationToken cancel)
+    {
+        await permits.RequireEnabledAsync(cancel);
+        if (!await HashCheck.AgreeAsync(others, cancel))
+            throw new ClusterException("etcd has a CORRUPT alarm, and the other members differ from each other too");
+        using var held = HostLock.Take(_host.Paths);
+        repair.KeepOn(_host.Paths);
+        await new LocalMember(_host, time).StopAsync(hint: null, cancel);
+        await others.Etcd.Maintenance.DisarmAsync(others.Healthy[0].Url, cancel);
+        steps.Warn("stopped this host's member, and cleared the CORRUPT alarm");
+    }
+
+    private Task PermittedAsync(RepairJournal repair, CancellationToken cancel) =>
+        permits.RunAsync(
+            new(
+                RemediationKind.EtcdMemberReplacement.Name,
+                _host.Name,
+                $"The etcd member {repair.Old.Member} of {_host.Name} is replaced: {repair.Damage}",
+                IsResumed: repair.IsAllowed
+            ),
+            token => ReplaceAsync(repair, token),
+            cancel
+        );
+
+    private async Task ReplaceAsync(RepairJournal repair, CancellationToken cancel)
+    {
+        using var held = HostLock.Take(_host.Paths);
+        // The locks may have been a long time coming.
+        using var others = await OthersAsync(repair, cancel);
+        if (!repair.IsAllowed)
+        {
+            RequireSameMember(others, repair);
+            (repair with { IsAllowed = true }).KeepOn(_host.Paths);
+        }
+        if (others.OwnId is { } id && id != repair.Old.Member)
+        {
+            // Its successor is there, and may have taken in gigabytes by now.
+            await new MemberJoin(others.Etcd, _host, manifest.WriteFor, steps, time).RunAsync(MemberReplacement.Timeout, cancel);
+        }
+        else
+        {
+            await new MemberReplacement(others.Etcd, _host, manifest.WriteFor, () => Task.CompletedTask, clusterAgain: null, steps, time)
+            {
+                Damaged = repair.Old.Member,
+            }.RunAsync(cancel);
+        }
+        RepairJournal.Close(_host.Paths);
+        steps.Tell($"Replaced the etcd member {repair.Old.Member}: {repair.Damage}");
+    }
+}
