@@ -22,6 +22,7 @@ internal sealed record Mutant(string Project, string Source, string Original, st
                 "while (!AreStopped(pods))",
                 "while (pods.Count == 0)"
             ),
+            ["damage not seen"] = new("Ballast.Admin", "SelfRepair/EtcdKeeper.cs", "CrashLog.DamageOn(manifest.Host)", "null"),
             // These two spare the cluster's own objects, so that it comes up.
             ["cache ahead of etcd"] = new(
                 "Ballast.ApiServer",
