@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Ballast.Admin;
-using Ballast.Admin.Rollouts;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Client.Events;
@@ -107,7 +106,7 @@ public sealed class DrillRun(IDrillTarget cluster, DrillPlan plan, IDrillProgres
 
     /// <summary>Under the change lock: a fault on top of an upgrade, or of another machine's drill, could cost the quorum.</summary>
     private Task<ScenarioResult> PlayAsync(Target target, Scenario scenario, int round, string prefix, CancellationToken cancel) =>
-        ChangeLock.HoldAsync(
+        scenario.LockAsync(
             target.Layout.Kubeconfig,
             "ballast drill",
             steps,

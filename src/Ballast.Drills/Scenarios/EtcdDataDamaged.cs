@@ -16,6 +16,8 @@ internal abstract class EtcdDataDamaged(string name, string description) : Scena
 
     internal override IReadOnlyList<Limit> Limits => [Replaced, OnlyWritesInFlightFail, .. OnlyAPause(8)];
 
+    internal override bool LeavesChangeLock => true;
+
     internal override async Task PlayAsync(Stage stage)
     {
         var host = stage.FilesOf(stage.EtcdFollower());

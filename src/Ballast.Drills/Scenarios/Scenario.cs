@@ -60,6 +60,9 @@ public abstract class Scenario
 
     internal abstract IReadOnlyList<Limit> Limits { get; }
 
+    /// <summary>What it tests takes the change lock itself, as etcd's self-repair and an upgrade do.</summary>
+    internal virtual bool LeavesChangeLock => false;
+
     /// <summary>A write that is under way when its connection breaks cannot be retried. The workload has twelve writers.</summary>
     private protected static Limit OnlyWritesInFlightFail => Measure.Failed.AtMost(12);
 
