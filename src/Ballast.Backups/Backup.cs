@@ -35,6 +35,9 @@ public sealed partial record Backup(
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
+    /// <summary>The <see cref="BackupOwner.Uid"/> of the cluster that it was taken of; null in those of earlier builds.</summary>
+    public string? Cluster { get; init; }
+
     /// <summary>The name of the backup that is due at this time.</summary>
     public static string NameAt(DateTimeOffset due) =>
         "snapshot-" + due.ToUniversalTime().ToString(TimeFormat, CultureInfo.InvariantCulture);

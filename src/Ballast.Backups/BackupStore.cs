@@ -34,6 +34,10 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
         return found;
     }
 
+    /// <summary>Those of one cluster, oldest first.</summary>
+    public async Task<IReadOnlyList<StoredBackup>> ListAsync(BackupOwner owner, CancellationToken cancel) =>
+        [.. (await ListAsync(cancel)).Where(stored => owner.Owns(stored.Backup))];
+
     /// <summary>Null if there is none of this name.</summary>
     public Task<StoredBackup?> FindAsync(string name, CancellationToken cancel) => FindAsync(name, mayHaveProof: true, cancel);
 
@@ -43,6 +47,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     /// <param name="member">Where it came from.</param>
     /// <param name="taken">When.</param>
     /// <param name="pki">A sealed <see cref="PkiArchive"/>.</param>
+    /// <param name="owner">The cluster that it is of.</param>
     /// <param name="cancel">Cancels the operation; the backup is either complete or absent.</param>
     public async Task<Backup> AddAsync(
         string name,
@@ -50,6 +55,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
         string member,
         DateTimeOffset taken,
         byte[] pki,
+        BackupOwner owner,
         CancellationToken cancel
     )
     {
@@ -66,7 +72,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
             }
             var keys = new BackupPart($"{attempt}.pki", pki.Length, Convert.ToHexStringLower(SHA256.HashData(pki)));
             await target.WriteAsync(keys.File, new MemoryStream(pki), cancel);
-            var backup = new Backup(Backup.CurrentVersion, name, taken, member, contents.Revision, contents.Count, database, keys);
+            var backup = new Backup(Backup.CurrentVersion, name, taken, member, contents.Revision, contents.Count, database, keys) { Cluster = owner.Uid };
             await target.WriteAsync(Backup.ManifestOf(name), new MemoryStream(Backup.Serialize(backup)), cancel);
             return backup;
         }
@@ -104,14 +110,17 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     public Task RecordAsync(string name, BackupProof proof, CancellationToken cancel) =>
         target.WriteAsync(Backup.ProofOf(name), new MemoryStream(Backup.Serialize(proof)), cancel);
 
-    /// <summary>Keeps the newest backups, plus the newest proven one if none of those is proven.</summary>
+    /// <summary>Keeps a cluster's newest backups, plus the newest proven one if none of those is proven.</summary>
     /// <param name="keep">How many to keep; at least 1.</param>
+    /// <param name="owner">Other clusters' backups stay. If it is unknown, it is the cluster of the newest backup.</param>
     /// <param name="cancel">Stops after the backup that is being removed.</param>
     /// <returns>What was removed, the oldest first.</returns>
-    public async Task<IReadOnlyList<StoredBackup>> PruneAsync(int keep, CancellationToken cancel)
+    public async Task<IReadOnlyList<StoredBackup>> PruneAsync(int keep, BackupOwner owner, CancellationToken cancel)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        var all = await ListAsync(cancel);
+        var all = await ListAsync(owner, cancel);
+        if (owner.Uid is null && all is [.., { Backup.Cluster: { } newest }])
+            all = await ListAsync(new(newest, DateTimeOffset.MinValue), cancel);
         var lastProven = all.LastOrDefault(b => b.Proven);
         var removed = new List<StoredBackup>();
         foreach (var backup in all.SkipLast(keep).Where(b => b != lastProven))

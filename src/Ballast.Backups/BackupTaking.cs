@@ -13,6 +13,8 @@ namespace Ballast.Backups;
 /// <param name="scratch">A folder with room for a snapshot.</param>
 internal sealed class BackupTaking(BackupStore store, EtcdClient etcd, HostPaths host, BackupKey key, string scratch, TimeProvider time)
 {
+    public BackupOwner Owner { get; init; } = BackupOwner.Unknown;
+
     /// <exception cref="ClusterException">
     /// There is one of this name already, no member is healthy, or the target cannot be used.
     /// </exception>
@@ -28,7 +30,7 @@ internal sealed class BackupTaking(BackupStore store, EtcdClient etcd, HostPaths
         {
             var pki = PkiArchive.Pack(host, key);
             var (snapshot, member) = await new SnapshotSave(etcd, time).RunAsync(file, cancel);
-            return await store.AddAsync(name, snapshot, member.Called, time.GetUtcNow(), pki, cancel);
+            return await store.AddAsync(name, snapshot, member.Called, time.GetUtcNow(), pki, Owner, cancel);
         }
         finally
         {

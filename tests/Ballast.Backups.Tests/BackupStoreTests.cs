@@ -202,12 +202,12 @@ public sealed class BackupStoreTests : IClassFixture<EtcdFixture>, IDisposable
                 await _store.RecordAsync(taken.Name, new(1, verdicts[i] == 'p', Noon, ""), Cancel);
         }
         var all = await _store.ListAsync(Cancel);
-        var removed = await _store.PruneAsync(keep, Cancel);
+        var removed = await _store.PruneAsync(keep, BackupOwner.Unknown, Cancel);
         var kept = await _store.ListAsync(Cancel);
         Assert.Equal(left, string.Concat(kept.Select(b => b.Verdict[0])));
         Assert.Equal(all, removed.Concat(kept).OrderBy(b => b.Name));
         Assert.Equal(kept.Sum(b => b.Proof is null ? 3 : 4), Files.Length);
-        Assert.Empty(await _store.PruneAsync(keep, Cancel));
+        Assert.Empty(await _store.PruneAsync(keep, BackupOwner.Unknown, Cancel));
     }
 
     [Fact]

@@ -36,7 +36,7 @@ internal sealed record ScheduleBackups(BackupSetup? Setup) : Request<bool>
     }
 }
 
-/// <summary>Waits until this control plane sees a backup that was restored.</summary>
+/// <summary>Waits until this control plane sees a backup of this cluster that was restored.</summary>
 internal sealed record AwaitBackup(TimeSpan Timeout) : Request<BackupVerdict>
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
@@ -46,9 +46,10 @@ internal sealed record AwaitBackup(TimeSpan Timeout) : Request<BackupVerdict>
         var settings = BackupSettings.Find(agent.Paths) ?? throw new ClusterException("this control plane takes no backups");
         using var target = BackupTarget.Open(settings.Target, new HostBackups(agent.Paths).S3CredentialsFile);
         var (store, poll) = (new BackupStore(target, agent.Time), new Poll(PollEvery, Timeout, agent.Time));
+        var owner = await BackupOwner.OfAsync(agent.Paths, TimeSpan.FromSeconds(10), agent.Time, cancel);
         do
         {
-            if ((await store.ListAsync(cancel)).LastOrDefault(backup => backup.Proof is not null) is { } last)
+            if ((await store.ListAsync(owner, cancel)).LastOrDefault(backup => backup.Proof is not null) is { } last)
                 return last.Proven
                     ? new(last.Name, null)
                     : new(null, $"the backup {last.Name} could not be restored: {last.Proof!.Reason}");

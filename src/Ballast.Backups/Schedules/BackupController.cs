@@ -26,6 +26,8 @@ internal sealed class BackupController(
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LastRetry = TimeSpan.FromMinutes(5);
 
+    private BackupOwner _owner = BackupOwner.Unknown;
+
     /// <summary>Until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -36,7 +38,7 @@ internal sealed class BackupController(
             var now = time.GetUtcNow();
             if (schedule.LastDue(now) is { } due && Backup.NameAt(due) is var name && name != done)
             {
-                if (await TryRoundAsync(name, cancel))
+                if (await TryRoundAsync(due, cancel))
                     (done, retry) = (name, TimeSpan.Zero);
                 else
                     retry = new Backoff(FirstRetry, LastRetry).Next(retry);
@@ -46,45 +48,57 @@ internal sealed class BackupController(
         }
     }
 
-    private async Task<bool> TryRoundAsync(string name, CancellationToken cancel)
+    private async Task<bool> TryRoundAsync(DateTimeOffset due, CancellationToken cancel)
     {
         try
         {
-            await RoundAsync(name, cancel);
+            await RoundAsync(due, cancel);
             return true;
         }
         catch (Exception failed) when (failed is ClusterException or EtcdException or IOException or UnauthorizedAccessException)
         {
             cancel.ThrowIfCancellationRequested();
-            reports.Failed(name, failed.Message);
+            reports.Failed(Backup.NameAt(due), failed.Message);
             return false;
         }
     }
 
-    private async Task RoundAsync(string name, CancellationToken cancel)
+    private async Task RoundAsync(DateTimeOffset due, CancellationToken cancel)
     {
         try
         {
+            _owner = await work.OwnerAsync(cancel);
             await store.RemoveUnfinishedAsync(cancel);
-            if (await store.FindAsync(name, cancel) is null)
+            if (await NameToTakeAsync(due, cancel) is { } name)
                 await TakeAsync(name, cancel);
             // Check all unproven backups: a leader may have died before it had proven its own.
-            foreach (var unproven in (await store.ListAsync(cancel)).Where(b => b.Proof is null))
+            foreach (var unproven in (await store.ListAsync(_owner, cancel)).Where(b => b.Proof is null))
                 reports.Proven(unproven.Backup, await work.ProveAsync(unproven.Backup, cancel));
-            if (await store.PruneAsync(keep, cancel) is { Count: > 0 } removed)
+            if (await store.PruneAsync(keep, _owner, cancel) is { Count: > 0 } removed)
                 reports.Pruned(removed);
         }
         finally
         {
             // After a failure too, or a new leader would report that no backup was ever proven.
-            reports.Stored(await store.ListAsync(cancel));
+            reports.Stored(await store.ListAsync(_owner, cancel));
         }
+    }
+
+    /// <summary>Null if the backup is there. An earlier cluster may have used its name: it then takes the next free second.</summary>
+    private async Task<string?> NameToTakeAsync(DateTimeOffset due, CancellationToken cancel)
+    {
+        for (; await store.FindAsync(Backup.NameAt(due), cancel) is { } found; due = due.AddSeconds(1))
+        {
+            if (_owner.Owns(found.Backup))
+                return null;
+        }
+        return Backup.NameAt(due);
     }
 
     private async Task TakeAsync(string name, CancellationToken cancel)
     {
         var start = time.GetTimestamp();
-        var backup = await work.TakeAsync(name, cancel);
+        var backup = await work.TakeAsync(name, _owner, cancel);
         reports.Taken(backup, time.GetElapsedTime(start));
     }
 

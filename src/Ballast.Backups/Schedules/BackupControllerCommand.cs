@@ -64,7 +64,7 @@ public static class BackupControllerCommand
             {
                 EncryptionConfig = () => ClusterEtcd.EncryptionConfigOf(host),
             };
-            var work = new BackupWork(store, etcd, host, flags.Key.Value, proof, context.Time);
+            var work = new BackupWork(store, etcd, host, flags.Key.Value, proof, context.Time) { Prefix = flags.EtcdPrefix.Value };
             var server = Server(flags, process.Health, context);
             if (!isOwn)
                 return await process.RunAsync(server, term => TakeBackupsAsync(process.Fence, term), cancel);

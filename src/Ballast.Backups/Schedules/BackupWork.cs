@@ -8,8 +8,13 @@ namespace Ballast.Backups.Schedules;
 internal sealed class BackupWork(BackupStore store, EtcdClient etcd, HostPaths host, string keyFile, SnapshotProof proof, TimeProvider time)
     : IBackupWork
 {
-    public Task<Backup> TakeAsync(string name, CancellationToken cancel) =>
-        new BackupTaking(store, etcd, host, BackupKey.Read(keyFile), host.BackupScratch, time).RunAsync(name, cancel);
+    /// <summary>Where the API servers keep their objects.</summary>
+    public required string Prefix { get; init; }
+
+    public Task<BackupOwner> OwnerAsync(CancellationToken cancel) => BackupOwner.ReadAsync(etcd.KeyValues, Prefix, cancel);
+
+    public Task<Backup> TakeAsync(string name, BackupOwner owner, CancellationToken cancel) =>
+        new BackupTaking(store, etcd, host, BackupKey.Read(keyFile), host.BackupScratch, time) { Owner = owner }.RunAsync(name, cancel);
 
     // A backup from before a key change needs the old key, so only that key's holder can check that it decrypts.
     public Task<Verdict> ProveAsync(Backup backup, CancellationToken cancel) =>

@@ -6,7 +6,9 @@ namespace Ballast.Backups.Schedules;
 /// <exception cref="ClusterException">It could not be done now; it may be retried.</exception>
 internal interface IBackupWork
 {
-    Task<Backup> TakeAsync(string name, CancellationToken cancel);
+    Task<BackupOwner> OwnerAsync(CancellationToken cancel);
+
+    Task<Backup> TakeAsync(string name, BackupOwner owner, CancellationToken cancel);
 
     /// <summary>Restores it and records the verdict.</summary>
     Task<Verdict> ProveAsync(Backup backup, CancellationToken cancel);

@@ -9,7 +9,7 @@ namespace Ballast.Monitoring.Observations;
 /// <summary>What scheduled backups have produced.</summary>
 /// <param name="Schedule">Null if backups are not scheduled.</param>
 /// <param name="Since">When the schedule was last changed.</param>
-/// <param name="Stored">Oldest first.</param>
+/// <param name="Stored">Those of this cluster, oldest first.</param>
 internal sealed record BackupHistory(BackupSchedule? Schedule, DateTimeOffset Since, IReadOnlyList<StoredBackup> Stored)
 {
     /// <summary>Asks the backup target itself, so it needs no API.</summary>
@@ -18,10 +18,11 @@ internal sealed record BackupHistory(BackupSchedule? Schedule, DateTimeOffset Si
         if (BackupSettings.Find(controlPlane) is not { } settings)
             return new(null, default, []);
         using var target = BackupTarget.Open(settings.Target, new HostBackups(controlPlane).S3CredentialsFile);
+        var owner = await BackupOwner.OfAsync(controlPlane, TimeSpan.FromSeconds(1), time, cancel);
         return new(
             BackupSchedule.Parse(settings.Schedule),
             File.GetLastWriteTimeUtc(controlPlane.Manifest(BackupSettings.Component)),
-            await new BackupStore(target, time).ListAsync(cancel)
+            await new BackupStore(target, time).ListAsync(owner, cancel)
         );
     }
 }

@@ -56,6 +56,32 @@ public sealed class BackupControllerTests : IDisposable
         Assert.Equal(["snapshot-20261125T120000Z", "snapshot-20261125T190000Z"], (await _store.ListAsync(Cancel)).Select(b => b.Name));
     }
 
+    [Theory]
+    [InlineData("old")]
+    [InlineData(null)] // as earlier builds wrote it
+    public async Task An_earlier_clusters_backup_is_no_proof_for_a_new_one_and_is_never_pruned(string? old)
+    {
+        _work.Owner = new(old, Noon.AddDays(-1));
+        await using (Lead())
+            await ToldAsync("stored 1");
+        _time.Advance(TimeSpan.FromMinutes(5));
+        _work.Owner = new("new", _time.GetUtcNow());
+
+        for (var hour = 0; hour < 4; hour++, _time.Advance(TimeSpan.FromHours(1)))
+        {
+            _reports.Clear();
+            await using (Lead(keep: 2))
+                await Eventually.TrueAsync(() => _reports.Told.Any(t => t.StartsWith("stored", StringComparison.Ordinal)), "a round ends");
+            if (hour == 0)
+                Assert.Equal(["take 120000", "prove 120000", "take 120001", "prove 120001"], _work.Done);
+        }
+
+        var left = await _store.ListAsync(Cancel);
+        Assert.Equal(("snapshot-20261125T120000Z", old), (left[0].Name, left[0].Backup.Cluster));
+        Assert.DoesNotContain(left, backup => backup.Name == "snapshot-20261125T120001Z");
+        Assert.Contains($"stored {left.Count - 1}", _reports.Told);
+    }
+
     /// <summary>Wherever a leader dies, the next one goes on from there.</summary>
     [Theory]
     [InlineData("take", "take 120000|take 120000|prove 120000")]
@@ -278,7 +304,11 @@ public sealed class BackupControllerTests : IDisposable
         /// <summary>True once a step has been reached at which the leader dies: it never ends but by cancellation.</summary>
         public bool Dead { get; private set; }
 
-        public async Task<Backup> TakeAsync(string name, CancellationToken cancel)
+        public BackupOwner Owner { get; set; } = BackupOwner.Unknown;
+
+        public Task<BackupOwner> OwnerAsync(CancellationToken cancel) => Task.FromResult(Owner);
+
+        public async Task<Backup> TakeAsync(string name, BackupOwner owner, CancellationToken cancel)
         {
             Add("take " + Time(name));
             await DieAtAsync("take", cancel);
@@ -293,7 +323,10 @@ public sealed class BackupControllerTests : IDisposable
                 5,
                 new($"{name}-00000000.db", 1, ""),
                 new($"{name}-00000000.pki", 1, "")
-            );
+            )
+            {
+                Cluster = owner.Uid,
+            };
             using var target = BackupTarget.Open(store.Description, null);
             await target.WriteAsync(Backup.ManifestOf(name), new MemoryStream(Backup.Serialize(backup)), cancel);
             await DieAtAsync("taken", cancel);

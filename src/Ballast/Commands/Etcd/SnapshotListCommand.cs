@@ -44,6 +44,7 @@ internal static class SnapshotListCommand
     /// <param name="Verdict">proven, failed, or unproven.</param>
     /// <param name="Reason">What was compared, or what was wrong.</param>
     /// <param name="ProvenAt">When it was restored.</param>
+    /// <param name="Cluster">The UID of its cluster's namespace kube-system.</param>
     private sealed record Row(
         string Name,
         DateTimeOffset Time,
@@ -54,7 +55,8 @@ internal static class SnapshotListCommand
         string Pki,
         string Verdict,
         string? Reason,
-        DateTimeOffset? ProvenAt
+        DateTimeOffset? ProvenAt,
+        string? Cluster
     )
     {
         public static Row Of(StoredBackup stored) =>
@@ -68,7 +70,8 @@ internal static class SnapshotListCommand
                 stored.Backup.Pki.File,
                 stored.Verdict,
                 stored.Proof?.Reason,
-                stored.Proof?.Time
+                stored.Proof?.Time,
+                stored.Backup.Cluster
             );
     }
 }

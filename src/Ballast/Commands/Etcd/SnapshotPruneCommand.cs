@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin;
+using Ballast.Backups;
 
 namespace Ballast.Commands.Etcd;
 
@@ -20,7 +21,10 @@ internal static class SnapshotPruneCommand
                 {
                     var count = Checked(result.GetValue(keep));
                     await store.RemoveUnfinishedAsync(cancel);
-                    var removed = await store.PruneAsync(count, cancel);
+                    var owner = target.Named(result) is null
+                        ? await BackupOwner.OfAsync(cluster.Of(result).First, TimeSpan.FromSeconds(10), TimeProvider.System, cancel)
+                        : BackupOwner.Unknown;
+                    var removed = await store.PruneAsync(count, owner, cancel);
                     foreach (var backup in removed)
                         Console.WriteLine($"{backup.Name} removed");
                     if (removed.Count == 0)
