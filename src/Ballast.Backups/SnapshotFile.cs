@@ -82,7 +82,7 @@ public sealed record SnapshotFile(string Path, long Bytes, string Sha256)
             // Verify the file by reading it back.
             var made = await CheckAsync(temporary, cancel);
             before?.Invoke();
-            File.Move(temporary, path, overwrite: false);
+            AtomicFile.Move(temporary, path, overwrite: false);
             return made with { Path = path };
         }
         finally

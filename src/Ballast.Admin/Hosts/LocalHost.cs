@@ -33,8 +33,7 @@ public class LocalHost(Host host, string program, TimeProvider time) : IHost
 
     public Task DeleteFileAsync(string path, CancellationToken cancel)
     {
-        if (File.Exists(path))
-            File.Delete(path);
+        AtomicFile.Delete(path);
         return Task.CompletedTask;
     }
 

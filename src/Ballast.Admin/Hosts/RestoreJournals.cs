@@ -57,7 +57,7 @@ public sealed class RestoreJournals
     public void Announce(string command, string from) => Write(AnnouncedFile, new(command, from, "", 0, []));
 
     /// <summary>Undoes <see cref="Announce"/>, once there is data again.</summary>
-    public void Withdraw() => File.Delete(AnnouncedFile);
+    public void Withdraw() => AtomicFile.Delete(AnnouncedFile);
 
     public ClusterException MustBeFinished(RestoreJournal journal) =>
         new($"the restore of {_called} from {journal.From} was interrupted: finish it before anything else")
@@ -76,7 +76,7 @@ public sealed class RestoreJournals
     public void Finished()
     {
         Withdraw();
-        File.Move(UnfinishedFile, LastFile, overwrite: true);
+        AtomicFile.Move(UnfinishedFile, LastFile);
     }
 
     private static void Write(string path, RestoreJournal journal) =>

@@ -20,7 +20,7 @@ internal sealed class ManifestBackups(HostPaths paths)
     public void Clear()
     {
         foreach (var component in HostRollout.Components.Where(c => File.Exists(FileOf(c))))
-            File.Delete(FileOf(component));
+            AtomicFile.Delete(FileOf(component));
     }
 
     private string FileOf(string component) => Path.Combine(Folder, component + ".yaml");

@@ -52,7 +52,7 @@ public sealed class HostBackups(HostPaths host)
     public bool Remove()
     {
         var was = File.Exists(host.Manifest(BackupSettings.Component));
-        File.Delete(host.Manifest(BackupSettings.Component));
+        AtomicFile.Delete(host.Manifest(BackupSettings.Component));
         if (Directory.Exists(Path.GetDirectoryName(BackupSettings.KeyOn(host))))
             Directory.Delete(Path.GetDirectoryName(BackupSettings.KeyOn(host))!, recursive: true);
         File.Delete(host.Kubeconfig(BackupSettings.Kubeconfig));

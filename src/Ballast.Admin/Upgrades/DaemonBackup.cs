@@ -59,7 +59,7 @@ internal sealed class DaemonBackup(HostPaths paths, Daemon target)
         }
     }
 
-    public void Delete() => File.Delete(Location);
+    public void Delete() => AtomicFile.Delete(Location);
 
     /// <summary>Null if the file has been written anew for another program, which is not the one to go back to.</summary>
     private string? DefinitionOf(Daemon? daemon, IReadOnlyList<string> running) =>

@@ -41,6 +41,7 @@ internal sealed class Installation(Machine machine, ProgramPackage package)
         rm -rf "$upload"
         [ ! -x "$home/register" ] || "$home/register"
         [ "$(readlink -f /usr/bin/ballast)" = "$(readlink -f "$home/ballast")" ] || ln -sfn "$home/ballast" /usr/bin/ballast
+        sync "$(dirname "$home")" /usr/bin
         """;
 
     private readonly string _upload = $"{Folder}/.upload-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";

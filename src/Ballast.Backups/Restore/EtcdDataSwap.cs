@@ -142,7 +142,7 @@ internal sealed class EtcdDataSwap(EtcdHosts etcdHosts, ISteps steps, TimeProvid
         var paths = host.Paths;
         if (!journal.Members.Contains(host.Name))
         {
-            File.Delete(paths.Manifest("etcd"));
+            AtomicFile.Delete(paths.Manifest("etcd"));
             EtcdDataFolders.Move(paths.EtcdData, journal.Aside(paths));
             return;
         }
@@ -152,12 +152,12 @@ internal sealed class EtcdDataSwap(EtcdHosts etcdHosts, ISteps steps, TimeProvid
         {
             // A kubelet that comes back with its machine just now must not start a member without data.
             if (File.Exists(paths.Manifest("etcd")))
-                File.Move(paths.Manifest("etcd"), hidden, overwrite: true);
+                AtomicFile.Move(paths.Manifest("etcd"), hidden);
             EtcdDataFolders.Move(paths.EtcdData, journal.Aside(paths));
             EtcdDataFolders.Move(journal.Staged(paths), paths.EtcdData);
         }
         if (File.Exists(hidden))
-            File.Move(hidden, paths.Manifest("etcd"), overwrite: true);
+            AtomicFile.Move(hidden, paths.Manifest("etcd"));
         etcdHosts.EnsureManifest(host, MembersOf(journal));
     }
 

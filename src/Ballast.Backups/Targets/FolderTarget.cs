@@ -42,7 +42,7 @@ internal sealed class FolderTarget(string folder) : IBackupTarget
                         throw new IOException($"{name} could not be read back as it was written");
                 }
                 cancel.ThrowIfCancellationRequested();
-                File.Move(temporary, Path.Combine(folder, name), overwrite: true);
+                AtomicFile.Move(temporary, Path.Combine(folder, name));
             }
             finally
             {
@@ -65,8 +65,7 @@ internal sealed class FolderTarget(string folder) : IBackupTarget
     public Task DeleteAsync(string name, CancellationToken cancel) =>
         Refused(() =>
         {
-            if (Directory.Exists(folder))
-                File.Delete(Path.Combine(folder, name));
+            AtomicFile.Delete(Path.Combine(folder, name));
             return Task.FromResult(true);
         });
 

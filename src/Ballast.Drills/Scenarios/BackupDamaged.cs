@@ -52,7 +52,7 @@ internal sealed class BackupDamaged()
         async Task<bool> IsProvenAsync(CancellationToken cancel) => await store.ListAsync(cancel) is [.., { Proven: true }];
     }
 
-    private static async Task ScheduleAsync(Stage stage, string folder)
+    internal static async Task ScheduleAsync(Stage stage, string folder)
     {
         var backups = new ScheduledBackups(stage.Up, stage.Target.Time);
         Stage.Require(await backups.FindAsync(stage.Cancel) is null, "backups are scheduled, and a drill never damages real ones");

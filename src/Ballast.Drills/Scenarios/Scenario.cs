@@ -46,6 +46,7 @@ public abstract class Scenario
         new ClockJump(),
         new TenantFlood(),
         new WebhookDead(),
+        new PowerCutUnsynced(),
         new ColdStart(),
         new RollingRestart(),
     ];

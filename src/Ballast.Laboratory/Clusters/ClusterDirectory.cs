@@ -6,6 +6,7 @@ using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
+using Ballast.ComponentBase.Linux;
 using Ballast.Etcd;
 
 namespace Ballast.Laboratory.Clusters;
@@ -176,6 +177,8 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
     {
         if (!Directory.Exists(Path))
             return;
+        // A drill that was killed may have left a host on a disk of its own.
+        MountTable.UnmountBelow(Path);
         // The spec goes last, so that the next attempt recognizes the folder if this one fails.
         foreach (var folder in Directory.GetDirectories(Path))
             Directory.Delete(folder, recursive: true);

@@ -23,6 +23,7 @@ internal sealed record Mutant(string Project, string Source, string Original, st
                 "while (pods.Count == 0)"
             ),
             ["damage not seen"] = new("Ballast.Admin", "SelfRepair/EtcdKeeper.cs", "CrashLog.DamageOn(manifest.Host)", "null"),
+            ["no fsync"] = new("Ballast.Admin", "Files/AtomicFile.cs", "flushToDisk: true", "flushToDisk: false"),
             // These two spare the cluster's own objects, so that it comes up.
             ["cache ahead of etcd"] = new(
                 "Ballast.ApiServer",

@@ -38,6 +38,7 @@ public sealed class MutantTests(ITestOutputHelper output)
     [InlineData("TCP checks only", "apiserver-frozen", "taken out")]
     [InlineData("cache ahead of etcd", "etcd-leader-killed", "watches complete and in order")]
     [InlineData("damage not seen", "etcd-data-corrupt", "member replaced")]
+    [InlineData("no fsync", "power-cut-unsynced", "files survive a power cut")]
     [InlineData("DELETE not done", "apiserver-killed", "linearizable")]
     public async Task A_sabotage_is_caught_by_the_check_that_claims_to(string mutant, string scenario, string guarantee)
     {
