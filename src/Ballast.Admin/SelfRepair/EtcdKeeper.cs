@@ -144,7 +144,7 @@ public sealed class EtcdKeeper
         if (!isVoting)
             return Soon;
         _subject = "etcd is not defragmented yet";
-        await Defragmentation.RunAsync(own, status!, manifest.Host.Name, manifest.DataDir, manifest.Quota, cancel);
+        await Defragmentation.RunAsync(own, status!, manifest, cancel);
         return Idle;
     }
 

@@ -43,8 +43,9 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
     /// <param name="own">A client of the host's member alone.</param>
     /// <param name="status">What that member has just said.</param>
     /// <exception cref="ClusterException">It is due, but is not done now, for the reason in the message.</exception>
-    public async Task RunAsync(EtcdClient own, EtcdStatus status, string host, string dataDir, long quota, CancellationToken cancel)
+    public async Task RunAsync(EtcdClient own, EtcdStatus status, MemberManifest manifest, CancellationToken cancel)
     {
+        var (host, quota, apiServer) = (manifest.Host.Name, manifest.Quota, new ApiServerDrain(manifest.Host, time));
         if (!IsDue(status.DatabaseSize, status.DatabaseSizeInUse, quota) || (_doneAt is { } at && time.GetElapsedTime(at) < AtMostEvery))
         {
             _dueSince = null;
@@ -60,13 +61,14 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
             && time.GetElapsedTime(_dueSince.Value) < LeaderWaits
         )
             throw new ClusterException("it leads, and the others go first");
-        new DataDisk(dataDir).RequireRoomFor(status.DatabaseSizeInUse);
+        new DataDisk(manifest.DataDir).RequireRoomFor(status.DatabaseSizeInUse);
+        await apiServer.RequireStandbyAsync(members, cancel);
         var reason =
             $"The etcd member of {host} is defragmented: {status.DatabaseSizeInUse >> 20}Mi of its {status.DatabaseSize >> 20}Mi are in "
             + $"use, and its quota is {quota >> 20}Mi";
         await permits.RunAsync(
             new(RemediationKind.EtcdDefragmentation.Name, host, reason, IsResumed: false),
-            token => DefragmentAsync(etcd, membership, id, token),
+            token => DefragmentAsync(etcd, id, apiServer, token),
             cancel
         );
     }
@@ -77,8 +79,9 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
         return Obstacle(members) is { } obstacle ? throw new ClusterException(obstacle) : members;
     }
 
-    private async Task DefragmentAsync(EtcdClient etcd, EtcdMembership membership, string id, CancellationToken cancel)
+    private async Task DefragmentAsync(EtcdClient etcd, string id, ApiServerDrain apiServer, CancellationToken cancel)
     {
+        var membership = new EtcdMembership(etcd, time);
         var members = await SpareAsync(membership, cancel);
         foreach (var successor in members.Where(m => m.Id != id).Shuffle().ToList())
         {
@@ -94,6 +97,9 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
         _doneAt = time.GetTimestamp();
         try
         {
+            await apiServer.StopAsync(cancel);
+            // That has taken seconds.
+            await SpareAsync(membership, cancel);
             await etcd.Maintenance.DefragmentAsync(new(before.ClientUrl), cancel);
         }
         finally
@@ -103,6 +109,7 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
                 async () => Obstacle(members = await membership.ListAsync(cancel)) is null,
                 cancel
             );
+            await apiServer.BackAsync(cancel);
         }
         steps.Tell($"Defragmented etcd: {before.DatabaseBytes >> 10}Ki before, {EtcdMembership.Find(members, id).DatabaseBytes >> 10}Ki after");
     }
