@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Ballast.Admin;
 
@@ -36,6 +37,7 @@ public sealed partial record Backup(
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     /// <summary>The <see cref="BackupOwner.Uid"/> of the cluster that it was taken of; null in those of earlier builds.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Cluster { get; init; }
 
     /// <summary>The name of the backup that is due at this time.</summary>
