@@ -57,6 +57,22 @@ internal sealed class PowerCuts(Stage stage, Host host)
     /// <summary>Cuts the power of the host and of the command, as soon as the command has changed a file. The host stays off.</summary>
     public async Task CutDuringAsync(string[] command, string file)
     {
+        try
+        {
+            await KillAtAsync(command, file);
+        }
+        catch (ClusterException refused)
+        {
+            // It may have met the host's own renewal, which comes 30 s after each start.
+            stage.Tell(refused.Message);
+            await stage.PauseAsync(5);
+            await KillAtAsync(command, file);
+        }
+        await CutAsync(isAllDone: false);
+    }
+
+    private async Task KillAtAsync(string[] command, string file)
+    {
         var before = await File.ReadAllTextAsync(file, stage.Cancel);
         using var killed = CancellationTokenSource.CreateLinkedTokenSource(stage.Cancel);
         stage.Tell($"ballast {string.Join(' ', command)}");
@@ -74,7 +90,6 @@ internal sealed class PowerCuts(Stage stage, Host host)
         }
         if (running.IsFaulted)
             await running;
-        await CutAsync(isAllDone: false);
     }
 
     /// <summary>Cuts the power, and checks what is left of <c>/etc/kubernetes</c>. The host stays off.</summary>

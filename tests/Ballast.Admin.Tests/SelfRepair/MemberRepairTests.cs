@@ -92,7 +92,9 @@ public sealed class MemberRepairTests
     [Fact]
     public async Task Under_a_CORRUPT_alarm_only_the_member_that_differs_is_replaced()
     {
-        await using var quorum = await KeptQuorum.StartAsync(3, KeyValuePair.Create("experimental-corrupt-check-time", "2s"));
+        var isStable = EtcdVersions.Parse((await InstalledEtcd.FindAsync("etcd", Cancel))!.Version) >= new Version(3, 6);
+        var check = KeyValuePair.Create(isStable ? "corrupt-check-time" : "experimental-corrupt-check-time", "2s");
+        await using var quorum = await KeptQuorum.StartAsync(3, check);
         var host = await quorum.FollowerAsync();
         await DamageAsync(host, "value");
         await KeptQuorum.UntilAsync(async () => (await quorum.Etcd.Maintenance.AlarmsAsync(host.Url, Cancel)).Count > 0 ? null : "no alarm");
