@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Kubelet;
 
@@ -20,6 +21,7 @@ internal static class CheckpointFile
             draft.Flush(flushToDisk: true);
         }
         File.Move(path + ".new", path, overwrite: true);
+        FolderSync.After(path);
     }
 
     /// <summary>Null if there is no such file. A damaged one is logged and passed over: static pods must still run.</summary>

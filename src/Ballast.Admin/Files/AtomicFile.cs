@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Ballast.ComponentBase.Linux;
-using Microsoft.Win32.SafeHandles;
 
 namespace Ballast.Admin.Files;
 
@@ -15,8 +14,6 @@ public static class AtomicFile
 
     /// <summary>World-readable.</summary>
     public const UnixFileMode Public = Secret | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-
-    private const int CloseOnExec = 0x80000;
 
     /// <summary>Makes missing folders (0700 below one made here) and replaces the file.</summary>
     public static void Write(string path, string text, UnixFileMode mode)
@@ -67,14 +64,14 @@ public static class AtomicFile
         // File.Move follows a link to a folder.
         if (Libc.Rename(temporary, path) != 0)
             throw new IOException($"{path} cannot be made a link: {Marshal.GetLastPInvokeErrorMessage()}");
-        SyncFolderOf(path);
+        FolderSync.After(path);
     }
 
     /// <summary>Renames a file whose content is synced.</summary>
     public static void Move(string from, string to, bool overwrite = true)
     {
         File.Move(from, to, overwrite);
-        SyncFolderOf(to);
+        FolderSync.After(to);
     }
 
     /// <summary>A file that is not there is no error.</summary>
@@ -83,7 +80,7 @@ public static class AtomicFile
         if (!File.Exists(path))
             return;
         File.Delete(path);
-        SyncFolderOf(path);
+        FolderSync.After(path);
     }
 
     /// <summary>Creates a folder that only its owner may enter, if it is not there yet.</summary>
@@ -93,23 +90,7 @@ public static class AtomicFile
         for (var folder = Path.GetFullPath(path); !Directory.Exists(folder); folder = Path.GetDirectoryName(folder)!)
             missing.Add(folder);
         Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        missing.ForEach(SyncFolderOf);
-    }
-
-    /// <summary>A name is on the disk only when the folder that lists it is.</summary>
-    public static void SyncFolderOf(string path)
-    {
-        var folder = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)))!;
-        // .NET opens no folders.
-        var descriptor = Libc.Open(folder, Libc.O_RDONLY | CloseOnExec);
-        if (descriptor < 0)
-        {
-            // A folder may let its user write, but not read.
-            SyncAll();
-            return;
-        }
-        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-        RandomAccess.FlushToDisk(handle);
+        missing.ForEach(FolderSync.After);
     }
 
     /// <summary>Flushes all pending writes on the machine to disk, including directories.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ballast.Admin.Files;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Hosts;
 
@@ -31,8 +32,8 @@ public static class EtcdDataFolders
             return;
         AtomicFile.Folder(to);
         Directory.Move(DataIn(from), DataIn(to));
-        AtomicFile.SyncFolderOf(DataIn(to));
-        AtomicFile.SyncFolderOf(DataIn(from));
+        FolderSync.After(DataIn(to));
+        FolderSync.After(DataIn(from));
     }
 
     private static bool IsMountPoint(string folder) => DriveInfo.GetDrives().Any(d => d.Name == folder);

@@ -17,6 +17,7 @@ public static partial class Libc
     public const int O_WRONLY = 1;
     public const int O_CREAT = 0x40;
     public const int O_APPEND = 0x400;
+    public const int O_CLOEXEC = 0x80000;
     public const int WNOHANG = 1;
     public const int EPOLL_CTL_ADD = 1;
     public const int EPOLL_CTL_DEL = 2;

@@ -21,8 +21,6 @@ internal sealed class VolatileDisk(string folder, string image, TimeProvider tim
     private const nuint Shutdown = 0x8004587D;
     private const int NoLogFlush = 2;
 
-    private const int CloseOnExec = 0x80000;
-
     /// <summary>By default ext4 hides a missing sync: it writes a file out when that is renamed over another.</summary>
     private const string Options = "loop,noauto_da_alloc,commit=300";
 
@@ -56,7 +54,7 @@ internal sealed class VolatileDisk(string folder, string image, TimeProvider tim
     /// <summary>Afterwards the folder is as a machine finds it when its power is back.</summary>
     public async Task CutAsync()
     {
-        using (var root = new SafeFileHandle(Libc.Open(folder, Libc.O_RDONLY | CloseOnExec), ownsHandle: true))
+        using (var root = new SafeFileHandle(Libc.Open(folder, Libc.O_RDONLY | Libc.O_CLOEXEC), ownsHandle: true))
         {
             // The same call on any other file system would take down the machine's own disk.
             if (root.IsInvalid || !IsOnImage(root))

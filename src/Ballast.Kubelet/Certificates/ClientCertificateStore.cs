@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Ballast.Client;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Kubelet.Certificates;
 
@@ -47,6 +48,7 @@ internal sealed class ClientCertificateStore(string kubeconfigPath, string rootF
         File.Delete(draft);
         File.CreateSymbolicLink(draft, name);
         File.Move(draft, Link, overwrite: true);
+        FolderSync.After(Link);
         return Link;
     }
 
@@ -84,5 +86,6 @@ internal sealed class ClientCertificateStore(string kubeconfigPath, string rootF
             stream.Flush(flushToDisk: true);
         }
         File.Move(draft, path, overwrite: true);
+        FolderSync.After(path);
     }
 }

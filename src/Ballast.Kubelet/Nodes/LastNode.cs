@@ -25,8 +25,7 @@ internal sealed class LastNode(string rootFolder, ILogger logger)
         _written = text;
         try
         {
-            File.WriteAllText(_file + ".new", text);
-            File.Move(_file + ".new", _file, overwrite: true);
+            CheckpointFile.Write(_file, RequestsOf(node));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

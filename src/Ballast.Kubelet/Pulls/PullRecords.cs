@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Runtimes;
 
 namespace Ballast.Kubelet.Pulls;
@@ -66,6 +67,7 @@ internal sealed class PullRecords
                     draft.Flush(flushToDisk: true);
                 }
                 File.Move(_path + ".new", _path, overwrite: true);
+                FolderSync.After(_path);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
