@@ -1,7 +1,9 @@
+using System.Security.Cryptography;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.Client.Events;
+using Ballast.Client.LeaderElection;
 using Ballast.Client.Remediation;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -33,15 +35,14 @@ internal sealed class ApiPermits(string kubeconfig, TimeProvider time, ILogger l
         await RequireEnabledAsync(cancel);
         if (!request.IsResumed && _limited.TryGetValue(request.Kind, out var at) && time.GetElapsedTime(at) < AfterRateLimit)
             throw RateLimited(request);
-        await ChangeLock.HoldAsync(
-            kubeconfig,
-            $"{request.Kind} of {request.Host} by the kubelet",
-            new LoggedSteps(logger),
-            time,
+        using var api = ClientFactory.Create(kubeconfig, Component);
+        // It names no process: the kubelet lives on, so a lock that it could not give back would never pass for abandoned.
+        var holder = $"the kubelet ({request.Kind} of {request.Host}, {RandomNumberGenerator.GetHexString(8, lowercase: true)})";
+        await new ChangeLock(new LeaseLock(api, "kube-system", ChangeLock.LeaseName, holder), new LoggedSteps(logger), time).RunAsync(
             async (_, token) =>
             {
                 if (!request.IsResumed)
-                    await PassGateAsync(request, token);
+                    await PassGateAsync(api, request, token);
                 await work(token);
                 return true;
             },
@@ -49,10 +50,9 @@ internal sealed class ApiPermits(string kubeconfig, TimeProvider time, ILogger l
         );
     }
 
-    private async Task PassGateAsync(PermitRequest request, CancellationToken cancel)
+    private async Task PassGateAsync(ApiClient api, PermitRequest request, CancellationToken cancel)
     {
         var kind = RemediationKind.All.Single(known => known.Name == request.Kind);
-        using var api = ClientFactory.Create(kubeconfig, Component);
         await using var events = new EventRecorder(api, Component, request.Host, time, logger);
         var node = new V1ObjectReference
         {
