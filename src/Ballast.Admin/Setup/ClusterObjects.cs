@@ -24,6 +24,7 @@ public static class ClusterObjects
     public const string ConfigurationKey = "ClusterConfiguration";
 
     /// <summary>Its key with kube-proxy's configuration, if the cluster has one. Every joining host may read this ConfigMap.</summary>
+    private const string EtcdSelfRepairKey = nameof(ClusterConfiguration.EtcdSelfRepair);
     private const string ProxyKey = "KubeProxyConfiguration";
 
     /// <summary>Creates the shared kubelet configuration, and lets nodes and joining hosts read it.</summary>
@@ -68,12 +69,14 @@ public static class ClusterObjects
     {
         var data = new Dictionary<string, string>
         {
-            [ConfigurationKey] = (cluster with { LoadBalancerServices = null, EvictDeadNodes = null, Fencing = null }).Render(),
+            [ConfigurationKey] = (cluster with { LoadBalancerServices = null, EvictDeadNodes = null, Fencing = null, EtcdSelfRepair = null }).Render(),
         };
         if (cluster.LoadBalancerServices is { } services)
             data[LoadBalancerServices.Key] = services.Render();
         if (cluster.EvictDeadNodes is { } evicts)
             data[DeadNodeSetting.Key] = evicts ? "true" : "false";
+        if (cluster.EtcdSelfRepair is { } repairs)
+            data[EtcdSelfRepairKey] = repairs ? "true" : "false";
         if (cluster.Fencing is { } fencing)
             data[FencingSettings.Key] = fencing.Render();
         return data;
@@ -172,6 +175,7 @@ public static class ClusterObjects
             {
                 ProxyConfiguration = map.Data.TryGetValue(ProxyKey, out var proxy) ? proxy : null,
                 EvictDeadNodes = DeadNodeSetting.In(map),
+                EtcdSelfRepair = map.Data.TryGetValue(EtcdSelfRepairKey, out var repairs) ? repairs == "true" : null,
                 Fencing = FencingSettings.In(map, problems => new ClusterException(problems)),
                 LoadBalancerServices = map.Data.TryGetValue(LoadBalancerServices.Key, out var services)
                     ? LoadBalancerServices.Parse(services, problems => new ClusterException(problems))

@@ -102,6 +102,7 @@ public sealed class Rehearsal
                         LoadBalancerServices = null,
                         EvictDeadNodes = null,
                         Fencing = null,
+                        EtcdSelfRepair = null,
                     },
                     (all, component) => all.With(component, [])
                 )
