@@ -28,7 +28,8 @@ public sealed record BackupOwner(string? Uid, DateTimeOffset Created)
             using var etcd = ClusterEtcd.Connect(machine.Named, machine.Tls, time);
             return await ReadAsync(etcd.KeyValues, ClusterEtcd.PrefixOf(controlPlane), either.Token);
         }
-        catch (Exception silent) when (silent is EtcdException or ClusterException or OperationCanceledException && !cancel.IsCancellationRequested)
+        catch (Exception silent)
+            when (silent is EtcdException or ClusterException or OperationCanceledException && !cancel.IsCancellationRequested)
         {
             return Unknown;
         }

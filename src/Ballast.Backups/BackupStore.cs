@@ -72,7 +72,10 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
             }
             var keys = new BackupPart($"{attempt}.pki", pki.Length, Convert.ToHexStringLower(SHA256.HashData(pki)));
             await target.WriteAsync(keys.File, new MemoryStream(pki), cancel);
-            var backup = new Backup(Backup.CurrentVersion, name, taken, member, contents.Revision, contents.Count, database, keys) { Cluster = owner.Uid };
+            var backup = new Backup(Backup.CurrentVersion, name, taken, member, contents.Revision, contents.Count, database, keys)
+            {
+                Cluster = owner.Uid,
+            };
             await target.WriteAsync(Backup.ManifestOf(name), new MemoryStream(Backup.Serialize(backup)), cancel);
             return backup;
         }

@@ -22,7 +22,8 @@ public static class KubeletCommand
         ComponentCommand.Create("kubelet", "The node's agent: runs the pods that its manifests and the API server give it.", flagSet =>
         {
             var flags = new KubeletFlags(flagSet);
-            return (context, cancel) => RunAsync(flags.Read() with { ValidatePod = validatePod, Keeper = keeper?.Invoke(context) }, context, cancel);
+            return (context, cancel) =>
+                RunAsync(flags.Read() with { ValidatePod = validatePod, Keeper = keeper?.Invoke(context) }, context, cancel);
         });
 
     /// <summary>Reports to its file what the kubelet would say of a KubeletConfiguration.</summary>

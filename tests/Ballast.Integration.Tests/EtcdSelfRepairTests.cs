@@ -21,7 +21,8 @@ public sealed class EtcdSelfRepairTests
         Directory.Delete($"{root}/var/lib/etcd/member", recursive: true);
 
         await TestCluster.EventuallyAsync(
-            async () => (await cluster.BallastAsync("logs", "kubelet@control-plane-1")).Output.Contains("is paused", StringComparison.Ordinal),
+            async () =>
+                (await cluster.BallastAsync("logs", "kubelet@control-plane-1")).Output.Contains("is paused", StringComparison.Ordinal),
             TimeSpan.FromSeconds(40),
             "the control plane refuses the request"
         );
@@ -48,14 +49,24 @@ public sealed class EtcdSelfRepairTests
         // Its manifest says: a new cluster, of this member alone.
         await network.KillAsync("cp1");
         Directory.Delete($"{network.Root("cp1")}/var/lib/etcd", recursive: true);
-        await network.StartAsync("cp1", "env", $"BALLAST_HOST={network.Root("cp1")}", "sh", $"{network.Root("cp1")}/usr/local/lib/ballast/kubelet.sh");
+        await network.StartAsync(
+            "cp1",
+            "env",
+            $"BALLAST_HOST={network.Root("cp1")}",
+            "sh",
+            $"{network.Root("cp1")}/usr/local/lib/ballast/kubelet.sh"
+        );
         await ReplacedAsync(network.Root("cp1"), old);
         await machines.VotersAsync("cp1", hosts);
 
         // Three quarters of this are reached in seconds. The flag counts at the next start of etcd, but for the keeper at once.
         foreach (var manifest in hosts.Select(host => $"{network.Root(host)}/etc/kubernetes/manifests/etcd.yaml"))
         {
-            await File.WriteAllTextAsync(manifest, (await File.ReadAllTextAsync(manifest, Cancel)).Replace("=8589934592", "=25165824", StringComparison.Ordinal), Cancel);
+            await File.WriteAllTextAsync(
+                manifest,
+                (await File.ReadAllTextAsync(manifest, Cancel)).Replace("=8589934592", "=25165824", StringComparison.Ordinal),
+                Cancel
+            );
             await Task.Delay(TimeSpan.FromSeconds(4), Cancel);
             await machines.VotersAsync("cp1", hosts);
         }

@@ -130,7 +130,14 @@ internal sealed class ClusterFileReader
     /// <summary>The settings that kubeadm lacks. Where the file says nothing, a cluster that exists keeps its own.</summary>
     private ClusterConfiguration WithOwnKeys(ClusterConfiguration cluster, ClusterFile read)
     {
-        string[] own = ["virtualAddress", LoadBalancerServices.Field, DeadNodeSetting.Field, FencingSettings.Field, ClusterDocument.EtcdSelfRepair];
+        string[] own =
+        [
+            "virtualAddress",
+            LoadBalancerServices.Field,
+            DeadNodeSetting.Field,
+            FencingSettings.Field,
+            ClusterDocument.EtcdSelfRepair,
+        ];
         foreach (var key in own.Where(key => _shared[key].IsSet))
             _shared[key].Refuse("belongs in the first document of this file, beside hosts");
         var services = read.LoadBalancerServices;

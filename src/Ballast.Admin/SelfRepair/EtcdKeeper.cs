@@ -51,11 +51,7 @@ public sealed class EtcdKeeper
     /// <summary>A host without <c>admin.conf</c> is one of an external etcd.</summary>
     internal IPermits Permits
     {
-        get =>
-            field
-            ?? (
-                File.Exists(_paths.Kubeconfig("admin.conf")) ? Api : new RelayedPermits(() => _own!.For(OtherUrls), _time)
-            );
+        get => field ?? (File.Exists(_paths.Kubeconfig("admin.conf")) ? Api : new RelayedPermits(() => _own!.For(OtherUrls), _time));
         init;
     }
 
@@ -63,7 +59,8 @@ public sealed class EtcdKeeper
 
     private MemberDefragmentation Defragmentation => field ??= new(Permits, _steps, _time);
 
-    private IEnumerable<Uri> OtherUrls => (RepairJournal.Find(_paths)?.Old ?? MemberRecord.Find(_paths))!.Others.Select(url => new Uri(url));
+    private IEnumerable<Uri> OtherUrls =>
+        (RepairJournal.Find(_paths)?.Old ?? MemberRecord.Find(_paths))!.Others.Select(url => new Uri(url));
 
     /// <summary>
     /// Why a command must not start; null if it may. Without its data, a first member would found a new cluster, and any other would vote

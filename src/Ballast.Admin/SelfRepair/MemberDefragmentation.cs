@@ -111,6 +111,8 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
             );
             await apiServer.BackAsync(cancel);
         }
-        steps.Tell($"Defragmented etcd: {before.DatabaseBytes >> 10}Ki before, {EtcdMembership.Find(members, id).DatabaseBytes >> 10}Ki after");
+        steps.Tell(
+            $"Defragmented etcd: {before.DatabaseBytes >> 10}Ki before, {EtcdMembership.Find(members, id).DatabaseBytes >> 10}Ki after"
+        );
     }
 }

@@ -82,7 +82,9 @@ internal sealed class RelayedPermits(Func<EtcdClient> connect, TimeProvider time
 
         async Task GrantAsync(EtcdKeyValue stored, Entry granted, CancellationToken token)
         {
-            if (!(await etcd.KeyValues.PutIfModRevisionAsync(stored.Key, stored.ModRevision, Bytes(granted), stored.Lease, token)).Succeeded)
+            if (
+                !(await etcd.KeyValues.PutIfModRevisionAsync(stored.Key, stored.ModRevision, Bytes(granted), stored.Lease, token)).Succeeded
+            )
                 return;
             for (var isAtWork = true; isAtWork; await Task.Delay(PollEvery, time, token))
                 await WhereAnsweredAsync(async () => isAtWork = Read(await etcd.KeyValues.GetAsync(stored.Key, token)) == granted);

@@ -69,7 +69,15 @@ public static class ClusterObjects
     {
         var data = new Dictionary<string, string>
         {
-            [ConfigurationKey] = (cluster with { LoadBalancerServices = null, EvictDeadNodes = null, Fencing = null, EtcdSelfRepair = null }).Render(),
+            [ConfigurationKey] = (
+                cluster with
+                {
+                    LoadBalancerServices = null,
+                    EvictDeadNodes = null,
+                    Fencing = null,
+                    EtcdSelfRepair = null,
+                }
+            ).Render(),
         };
         if (cluster.LoadBalancerServices is { } services)
             data[LoadBalancerServices.Key] = services.Render();

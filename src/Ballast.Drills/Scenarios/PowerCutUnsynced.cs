@@ -22,7 +22,9 @@ internal sealed class PowerCutUnsynced()
     internal override async Task PlayAsync(Stage stage)
     {
         // The first one has the drill's own lock and credentials.
-        var host = stage.FilesOf(stage.Pick(stage.Target.ControlPlanes is [_, _, ..] several ? several.Skip(1) : stage.Target.ControlPlanes));
+        var host = stage.FilesOf(
+            stage.Pick(stage.Target.ControlPlanes is [_, _, ..] several ? several.Skip(1) : stage.Target.ControlPlanes)
+        );
         var cuts = new PowerCuts(stage, host);
         // With one control plane, the API is away each time.
         stage.Seen.ExcuseRelists();

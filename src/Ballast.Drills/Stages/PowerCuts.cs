@@ -113,7 +113,9 @@ internal sealed class PowerCuts(Stage stage, Host host)
         foreach (var (path, text) in harmed)
             AtomicFile.Write(path, text, AtomicFile.Secret);
         var names = harmed.Select(file => Path.GetRelativePath(host.Paths.Root, file.Key)).ToList();
-        throw new BreachException(new("files survive a power cut", $"{names[0]} is {(isAllDone ? "not as it was written" : "torn")}", names));
+        throw new BreachException(
+            new("files survive a power cut", $"{names[0]} is {(isAllDone ? "not as it was written" : "torn")}", names)
+        );
     }
 
     public async Task StartAsync()

@@ -32,7 +32,17 @@ internal sealed class VolatileDisk(string folder, string image, TimeProvider tim
     /// <exception cref="ClusterException">It cannot.</exception>
     public async Task CreateAsync()
     {
-        using (var file = new FileStream(image, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = AtomicFile.Secret }))
+        using (
+            var file = new FileStream(
+                image,
+                new FileStreamOptions
+                {
+                    Mode = FileMode.CreateNew,
+                    Access = FileAccess.Write,
+                    UnixCreateMode = AtomicFile.Secret,
+                }
+            )
+        )
             file.SetLength(Size);
         await RunAsync("mke2fs", "-q", "-t", "ext4", "-J", "size=16", "-E", "lazy_journal_init", image);
         Directory.CreateDirectory(Beside);

@@ -88,7 +88,9 @@ internal sealed class KeptQuorum : IPermits, IAsyncDisposable
     public Task<IReadOnlyList<MemberStatus>> MembersAsync() => new EtcdMembership(Etcd, TimeProvider.System).ListAsync(Cancel);
 
     public Task WholeAsync() =>
-        UntilAsync(async () => (await MembersAsync()).Count(m => m is { Healthy: true, Learner: false }) == Hosts.Count ? null : "not whole");
+        UntilAsync(async () =>
+            (await MembersAsync()).Count(m => m is { Healthy: true, Learner: false }) == Hosts.Count ? null : "not whole"
+        );
 
     public async Task<KeptHost> FollowerAsync()
     {

@@ -97,7 +97,9 @@ public sealed class MemberRepairTests
         await using var quorum = await KeptQuorum.StartAsync(3, check);
         var host = await quorum.FollowerAsync();
         await DamageAsync(host, "value");
-        await KeptQuorum.UntilAsync(async () => (await quorum.Etcd.Maintenance.AlarmsAsync(host.Url, Cancel)).Count > 0 ? null : "no alarm");
+        await KeptQuorum.UntilAsync(async () =>
+            (await quorum.Etcd.Maintenance.AlarmsAsync(host.Url, Cancel)).Count > 0 ? null : "no alarm"
+        );
 
         foreach (var other in quorum.Hosts.Where(h => h != host))
             Assert.Null(await other.RoundAsync(Cancel));
@@ -194,7 +196,9 @@ public sealed class MemberRepairTests
 
     private static Task RefusedAsync(KeptHost host, string reason) =>
         KeptQuorum.UntilAsync(async () =>
-            await host.RoundAsync(Cancel) is var said && said?.Contains(reason, StringComparison.Ordinal) == true ? null : $"it says: {said}"
+            await host.RoundAsync(Cancel) is var said && said?.Contains(reason, StringComparison.Ordinal) == true
+                ? null
+                : $"it says: {said}"
         );
 
     private static async Task<string[]> IdsAsync(KeptQuorum quorum) =>
