@@ -5,7 +5,7 @@ using k8s.Models;
 
 namespace Ballast.Client.Fencing;
 
-/// <summary>The field <c>fencing</c>: <c>true</c> for watchdogs, or a <c>command</c> or a <c>webhook</c> that powers machines off.</summary>
+/// <summary>The field <c>fencing</c>: true for watchdogs, or a command or a webhook that powers machines off.</summary>
 /// <param name="Command">
 /// The name of a program in the control planes' folder <c>fencing</c>. Not a path: who may edit a ConfigMap must not choose what root runs.
 /// </param>

@@ -43,7 +43,7 @@ public sealed class SelfFence(TimeProvider time)
     /// <summary>False for a pod that the control plane may take for stopped.</summary>
     public bool MayStart(string pod) => !_held.Contains(pod) && !(MustStop && Pods.Contains(pod));
 
-    /// <summary>Takes over from a kubelet that has ended since the last boot. That the machine still runs shows that it is in time.</summary>
+    /// <summary>Takes over from a kubelet of this boot. Its deadline has not passed, or the machine would have been reset.</summary>
     public void Resume(IEnumerable<FencingPromise> promises)
     {
         _promises.AddRange(promises);

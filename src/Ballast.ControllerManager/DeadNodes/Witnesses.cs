@@ -32,7 +32,7 @@ internal sealed record Witnesses(IReadOnlyList<KubeletAddress> ControlPlanes, IR
             ];
     }
 
-    /// <summary>True once enough have confirmed, if by then nobody has reached the node. Those that are silent are not waited for.</summary>
+    /// <summary>True once enough have confirmed, if by then nobody has reached the node. The silent are not waited for.</summary>
     public async Task<bool> ConfirmAsync(KubeletAddress node, IKubelets kubelets, CancellationToken cancel)
     {
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancel);

@@ -1,4 +1,3 @@
-using Ballast.Client;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Nodes;
 using k8s;

@@ -6,7 +6,7 @@ namespace Ballast.Kubelet.Fencing;
 
 /// <summary>
 /// That of a host which shares its machine, as those of <c>up</c> do: the process <c>ballast watchdog</c>, which ends with the host and
-/// is not frozen with it. It reads a timestamp of the machine's monotonic clock from the file <c>deadline</c>, and has its id in <c>pid</c>.
+/// is not frozen with it. It reads a timestamp of the monotonic clock from the file <c>deadline</c>, and has its id in <c>pid</c>.
 /// </summary>
 internal sealed class LabWatchdog : IWatchdog
 {

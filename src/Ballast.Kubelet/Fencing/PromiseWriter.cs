@@ -155,7 +155,7 @@ internal sealed class PromiseWriter(
         return own.PatchAsync(new { metadata = new { resourceVersion = node.ResourceVersion(), annotations } }, cancel);
     }
 
-    /// <summary>A kubelet that is stopped leaves its pods running. If it cannot take its promise back, the next one must be quick.</summary>
+    /// <summary>A kubelet that stops leaves its pods running. If it cannot take its promise back, the next must be quick.</summary>
     private async Task LeaveAsync()
     {
         if (fence.Read(f => f.Pods) is not [_, ..] pods)

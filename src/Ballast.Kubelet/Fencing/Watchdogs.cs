@@ -1,6 +1,6 @@
 namespace Ballast.Kubelet.Fencing;
 
-/// <summary>Which watchdog is this host's. The kernel's would reset all that shares the machine, so it is used only when that is certain.</summary>
+/// <summary>Chooses the host's watchdog. The kernel's resets the whole machine, so only a host that is the machine gets it.</summary>
 internal static class Watchdogs
 {
     /// <summary>Ballast's units and scripts set it to the host's root folder.</summary>

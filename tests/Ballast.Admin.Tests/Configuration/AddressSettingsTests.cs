@@ -56,7 +56,7 @@ public sealed class AddressSettingsTests
         var changed = await ClusterObjects.ConfigurationAsync(api, Cancel);
         Assert.Equal(told.LoadBalancerServices, new ConfigurationChange(Read(""), []).On(changed).LoadBalancerServices);
         var map = await api.Resources<V1ConfigMap>().GetAsync("kube-system", ClusterObjects.ConfigurationName, Cancel);
-        Assert.Equal(old.Render(), map.Data[ClusterObjects.ConfigurationKey]);
+        Assert.Equal(Read("").Render(), map.Data[ClusterObjects.ConfigurationKey]);
     }
 
     [Theory]

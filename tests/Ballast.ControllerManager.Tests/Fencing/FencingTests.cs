@@ -141,7 +141,7 @@ public sealed class FencingTests : IAsyncDisposable
         await using var webhook = serving.Build(_nodes.Cluster.Logs, async http =>
         {
             using var body = new StreamReader(http.Request.Body);
-            calls.Enqueue($"{http.Connection.ClientCertificate?.Thumbprint} {await body.ReadToEndAsync()}");
+            calls.Enqueue($"{http.Connection.ClientCertificate?.Thumbprint} {await body.ReadToEndAsync(Cluster.Cancel)}");
             http.Response.StatusCode = calls.Count == 1 ? 202 : 200;
         });
         await webhook.StartAsync(Cluster.Cancel);
