@@ -23,8 +23,8 @@ public sealed record HostLoss(string Host, bool Survives, string Effect);
 /// <param name="Losses">Each host.</param>
 public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyList<HostLoss> Losses)
 {
-    /// <summary>A leader that hangs with its host: its lease (15 s) expires, and a candidate polls every 2 s.</summary>
-    public const int FailoverSeconds = 17;
+    /// <summary>Until a standby has replaced a leader that died or hangs.</summary>
+    public const int FailoverSeconds = 5;
 
     private static readonly string[] Elected = ["kube-controller-manager", "kube-scheduler"];
 
@@ -216,7 +216,7 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
                     .Where(name => Leader(status, name) == host.Name)
                     .Select(name =>
                         status.Hosts.Any(h => h.Name != host.Name && h.Runs(name))
-                            ? $"the leader of {name} moves within 5 s ({FailoverSeconds} s after a hang)"
+                            ? $"the leader of {name} moves within {FailoverSeconds} s"
                             : $"no {name} is left"
                     )
             );

@@ -12,20 +12,25 @@ public sealed class EarlyTakeover(IPEndPoint own, Func<IPEndPoint, CancellationT
 {
     private string? _reached;
 
+    /// <summary>Null to leave a frozen leader its whole lease.</summary>
+    public FrozenTakeover? Frozen { get; init; }
+
     internal IPEndPoint Own => own;
 
     /// <summary>Whether the holder's port has accepted a connection before. One behind a firewall looks dead all the time.</summary>
     internal bool CanJudge(LeaderElectionRecord record) => record.Endpoint is not null && record.HolderIdentity == _reached;
 
-    /// <summary>Whether the holder agreed to be replaced early, has missed a renewal, and no longer accepts connections.</summary>
-    internal async Task<bool> IsGoneAsync(LeaderElectionRecord record, bool overdue, CancellationToken cancel)
+    /// <summary>Whether the holder agreed to be replaced early, has missed a renewal, and is dead or frozen.</summary>
+    internal async Task<bool> IsGoneAsync(LeaderElectionRecord record, bool overdue, LeaderElectionOptions options, CancellationToken cancel)
     {
         if (record.Endpoint is not { } holder)
             return false;
         if (CanJudge(record))
-            return overdue && !await accepts(holder, cancel);
+            return await IsFrozenAsync() || (overdue && !await accepts(holder, cancel));
         if (await accepts(holder, cancel))
             _reached = record.HolderIdentity;
         return false;
+
+        async Task<bool> IsFrozenAsync() => Frozen is not null && await Frozen.MayReplaceAsync(record, overdue, options, cancel);
     }
 }

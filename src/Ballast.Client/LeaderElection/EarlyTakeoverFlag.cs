@@ -9,7 +9,7 @@ public sealed class EarlyTakeoverFlag(FlagSet flags)
     private readonly Flag<bool> _enabled = flags.Bool(
         "leader-elect-early-takeover",
         true,
-        "Replace a leader before its lease expires if it has missed a renewal and its --secure-port accepts no connections. Needs a "
+        "Replace a leader before its lease expires if it has missed a renewal and does not answer at its --secure-port. Needs a "
             + "--bind-address that the standbys can reach. Set it to false if any API server is not Ballast's."
     );
 

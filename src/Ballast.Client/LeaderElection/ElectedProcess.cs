@@ -1,8 +1,10 @@
 using System.Net;
 using Ballast.Client.Events;
+using Ballast.Client.Remediation;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Serving;
+using k8s.Models;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.Client.LeaderElection;
@@ -38,11 +40,26 @@ public sealed class ElectedProcess : IAsyncDisposable
         var (_, options, ns, name) = configuration;
         _events = new(client, client.UserAgent, "", context.Time, context.Logs.CreateLogger<EventRecorder>());
         var lease = new LeaseLock(client, ns, name, LeaseLock.NewIdentity(Environment.MachineName), _events);
+        var gate = new RemediationGate(client, _events, context.Time);
+        var target = new V1ObjectReference
+        {
+            ApiVersion = "coordination.k8s.io/v1",
+            Kind = "Lease",
+            NamespaceProperty = ns,
+            Name = name,
+        };
         _elector = new(lease, options, name, context.Time, Random.Shared, context.Logs.CreateLogger<LeaderElector>())
         {
             EarlyTakeover = earlyTakeoverAt is null
                 ? null
-                : new(earlyTakeoverAt, (peer, cancel) => TcpProbe.AcceptsAsync(peer, context.Time, cancel)),
+                : new(earlyTakeoverAt, (peer, cancel) => TcpProbe.AcceptsAsync(peer, context.Time, cancel))
+                {
+                    Frozen = new(
+                        (peer, patience) => TcpProbe.IsIgnoredAsync(peer, patience, context.Time),
+                        (reason, cancel) => gate.TryBeginAsync(RemediationKind.LeaderTakeover, target, reason, cancel),
+                        context.Time
+                    ),
+                },
         };
     }
 

@@ -11,6 +11,9 @@ public sealed record LeaderElectionOptions(TimeSpan LeaseDuration, TimeSpan Rene
 
     public static readonly LeaderElectionOptions Default = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(2));
 
+    /// <summary>Between a standby's reads of a lease whose holder has missed a renewal.</summary>
+    internal TimeSpan OverduePause => RetryPeriod / 8;
+
     /// <summary>What is wrong with these times, or null.</summary>
     public string? Problem =>
         LeaseDuration < TimeSpan.FromSeconds(1) ? "leaseDuration must be at least 1s"

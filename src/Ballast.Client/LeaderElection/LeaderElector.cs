@@ -171,7 +171,7 @@ public sealed class LeaderElector
             * (1 + _random.NextDouble() * LeaderElectionOptions.JitterFactor);
         var pause = _observed is { } record && UntilExpiry(record) is { Ticks: > 0 } left ? Least(rhythm, left) : rhythm;
         if (_observed is { } held && EarlyTakeover?.CanJudge(held) == true)
-            pause = Least(pause, UntilOverdue > TimeSpan.Zero ? UntilOverdue : _options.RetryPeriod / 8);
+            pause = Least(pause, UntilOverdue > TimeSpan.Zero ? UntilOverdue : _options.OverduePause);
         var period = Task.Delay(pause, _time, either.Token);
         await Task.WhenAny(changed, period);
         await either.CancelAsync();
@@ -289,7 +289,7 @@ public sealed class LeaderElector
     {
         if (record.HolderIdentity.Length == 0 || UntilExpiry(record) <= TimeSpan.Zero)
             return true;
-        if (EarlyTakeover is null || !await EarlyTakeover.IsGoneAsync(record, UntilOverdue <= TimeSpan.Zero, cancel))
+        if (EarlyTakeover is null || !await EarlyTakeover.IsGoneAsync(record, UntilOverdue <= TimeSpan.Zero, _options, cancel))
             return false;
         _logger.LogWarning(
             "{Holder} missed a renewal and does not answer at {Endpoint}: taking over",

@@ -42,7 +42,7 @@ public sealed class FailureBudgetTests
             new HostLoss(
                 "control-plane-1",
                 true,
-                "etcd 2 of 3, quorum holds; API servers 2 of 3; the leader of kube-scheduler moves within 5 s (17 s after a hang)"
+                "etcd 2 of 3, quorum holds; API servers 2 of 3; the leader of kube-scheduler moves within 5 s"
             ),
             Loss(budget, "control-plane-1")
         );

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.Client.LeaderElection;
+using Ballast.Client.Remediation;
 using Ballast.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -240,6 +241,36 @@ public sealed class LeaderElectorTests : IAsyncDisposable
                 version = _record.Write(_record.Read().Record! with { RenewTime = _time.GetUtcNow() }, version);
         }
         await Eventually.TrueAsync(() => work.IsRunning == replaced);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_frozen_leader_is_replaced_early_or_if_the_gate_fails_when_its_lease_expires(bool gateFails)
+    {
+        var (port, work) = (new IPEndPoint(IPAddress.Loopback, 10259), new Work());
+        _record.Write(new("a", 15, _time.GetUtcNow().AddHours(-1), _time.GetUtcNow(), 0) { Endpoint = port }, 0);
+        var frozen = new FrozenTakeover(
+            (_, _) => Task.FromResult(true),
+            (_, _) => gateFails ? throw new HttpRequestException("forbidden") : Task.FromResult(RemediationDecision.Allowed),
+            _time
+        );
+        var standby = new LeaderElector(
+            new FakeLock(_record, "b", () => _fate),
+            LeaderElectionOptions.Default,
+            "test",
+            _time,
+            new Random(1),
+            NullLogger.Instance
+        )
+        {
+            EarlyTakeover = new(port, (_, _) => Task.FromResult(true)) { Frozen = frozen },
+        };
+        _ = Run(standby, work);
+        await PassAsync(14);
+        await Eventually.TrueAsync(() => work.IsRunning != gateFails);
+        await PassAsync(10);
+        await Eventually.TrueAsync(() => work.IsRunning);
     }
 
     public async ValueTask DisposeAsync()
