@@ -98,8 +98,9 @@ internal sealed class ScenarioRun(Scenario scenario, Stage stage)
 
     private ScenarioResult Judge(ScenarioResult result, double end)
     {
-        Breach[] breaches = [.. Guarantees.Check(_seen), .. _breaches, .. scenario.Limits.Select(l => l.Check(_seen)).OfType<Breach>()];
-        var limits = scenario.Limits.ToDictionary(l => l.Measure, l => (double?)l.Most);
+        var promised = scenario.LimitsOn(stage.Target);
+        Breach[] breaches = [.. Guarantees.Check(_seen), .. _breaches, .. promised.Select(l => l.Check(_seen)).OfType<Breach>()];
+        var limits = promised.ToDictionary(l => l.Measure, l => (double?)l.Most);
         return result with
         {
             Verdict = breaches.Length == 0 ? Verdict.Passed : Verdict.Failed,

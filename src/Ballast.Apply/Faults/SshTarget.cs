@@ -36,6 +36,8 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
 
     public IReadOnlyList<string> Balancers => [];
 
+    public bool? BalancersAreBuiltin => null;
+
     public string CaFile => CopyOf("ca.crt");
 
     /// <exception cref="ClusterException">A host or the endpoint cannot be reached, or another drill is running.</exception>

@@ -7,9 +7,9 @@ namespace Ballast.Drills.Scenarios;
 internal sealed class BalancerFrozen()
     : Scenario("balancer-frozen", "The load balancer that holds the endpoint hangs, while its host lives. The host gives the address up.")
 {
-    private static readonly Limit Moved = EndpointMoved.AtMost(5);
+    private static readonly Limit Moved = EndpointMoved.AtMost(2);
 
-    internal override IReadOnlyList<Limit> Limits => [Moved, OnlyWritesInFlightFail, .. OnlyAPause(seconds: 8)];
+    internal override IReadOnlyList<Limit> Limits => [Moved, OnlyWritesInFlightFail, .. OnlyAPause(seconds: 2)];
 
     internal override async Task PlayAsync(Stage stage)
     {

@@ -6,9 +6,9 @@ namespace Ballast.Drills.Scenarios;
 internal sealed class BalancerKilled()
     : Scenario("balancer-killed", "The load balancer that holds the endpoint loses power. The other one takes the address.")
 {
-    private static readonly Limit Moved = EndpointMoved.AtMost(3);
+    private static readonly Limit Moved = EndpointMoved.AtMost(2);
 
-    internal override IReadOnlyList<Limit> Limits => [Moved, OnlyWritesInFlightFail, .. OnlyAPause(seconds: 6)];
+    internal override IReadOnlyList<Limit> Limits => [Moved, OnlyWritesInFlightFail, .. OnlyAPause(seconds: 2)];
 
     internal override async Task PlayAsync(Stage stage)
     {

@@ -1,3 +1,4 @@
+using Ballast.Admin.Status;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Stages;
 
@@ -6,25 +7,27 @@ namespace Ballast.Drills.Scenarios;
 internal sealed class ControlPlaneLost()
     : Scenario("control-plane-lost", "The control plane with the leading scheduler loses power, and boots again.")
 {
-    private static readonly Limit Replaced = NewLeader.AtMost(8);
+    private static readonly Limit Replaced = NewLeader.AtMost(FailureBudget.FailoverSeconds);
 
     internal override IReadOnlyList<Limit> Limits =>
         [
             Replaced,
             OnlyWritesInFlightFail,
-            Measure.ApiStall.AtMost(8),
-            Measure.WatchGap.AtMost(8),
-            Measure.SchedulerStall.AtMost(10),
-            Measure.ControllerStall.AtMost(12),
+            .. ClientsWait(seconds: 3),
+            .. CanariesWait(seconds: 8),
             ApplicationUnharmed,
             Measure.Recovery.AtMost(45),
         ];
+
+    /// <summary>The drill sees the new leader through that balancer too.</summary>
+    private protected override IReadOnlyList<Limit> BehindAnotherBalancer =>
+        [NewLeader.AtMost(8), .. ClientsWait(seconds: 8), .. CanariesWait(seconds: 12)];
 
     internal override async Task PlayAsync(Stage stage)
     {
         stage.RequireQuorum();
         await stage.PowerOffAsync(stage.LeaderOf(Target.Scheduler));
-        await stage.ExpectNewLeaderAsync(Replaced, Target.Scheduler);
+        await stage.ExpectNewLeaderAsync(LimitOn(stage.Target, Replaced), Target.Scheduler);
         await stage.HoldAsync();
     }
 }

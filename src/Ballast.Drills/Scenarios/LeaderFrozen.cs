@@ -7,7 +7,7 @@ namespace Ballast.Drills.Scenarios;
 internal sealed class LeaderFrozen(Elected elected)
     : Scenario(
         $"{elected.ShortName}-frozen",
-        $"The leading {elected.Component} hangs until its lease has expired. When it wakes up, it has to exit."
+        $"The leading {elected.Component} hangs, and a standby takes over. When it wakes up, it has to exit."
     )
 {
     private static readonly Limit Replaced = NewLeader.AtMost(FailureBudget.FailoverSeconds);
@@ -15,7 +15,7 @@ internal sealed class LeaderFrozen(Elected elected)
     internal override IReadOnlyList<Limit> Limits =>
         [
             Replaced,
-            elected.Stall.AtMost(22),
+            elected.Stall.AtMost(8),
             NothingFails,
             Measure.LeaderChanges.AtMost(1),
             ApplicationUnharmed,
@@ -25,10 +25,11 @@ internal sealed class LeaderFrozen(Elected elected)
     internal override async Task PlayAsync(Stage stage)
     {
         var host = stage.LeaderOf(elected.Component);
+        await stage.UntilReplaceableAsync(elected.Component);
         var ended = await stage.EndOfAsync(elected.Component, host);
         await stage.FreezeAsync(elected.Component, host);
         await stage.ExpectNewLeaderAsync(Replaced, elected.Component);
-        await stage.HoldAsync(seconds: 1);
+        await stage.HoldAsync();
         await stage.RepairAsync();
         await stage.UntilAsync("the deposed leader has exited", ended);
     }

@@ -19,6 +19,7 @@ public abstract class Scenario
         new ApiServerFrozen(),
         new BalancerKilled(),
         new BalancerFrozen(),
+        new BalancerRestarted(),
         new ControlPlaneLost(),
         new ControlPlaneFrozen(),
         new LeaderEnded(Elected.Scheduler, ComponentSignal.Kill),
@@ -64,8 +65,11 @@ public abstract class Scenario
     /// <summary>What it tests takes the change lock itself, as etcd's self-repair and an upgrade do.</summary>
     internal virtual bool LeavesChangeLock => false;
 
-    /// <summary>A write that is under way when its connection breaks cannot be retried. The workload has twelve writers.</summary>
-    private protected static Limit OnlyWritesInFlightFail => Measure.Failed.AtMost(12);
+    /// <summary>Replace those of <see cref="Limits"/> that need what only Ballast's load balancer does.</summary>
+    private protected virtual IReadOnlyList<Limit> BehindAnotherBalancer => [];
+
+    /// <summary>A write that is under way when its connection breaks cannot be retried. Twelve clients and two canaries write.</summary>
+    private protected static Limit OnlyWritesInFlightFail => Measure.Failed.AtMost(14);
 
     private protected static Limit NothingFails => Measure.Failed.AtMost(0);
 
@@ -93,10 +97,20 @@ public abstract class Scenario
             Hint = "ballast drill list",
         };
 
+    internal IReadOnlyList<Limit> LimitsOn(Target target) => [.. Limits.Select(limit => LimitOn(target, limit))];
+
+    private protected Limit LimitOn(Target target, Limit limit) =>
+        target.HasBuiltinFront ? limit : BehindAnotherBalancer.FirstOrDefault(other => other.Measure.Name == limit.Measure.Name) ?? limit;
+
     /// <summary>Injects the fault into a healthy cluster under load, and holds it. The caller repairs it, whatever happens here.</summary>
     internal abstract Task PlayAsync(Stage stage);
 
     /// <summary>Requests and watches may wait this long. Leaders and the application notice nothing.</summary>
     private protected static Limit[] OnlyAPause(double seconds) =>
-        [Measure.ApiStall.AtMost(seconds), Measure.WatchGap.AtMost(seconds), LeadersStay, ApplicationUnharmed, Measure.Recovery.AtMost(30)];
+        [.. ClientsWait(seconds), LeadersStay, ApplicationUnharmed, Measure.Recovery.AtMost(30)];
+
+    private protected static Limit[] ClientsWait(double seconds) => [Measure.ApiStall.AtMost(seconds), Measure.WatchGap.AtMost(seconds)];
+
+    private protected static Limit[] CanariesWait(double seconds) =>
+        [Measure.SchedulerStall.AtMost(seconds), Measure.ControllerStall.AtMost(seconds)];
 }

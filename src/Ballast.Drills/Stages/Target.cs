@@ -34,6 +34,9 @@ internal sealed record Target(
 
     public IReadOnlyList<string> Members => [.. Layout.Etcd.Select(m => m.Name)];
 
+    /// <summary>Whether the endpoint is known to be served by Ballast's load balancer, and not by HAProxy or one of the user's.</summary>
+    public bool HasBuiltinFront => Cluster.BalancersAreBuiltin ?? Layout.VirtualAddress is not null;
+
     public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => Cluster.StatusAsync(cancel);
 
     /// <summary>Why the cluster is not at full strength; null if it is.</summary>

@@ -24,6 +24,9 @@ public interface IDrillTarget
     /// <summary>The hosts of the load balancers in front, as far as a drill can watch them.</summary>
     IReadOnlyList<string> Balancers { get; }
 
+    /// <summary>Whether the load balancers in front are Ballast's own; null if only the cluster's status can tell.</summary>
+    bool? BalancersAreBuiltin { get; }
+
     /// <summary>A file on this machine with the cluster's CA.</summary>
     string CaFile { get; }
 

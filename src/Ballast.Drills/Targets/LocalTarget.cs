@@ -19,6 +19,8 @@ public class LocalTarget(IHostSet hostSet, TimeProvider time) : IDrillTarget
 
     public virtual IReadOnlyList<string> Balancers => [];
 
+    public virtual bool? BalancersAreBuiltin => null;
+
     public string CaFile => hostSet.First.Pki("ca.crt");
 
     public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => new StatusReader(hostSet.StatusSource, time).ReadAsync(cancel);

@@ -6,6 +6,7 @@ namespace Ballast.Drills.Workloads;
 internal sealed class Loops(Recording seen, TimeProvider time) : IAsyncDisposable
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _running = [];
     private readonly List<(string Client, Traffic Kind)> _clients = [];
@@ -30,11 +31,22 @@ internal sealed class Loops(Recording seen, TimeProvider time) : IAsyncDisposabl
         _clients.Add((client, kind));
         Repeat(pause, async stop =>
         {
+            // A client with work to do does not sit out its usual pause after a failure, and that pause would count as a stall.
+            if (await AttemptAsync(stop) is not { IsApi: true, Failure: not null })
+                return;
+            await Task.Delay(RetryPause, time, stop);
+            await AttemptAsync(stop);
+        });
+
+        async Task<Attempt> AttemptAsync(CancellationToken stop)
+        {
             var start = seen.Now;
             var failure = await Outage.OfAsync(request, RequestTimeout, time, stop);
+            var attempt = new Attempt(client, kind, start, seen.Now, failure);
             if (!stop.IsCancellationRequested)
-                seen.Attempts.Enqueue(new(client, kind, start, seen.Now, failure));
-        });
+                seen.Attempts.Enqueue(attempt);
+            return attempt;
+        }
     }
 
     /// <summary>Names a client that has not been served since a moment; null if all have.</summary>

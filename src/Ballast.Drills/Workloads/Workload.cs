@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Ballast.Client;
 using Ballast.Drills.Linearizability;
 using Ballast.Drills.Recordings;
@@ -51,6 +52,13 @@ internal sealed class Workload(Sandbox sandbox, Recording seen, Random random, T
         if (application is { Answers: true })
             _requests.Request("application", Traffic.Application, 0.2, application.AskAsync);
     }
+
+    /// <summary>Adds bare TCP connections to the endpoint. The other clients retry one that is refused, and so would hide it.</summary>
+    public void AddBareConnections() => _requests.Request("bare connections", Traffic.Connections, 0.05, async cancel =>
+        {
+            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(_clients[0].BaseUri.IdnHost, _clients[0].BaseUri.Port, cancel);
+        });
 
     /// <summary>Names a part of the workload that has had no success since a moment; null if all have.</summary>
     public string? UnservedSince(double moment) =>

@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.LoadBalancers;
 using Ballast.Drills.Targets;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Hosts;
@@ -16,6 +17,8 @@ public sealed class LabTarget(ClusterDirectory directory, string program, DrillI
     public override IFaultInjector Faults { get; } = new LabFaultInjector(directory, program, steps, time);
 
     public override IReadOnlyList<string> Balancers => [.. _spec.Fronts.Select(front => front.Name)];
+
+    public override bool? BalancersAreBuiltin => _spec.LoadBalancer == LoadBalancerKind.Builtin;
 
     public override async Task<IReadOnlyDictionary<string, string>?> BackendsAsync(string balancer, CancellationToken cancel)
     {

@@ -156,7 +156,7 @@ groups:
         annotations:
           summary: "No {{ $labels.name }} is leading."
           runbook_url: runbooks/leader-stuck.md
-          drills: scheduler-frozen controller-manager-frozen quorum-lost
+          drills: quorum-lost
 
       - alert: BallastLeaderChanged
         expr: ballast:leader_changes:increase1m > 0

@@ -36,11 +36,12 @@ public sealed class MutantTests(ITestOutputHelper output)
     [Trait("Category", "Long")]
     [InlineData("fence off", "apiserver-stopped", "one leader")]
     [InlineData("TCP checks only", "apiserver-frozen", "taken out")]
+    [InlineData("port closed at once", "balancer-restarted", "no failed requests", "namespaces")]
     [InlineData("cache ahead of etcd", "etcd-leader-killed", "watches complete and in order")]
     [InlineData("damage not seen", "etcd-data-corrupt", "member replaced")]
     [InlineData("no fsync", "power-cut-unsynced", "files survive a power cut")]
     [InlineData("DELETE not done", "apiserver-killed", "linearizable")]
-    public async Task A_sabotage_is_caught_by_the_check_that_claims_to(string mutant, string scenario, string guarantee)
+    public async Task A_sabotage_is_caught_by_the_check_that_claims_to(string mutant, string scenario, string guarantee, string network = "loopback")
     {
         var scratch = Directory.CreateTempSubdirectory("ballast-mutant-");
         try
@@ -48,7 +49,9 @@ public sealed class MutantTests(ITestOutputHelper output)
             await using var cluster = await TestCluster.UpWithAsync(
                 await Mutant.All[mutant].BuildAsync(scratch.FullName),
                 "--workers",
-                "0"
+                "0",
+                "--network",
+                network
             );
 
             var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(8), "drill", scenario);
