@@ -21,7 +21,12 @@ public sealed class EarlyTakeover(IPEndPoint own, Func<IPEndPoint, CancellationT
     internal bool CanJudge(LeaderElectionRecord record) => record.Endpoint is not null && record.HolderIdentity == _reached;
 
     /// <summary>Whether the holder agreed to be replaced early, has missed a renewal, and is dead or frozen.</summary>
-    internal async Task<bool> IsGoneAsync(LeaderElectionRecord record, bool overdue, LeaderElectionOptions options, CancellationToken cancel)
+    internal async Task<bool> IsGoneAsync(
+        LeaderElectionRecord record,
+        bool overdue,
+        LeaderElectionOptions options,
+        CancellationToken cancel
+    )
     {
         if (record.Endpoint is not { } holder)
             return false;

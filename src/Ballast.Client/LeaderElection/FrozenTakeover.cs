@@ -39,7 +39,12 @@ public sealed class FrozenTakeover(
 
     /// <summary>Called after each read of the Lease. It waits only for the gate.</summary>
     /// <param name="overdue">Whether the holder has missed a renewal.</param>
-    internal async Task<bool> MayReplaceAsync(LeaderElectionRecord record, bool overdue, LeaderElectionOptions options, CancellationToken cancel)
+    internal async Task<bool> MayReplaceAsync(
+        LeaderElectionRecord record,
+        bool overdue,
+        LeaderElectionOptions options,
+        CancellationToken cancel
+    )
     {
         NoteRenewal(record, late: options.RetryPeriod * 1.25);
         if (_suspicion is { } earlier && earlier.Record != record)
@@ -61,7 +66,10 @@ public sealed class FrozenTakeover(
             return false;
         _suspicion = null;
         // The same words from every standby, so that the gate counts one action.
-        if (await askGate($"{record.HolderIdentity} missed a renewal, and does not answer at {holder}", cancel) == RemediationDecision.Allowed)
+        if (
+            await askGate($"{record.HolderIdentity} missed a renewal, and does not answer at {holder}", cancel)
+            == RemediationDecision.Allowed
+        )
             return true;
         _refused = record;
         return false;

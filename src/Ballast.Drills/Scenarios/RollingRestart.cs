@@ -7,7 +7,8 @@ namespace Ballast.Drills.Scenarios;
 internal sealed class RollingRestart()
     : Scenario("rolling-restart", "Every host is shut down in order and booted again, one at a time, as for a kernel update.")
 {
-    internal override IReadOnlyList<Limit> Limits => [NothingFails, .. ClientsWait(seconds: 3), .. CanariesWait(seconds: 6), ApplicationUnharmed];
+    internal override IReadOnlyList<Limit> Limits =>
+        [NothingFails, .. ClientsWait(seconds: 3), .. CanariesWait(seconds: 6), ApplicationUnharmed];
 
     /// <summary>It does not send its clients away before the endpoint moves.</summary>
     private protected override IReadOnlyList<Limit> BehindAnotherBalancer =>

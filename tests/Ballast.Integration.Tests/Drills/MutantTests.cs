@@ -41,7 +41,12 @@ public sealed class MutantTests(ITestOutputHelper output)
     [InlineData("damage not seen", "etcd-data-corrupt", "member replaced")]
     [InlineData("no fsync", "power-cut-unsynced", "files survive a power cut")]
     [InlineData("DELETE not done", "apiserver-killed", "linearizable")]
-    public async Task A_sabotage_is_caught_by_the_check_that_claims_to(string mutant, string scenario, string guarantee, string network = "loopback")
+    public async Task A_sabotage_is_caught_by_the_check_that_claims_to(
+        string mutant,
+        string scenario,
+        string guarantee,
+        string network = "loopback"
+    )
     {
         var scratch = Directory.CreateTempSubdirectory("ballast-mutant-");
         try
