@@ -23,6 +23,9 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
     /// <inheritdoc cref="VirtualAddressHolder.Silence"/>
     public TimeSpan Silence { get; init; } = VirtualAddressHolder.DefaultSilence;
 
+    /// <inheritdoc cref="VirtualAddressHolder.Serves"/>
+    public Func<bool> Serves { get; init; } = () => true;
+
     public bool Holds => _holder?.Holds == true;
 
     /// <summary>Runs until cancelled, then hands the address on.</summary>
@@ -39,7 +42,7 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
                 if (link is not null)
                 {
                     searches = 1;
-                    await (_holder = new(link.Address, link, isFit, time, log) { Silence = Silence }).RunAsync(cancel);
+                    await (_holder = new(link.Address, link, isFit, time, log) { Silence = Silence, Serves = Serves }).RunAsync(cancel);
                     return;
                 }
             }

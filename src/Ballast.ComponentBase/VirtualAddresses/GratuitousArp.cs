@@ -13,6 +13,7 @@ internal sealed class GratuitousArp : IAnnouncements
     private const int SockCloexec = 0x80000;
     private const int MsgDontwait = 0x40;
     private const ushort EtherTypeArp = 0x0806;
+    private const int ExperimentalHardware = 36;
     private const int FrameLength = 42;
 
     /// <summary>Read limit per call, so that a flood cannot keep this host from sending its own announcements.</summary>
@@ -45,9 +46,9 @@ internal sealed class GratuitousArp : IAnnouncements
         PacketFilter.Attach(_socket, offset: 28, _address);
     }
 
-    public void Announce(bool isFit)
+    public void Announce(bool isFit, bool quietly = false)
     {
-        var frame = Frame(_address, _hardware, isFit);
+        var frame = Frame(_address, _hardware, isFit, quietly);
         if (Libc.Send(_socket, frame, (nuint)frame.Length, 0) != frame.Length)
             throw Failure();
     }
@@ -69,17 +70,18 @@ internal sealed class GratuitousArp : IAnnouncements
 
     /// <summary>
     /// An ARP packet of an address's owner about itself: Ethernet header and body. Neighbours take a request (RFC 5227 calls it an
-    /// announcement) and a reply alike; here a reply says that the host is not fit.
+    /// announcement) and a reply alike; here a reply says that the host is not fit. A quiet one has a hardware type for experiments (RFC 5494), which
+    /// neighbours ignore.
     /// </summary>
-    internal static byte[] Frame(byte[] address, byte[] hardware, bool isFit) =>
+    internal static byte[] Frame(byte[] address, byte[] hardware, bool isFit, bool quietly = false) =>
         [
             .. Enumerable.Repeat((byte)0xff, 6),
             .. hardware,
             EtherTypeArp >> 8,
             EtherTypeArp & 0xff,
-            // Ethernet, IPv4, and the lengths of their addresses.
+            // The hardware type (Ethernet is 1), IPv4, and the lengths of their addresses.
             0,
-            1,
+            (byte)(quietly ? ExperimentalHardware : 1),
             0x08,
             0x00,
             6,

@@ -5,7 +5,8 @@ public interface IAnnouncements : IDisposable
 {
     /// <summary>Announces that this host has the address.</summary>
     /// <param name="isFit">As in <see cref="Claim.IsFit"/>.</param>
-    void Announce(bool isFit);
+    /// <param name="quietly">Only the other candidates take note. Neighbours keep the hardware address that they know.</param>
+    void Announce(bool isFit, bool quietly = false);
 
     /// <summary>The greatest claim of others since the last call; null for none. Does not wait.</summary>
     Claim? Heard();

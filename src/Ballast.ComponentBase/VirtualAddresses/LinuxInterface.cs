@@ -60,7 +60,7 @@ public sealed class LinuxInterface : IInterface
 
     public Claim Claim(bool isFit) => VirtualAddresses.Claim.Of(isFit, _hardware);
 
-    public void Announce(bool isFit) => _announcements.Announce(isFit);
+    public void Announce(bool isFit, bool quietly = false) => _announcements.Announce(isFit, quietly);
 
     public Claim? Heard() => _announcements.Heard();
 

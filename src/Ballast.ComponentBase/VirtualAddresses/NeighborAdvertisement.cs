@@ -43,11 +43,11 @@ internal sealed class NeighborAdvertisement : IAnnouncements
         PacketFilter.Attach((int)_socket.Handle, offset: 20, address.GetAddressBytes().AsSpan(12));
     }
 
-    public void Announce(bool isFit)
+    public void Announce(bool isFit, bool quietly = false)
     {
         try
         {
-            _socket.SendTo(Packet(_address, _hardware, isFit), new IPEndPoint(AllNodes, 0));
+            _socket.SendTo(Packet(_address, _hardware, isFit, quietly), new IPEndPoint(AllNodes, 0));
         }
         catch (SocketException refused)
         {
@@ -73,17 +73,17 @@ internal sealed class NeighborAdvertisement : IAnnouncements
     public void Dispose() => _socket.Dispose();
 
     /// <summary>
-    /// ICMPv6, with the flag that overrides what neighbours know. The kernel puts in the checksum. The last reserved bit says that the host
-    /// is not fit.
+    /// ICMPv6, with the flag that overrides what neighbours know, unless it is quiet. The kernel puts in the checksum. The last reserved
+    /// bit says that the host is not fit.
     /// </summary>
-    internal static byte[] Packet(IPAddress address, byte[] hardware, bool isFit) =>
-        [Type, 0, 0, 0, Override, 0, 0, (byte)(isFit ? 0 : 1), .. address.GetAddressBytes(), 2, 1, .. hardware];
+    internal static byte[] Packet(IPAddress address, byte[] hardware, bool isFit, bool quietly = false) =>
+        [Type, 0, 0, 0, (byte)(quietly ? 0 : Override), 0, 0, (byte)(isFit ? 0 : 1), .. address.GetAddressBytes(), 2, 1, .. hardware];
 
     /// <summary>The claim in another host's packet of that kind; null for any other.</summary>
     internal static Claim? Read(ReadOnlySpan<byte> packet, IPAddress address, byte[] hardware) =>
         packet.Length == Length
         && packet[0] == Type
-        && packet[4] == Override // The kernel's answers to solicitations have one more flag, and go on while the holder hangs.
+        && packet[4] is Override or 0 // The kernel's answers to solicitations have one more flag, and go on while the holder hangs.
         && packet[8..24].SequenceEqual(address.GetAddressBytes())
         && packet[24] == 2
         && !packet[26..].SequenceEqual(hardware)

@@ -26,7 +26,11 @@ public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Fu
     /// <summary>Like <see cref="Silence"/>, for a host that is not fit itself: better than none, but others come first.</summary>
     internal static readonly TimeSpan LongSilence = TimeSpan.FromSeconds(3);
 
+    /// <summary>So many announcements lead the neighbours to a new holder, even one that does not serve.</summary>
+    private const int FirstAnnouncements = 3;
+
     private volatile bool _holds;
+    private int _undisputedAnnouncements;
     private long _heardAt;
     private long _lookedAt;
 
@@ -43,6 +47,12 @@ public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Fu
 
     /// <summary>The holder is presumed dead after this much silence.</summary>
     public TimeSpan Silence { get; init; } = DefaultSilence;
+
+    /// <summary>
+    /// Whether this host serves right now. While it does not, it announces quietly: it may be cut off from the other candidates, and
+    /// neighbours that hear two holders would go back and forth between them.
+    /// </summary>
+    public Func<bool> Serves { get; init; } = () => true;
 
     public bool Holds => _holds;
 
@@ -93,6 +103,8 @@ public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Fu
         if (away > 2 * AnnounceEvery)
             _heardAt += _lookedAt - before - (long)(AnnounceEvery.TotalSeconds * time.TimestampFrequency);
         var other = link.Heard();
+        if (other is not null || !_holds)
+            _undisputedAnnouncements = 0;
         if (_holds)
         {
             // A host that took over while this one hung may keep the address.
@@ -116,7 +128,8 @@ public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Fu
             if (time.GetElapsedTime(_lookedAt) >= Silence)
                 return; // this host hung since it looked: another may have the address by now
         }
-        link.Announce(own.IsFit);
+        _undisputedAnnouncements = Math.Min(_undisputedAnnouncements + 1, FirstAnnouncements + 1);
+        link.Announce(own.IsFit, quietly: _undisputedAnnouncements > FirstAnnouncements && !Serves());
     }
 
     private async Task LetGoAsync()

@@ -19,7 +19,6 @@ internal sealed class ClientConnection(BackendConnector connector, LoadBalancerM
         try
         {
             client.NoDelay = true;
-            DetectDeadPeer(client);
             var started = time.GetTimestamp();
             using var flight = new FirstFlight(client, connector, time);
             using var server = await flight.RunAsync(cancel);
@@ -32,7 +31,7 @@ internal sealed class ClientConnection(BackendConnector connector, LoadBalancerM
                 return;
             }
             metrics.Opened(server.Backend, time.GetElapsedTime(started));
-            DetectDeadPeer(server.Socket);
+            server.Socket.DetectDeadPeer();
             await RelayAsync(client, server, flight, cancel);
         }
         catch (Exception e) when (e is ClientGoneException or SocketException or OperationCanceledException)
@@ -82,14 +81,5 @@ internal sealed class ClientConnection(BackendConnector connector, LoadBalancerM
             client.Abort();
             await up;
         }
-    }
-
-    // A peer whose host vanished sends nothing, not even a FIN. Detected within about a minute.
-    private static void DetectDeadPeer(Socket socket)
-    {
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 30);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 10);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
     }
 }

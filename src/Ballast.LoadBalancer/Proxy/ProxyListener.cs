@@ -28,7 +28,16 @@ internal sealed class ProxyListener : IDisposable
         try
         {
             if (isVirtual)
+            {
                 _socket.SetRawSocketOption(SOL_IP, IP_FREEBIND, BitConverter.GetBytes(1));
+                // If this process hangs, its kernel goes on acknowledging, and clients wait. But it also sends these probes. Their
+                // answers reach the address's next holder, which resets the connection.
+                _socket.KeepAlive(idleSeconds: 1, intervalSeconds: 1, probes: 60);
+            }
+            else
+            {
+                _socket.DetectDeadPeer();
+            }
             _socket.Bind(endpoint);
             _socket.Listen(4096);
             Endpoint = (IPEndPoint)_socket.LocalEndPoint!;

@@ -103,6 +103,18 @@ internal static class SocketExtensions
                 data = data[await socket.SendAsync(data, cancel)..];
         }
 
+        /// <summary>A peer whose host vanished sends nothing, not even a FIN. Detected within about a minute.</summary>
+        public void DetectDeadPeer() => socket.KeepAlive(idleSeconds: 30, intervalSeconds: 10, probes: 3);
+
+        /// <summary>A listener's connections inherit it.</summary>
+        public void KeepAlive(int idleSeconds, int intervalSeconds, int probes)
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, idleSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, intervalSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, probes);
+        }
+
         /// <summary>Sends a FIN after the pending data. The peer's data can still be read.</summary>
         public void End()
         {

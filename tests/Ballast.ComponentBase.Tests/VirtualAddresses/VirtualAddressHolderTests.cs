@@ -88,6 +88,33 @@ public sealed class VirtualAddressHolderTests
     }
 
     [Fact]
+    public async Task One_that_does_not_serve_draws_the_neighbours_only_at_first_and_keeps_the_address_all_the_same()
+    {
+        var one = new Host(this, 1) { Serves = false };
+        _hosts.Add(one);
+        one.Start();
+        await UntilAsync(() => one.Announces, Promised);
+        var two = Start(2);
+        await PassAsync(TimeSpan.FromSeconds(5));
+        Assert.Equal((true, 3, 0), (one.Has, one.LoudAnnouncements, two.Announcements));
+
+        one.Serves = true;
+        await UntilAsync(() => one.LoudAnnouncements > 3, Promised);
+        await StopAsync();
+    }
+
+    [Fact]
+    public void A_quiet_announcement_is_a_claim_like_any_other()
+    {
+        var (address, ipv6) = (Vip.Address.GetAddressBytes(), IPAddress.Parse("2001:db8::10"));
+        var frame = GratuitousArp.Frame(address, Hardware, isFit: true, quietly: true);
+        var packet = NeighborAdvertisement.Packet(ipv6, Hardware, isFit: true, quietly: true);
+        Assert.Equal(("0024", "00"), (Convert.ToHexString(frame, 14, 2), Convert.ToHexString(packet, 4, 1)));
+        Assert.Equal(Claim.Of(true, Hardware), GratuitousArp.Read(frame, address, Other));
+        Assert.Equal(Claim.Of(true, Hardware), NeighborAdvertisement.Read(packet, ipv6, Other));
+    }
+
+    [Fact]
     public async Task One_that_is_told_to_end_keeps_it_until_the_next_has_it()
     {
         var one = Start(1);
@@ -218,7 +245,7 @@ public sealed class VirtualAddressHolderTests
         public bool Announces => test._time.GetUtcNow() - _announced < TimeSpan.FromMilliseconds(500);
 
         public void Start() =>
-            _run = new VirtualAddressHolder(Vip, this, () => IsFit, test._time, NullLogger.Instance).RunAsync(_stop.Token);
+            _run = new VirtualAddressHolder(Vip, this, () => IsFit, test._time, NullLogger.Instance) { Serves = () => Serves }.RunAsync(_stop.Token);
 
         public async Task StopAsync()
         {
@@ -246,9 +273,15 @@ public sealed class VirtualAddressHolderTests
 
         public int Announcements { get; private set; }
 
-        public void Announce(bool isFit)
+        public bool Serves { get; set; } = true;
+
+        /// <summary>Those that neighbours follow.</summary>
+        public int LoudAnnouncements { get; private set; }
+
+        public void Announce(bool isFit, bool quietly = false)
         {
             Announcements++;
+            LoudAnnouncements += quietly ? 0 : 1;
             if (isFit)
                 _announced = test._time.GetUtcNow();
             foreach (var other in test._hosts.Where(h => h != this && !h.IsCutOff && !IsCutOff))
