@@ -43,8 +43,16 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
             while (await connector.ConnectAsync(tried, cancel) is { } server)
             {
                 accepted = true;
-                if (await IsAnsweredAsync(server, tried, cancel))
-                    return server;
+                try
+                {
+                    if (await IsAnsweredAsync(server, tried, cancel))
+                        return server;
+                }
+                catch
+                {
+                    server.Dispose();
+                    throw;
+                }
                 server.Dispose();
                 connector.ReportUnanswered(server.Backend);
             }

@@ -181,6 +181,20 @@ public class RelayTests
         );
     }
 
+    [Fact]
+    public async Task A_client_that_resets_before_the_first_answer_leaves_no_connection_behind()
+    {
+        await using var cluster = new BalancerFixture();
+        var server = cluster.AddServer("a");
+        await cluster.Start().BecomesAsync(server, Ballast.LoadBalancer.Backends.BackendState.Ready);
+        using (var client = new Socket(SocketType.Stream, ProtocolType.Tcp) { LingerState = new(true, 0) })
+        {
+            await client.ConnectAsync(cluster.Balancer.Endpoint, TestContext.Current.CancellationToken);
+            await BalancerFixture.EventuallyAsync(() => cluster.Backend(server).Connections == 1, "it has a server");
+        }
+        await BalancerFixture.EventuallyAsync(() => cluster.Backend(server).Connections == 0, "the server's connection is closed");
+    }
+
     private static bool Refuses(BalancerFixture cluster)
     {
         using var client = new TcpClient();
