@@ -29,7 +29,8 @@ internal sealed class VirtualFront : IDisposable
         var address = listener.Endpoint.Address;
         _candidate = new(address, () => LinuxInterface.For(address, beside), IsFit, time, log)
         {
-            Silence = VirtualAddressHolder.ShortSilence, Serves = _reachesServer,
+            Silence = VirtualAddressHolder.ShortSilence,
+            Serves = _reachesServer,
         };
     }
 

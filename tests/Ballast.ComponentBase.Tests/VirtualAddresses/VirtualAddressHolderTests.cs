@@ -245,7 +245,9 @@ public sealed class VirtualAddressHolderTests
         public bool Announces => test._time.GetUtcNow() - _announced < TimeSpan.FromMilliseconds(500);
 
         public void Start() =>
-            _run = new VirtualAddressHolder(Vip, this, () => IsFit, test._time, NullLogger.Instance) { Serves = () => Serves }.RunAsync(_stop.Token);
+            _run = new VirtualAddressHolder(Vip, this, () => IsFit, test._time, NullLogger.Instance) { Serves = () => Serves }.RunAsync(
+                _stop.Token
+            );
 
         public async Task StopAsync()
         {
