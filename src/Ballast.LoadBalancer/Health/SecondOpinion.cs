@@ -13,14 +13,17 @@ internal sealed record Stranding(string Reason, Backend Witness);
 /// <param name="interval">That of the regular checks. A cluster's many per-host balancers ask less often than one in front.</param>
 internal sealed class SecondOpinion(BackendPool pool, IHealthProbe probe, TimeSpan interval, TimeProvider time)
 {
-    /// <summary>So many answers in a row make a witness. Servers learn of etcd's new leader sooner after each other than that.</summary>
-    private const int Answers = 5;
+    /// <summary>
+    /// So many answers in a row make a witness. Servers learn of etcd's new leader sooner after each other than that. And since a server
+    /// asks etcd only every 250 ms, fewer could rest on one lucky read from a leader with a slow disk.
+    /// </summary>
+    private const int Answers = 6;
 
     /// <summary>Without a byte on any connection. A pause of the garbage collector is shorter.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(1.5);
 
     /// <summary>How long <c>/readyz</c> may wait for etcd on a server that is otherwise prompt.</summary>
-    private static readonly TimeSpan EtcdPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EtcdPatience = TimeSpan.FromSeconds(1.4);
 
     private TimeSpan Beat => interval / 10;
 

@@ -50,8 +50,8 @@ public sealed class SecondOpinionTests : IHealthProbe
     }
 
     [Theory]
-    [InlineData(0, 1, 1.2)]
-    [InlineData(2, 2.3, 2.6)]
+    [InlineData(0, 1.4, 1.6)]
+    [InlineData(2, 2.4, 2.7)]
     public async Task A_server_that_is_cut_off_from_etcd_loses_them_once_the_others_have_a_leader(double elected, double from, double to)
     {
         (_suspectLives, _suspectSends, _witnessIsReady) = (now => now, true, now => Math.Max(now, elected));
@@ -62,6 +62,14 @@ public sealed class SecondOpinionTests : IHealthProbe
     public async Task A_server_that_is_a_moment_behind_after_an_election_keeps_them()
     {
         (_suspectLives, _suspectIsReady, _witnessIsReady) = (now => now, _ => 2.3, now => Math.Max(now, 2));
+        Assert.Null(await EvictedAtAsync());
+    }
+
+    [Fact]
+    public async Task One_lucky_read_from_a_slow_etcd_makes_no_witness()
+    {
+        (_suspectLives, _suspectIsReady) = (now => now, _ => 2.5);
+        _witnessIsReady = now => now < 1.2 ? 1.2 : now < 1.6 ? now : Math.Max(now, 2.5);
         Assert.Null(await EvictedAtAsync());
     }
 

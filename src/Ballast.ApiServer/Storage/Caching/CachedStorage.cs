@@ -11,7 +11,7 @@ public sealed partial class CachedStorage : IStorage
     private static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FillRetry = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ProbeValidity = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ProbeValidity = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SizeTimeout = TimeSpan.FromMilliseconds(500);
 
