@@ -24,7 +24,12 @@ internal sealed record Mutant(string Project, string Source, string Original, st
             ),
             ["damage not seen"] = new("Ballast.Admin", "SelfRepair/EtcdKeeper.cs", "CrashLog.DamageOn(manifest.Host)", "null"),
             ["no fsync"] = new("Ballast.Admin", "Files/AtomicFile.cs", "flushToDisk: true", "flushToDisk: false"),
-            ["port closed at once"] = new("Ballast.LoadBalancer", "Proxy/Departure.cs", "listener.HoldBackConnections();", "Environment.Exit(0);"),
+            ["port closed at once"] = new(
+                "Ballast.LoadBalancer",
+                "Proxy/Departure.cs",
+                "listener.HoldBackConnections();",
+                "Environment.Exit(0);"
+            ),
             // These two spare the cluster's own objects, so that it comes up.
             ["cache ahead of etcd"] = new(
                 "Ballast.ApiServer",

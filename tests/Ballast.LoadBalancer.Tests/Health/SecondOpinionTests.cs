@@ -69,7 +69,10 @@ public sealed class SecondOpinionTests : IHealthProbe
     public async Task One_lucky_read_from_a_slow_etcd_makes_no_witness()
     {
         (_suspectLives, _suspectIsReady) = (now => now, _ => 2.5);
-        _witnessIsReady = now => now < 1.2 ? 1.2 : now < 1.6 ? now : Math.Max(now, 2.5);
+        _witnessIsReady = now =>
+            now < 1.2 ? 1.2
+            : now < 1.6 ? now
+            : Math.Max(now, 2.5);
         Assert.Null(await EvictedAtAsync());
     }
 
