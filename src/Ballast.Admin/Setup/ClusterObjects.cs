@@ -177,7 +177,7 @@ public static class ClusterObjects
         return ConfigurationIn(maps.FirstOrDefault());
     }
 
-    internal static ClusterConfiguration ConfigurationIn(V1ConfigMap? map) =>
+    public static ClusterConfiguration ConfigurationIn(V1ConfigMap? map) =>
         map?.Data?.TryGetValue(ConfigurationKey, out var text) == true
             ? ClusterConfiguration.Parse(text, $"ConfigMap kube-system/{ConfigurationName}") with
             {

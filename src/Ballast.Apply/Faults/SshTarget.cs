@@ -137,7 +137,18 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
             );
             AtomicFile.Write(CopyOf(name), content, AtomicFile.Secret);
         }
+        await InstallFaultToolsAsync(cancel);
         await _faults.BeginAsync(_machines.ControlPlanes, cancel);
+    }
+
+    /// <summary>Nodes have them for kube-proxy.</summary>
+    private async Task InstallFaultToolsAsync(CancellationToken cancel)
+    {
+        foreach (var host in _machines.Hosts.Where(host => host.Entry.Role is ClusterFileRole.Witness or ClusterFileRole.Etcd))
+        {
+            if ((await new HostBallast(host).RunAsync(["install-packages", "nftables", "iproute2"], cancel)).Failure is { } failure)
+                _steps.Warn($"{host.Name} cannot be cut off or switched off: {failure}");
+        }
     }
 
     private SshHost? HostAt(string address) =>

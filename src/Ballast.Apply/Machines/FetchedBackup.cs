@@ -19,6 +19,8 @@ internal sealed class FetchedBackup : IDisposable
     /// <summary>The CAs and keys, with their paths on a host. They are only in memory.</summary>
     public IReadOnlyList<HostFile> Pki { get; private set; } = [];
 
+    private ClusterConfiguration? Configuration { get; set; }
+
     /// <exception cref="ClusterException">There is no such backup, it is damaged, or the key is not its key.</exception>
     public static async Task<FetchedBackup> FetchAsync(RestoreOptions from, ClusterFile file, TimeProvider time, CancellationToken cancel)
     {
@@ -49,6 +51,19 @@ internal sealed class FetchedBackup : IDisposable
         }
     }
 
+    /// <summary>Where the file is silent, a restored cluster stays what it was, and does not get the defaults of a new one.</summary>
+    public ClusterFile Complete(ClusterFile file) =>
+        Configuration is not { } old
+            ? file
+            : file with
+            {
+                Cluster = file.Cluster with
+                {
+                    KubernetesVersion = file.Cluster.KubernetesVersion ?? old.ServedVersion,
+                    LoadBalancerServices = file.Cluster.LoadBalancerServices ?? (old.LoadBalancerServices is { Enabled: true } ? null : new(Enabled: false, [])),
+                },
+            };
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private static Backup Choose(IReadOnlyList<StoredBackup> all, RestoreOptions from) =>
@@ -73,5 +88,6 @@ internal sealed class FetchedBackup : IDisposable
         Directory.Delete(root, recursive: true);
         if (await store.FetchAsync(backup.Snapshot, Snapshot, cancel) is { } cut)
             throw new ClusterException(cut);
+        Configuration = SnapshotConfiguration.Read(Snapshot, cancel);
     }
 }

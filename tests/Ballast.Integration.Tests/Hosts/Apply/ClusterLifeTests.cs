@@ -1,3 +1,4 @@
+using Ballast.Integration.Tests.Applications;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
@@ -73,6 +74,32 @@ public sealed class ClusterLifeTests
         var restored = await laptop.MustAsync("kubectl --kubeconfig old.conf --server https://10.0.1.101:6443 get configmaps -o name");
         Assert.Empty(written.Except(restored.Split('\n')));
         Assert.Equal("", await laptop.ApplyAsync("--restore-from backups --backup-key backup.key"));
+        laptop.Site.HasPassed = true;
+    }
+
+    [Fact]
+    public async Task A_restore_keeps_the_version_of_Kubernetes_and_the_pods_of_a_worker_that_survived()
+    {
+        const string Container = "get pod web -o 'jsonpath={.status.containerStatuses[0].containerID} {.status.phase}'";
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 w1");
+        var (plane, worker) = (machines[0], machines[1]);
+        await laptop.DescribeAsync(machines, $"virtualAddress: {Laptop.VirtualAddress}\nkubernetesVersion: \"1.36\"");
+        await laptop.ApplyAsync();
+        await ContainerCluster.WriteBusyboxAsync(worker.PathOf("/srv/busybox.tar"), ContainerCluster.Image);
+        await worker.MustAsync("ballast image load /srv/busybox.tar");
+        await laptop.KubectlAsync($"run web --image {ContainerCluster.Image} --command -- sleep 31536000");
+        await laptop.KubectlAsync("wait pod/web --for condition=Ready --timeout 2m");
+        var before = (await laptop.KubectlAsync(Container), await worker.MustAsync("pgrep -xf 'sleep 31536000'"));
+        await FetchNewBackupAsync(laptop, [plane, plane]);
+        await plane.SwitchOffAsync();
+        await laptop.DescribeAsync([.. await laptop.MachinesAsync("cp2"), worker]);
+
+        await laptop.ApplyAsync("--restore-from backups --backup-key backup.key");
+
+        Assert.Equal("cp2 w1", await laptop.NodesAsync());
+        Assert.Contains("v1.36.", await laptop.KubectlAsync("get --raw /version"), StringComparison.Ordinal);
+        Assert.Equal(before, (await laptop.KubectlAsync(Container), await worker.MustAsync("pgrep -xf 'sleep 31536000'")));
         laptop.Site.HasPassed = true;
     }
 

@@ -12,19 +12,10 @@ namespace Ballast.Integration.Tests.Hosts.Remote;
 public sealed class FileDrillTests
 {
     [Fact]
-    public async Task Any_machine_is_stopped_frozen_and_cut_off_and_a_fault_outlives_no_laptop()
+    public async Task Any_machine_is_stopped_frozen_and_cut_off()
     {
         await using var cluster = await FileCluster.CreateAsync();
-        DebianMachine[] machines = [.. cluster.Planes, cluster.Worker, .. await cluster.Laptop.AddAsync(("w2", 1))];
-        await machines[^1].MustAsync(await cluster.Planes[0].MustAsync("ballast token create --print-join-command"));
-        await File.AppendAllTextAsync(
-            Path.Combine(cluster.Laptop.Folder, "cluster.yaml"),
-            $"\n- {{address: {machines[^1].Address}}}\n",
-            TestContext.Current.CancellationToken
-        );
-        foreach (var worker in machines[3..])
-            File.Copy("/bin/busybox", worker.PathOf("/usr/bin/busybox"));
-        await cluster.NothingIsWrongAsync();
+        await AddWorkerAsync(cluster);
 
         var played = await PlayAsync(
             cluster,
@@ -36,6 +27,14 @@ public sealed class FileDrillTests
         foreach (var name in new[] { "control-plane-frozen", "etcd-leader-partitioned" })
             Assert.Matches("no answer|no leader", played[name]["timeline"]!.ToJsonString());
         Assert.Equal("", await LeftAsync(cluster, "systemctl list-timers --no-legend ballast-fault.timer; tc qdisc show | grep ba11"));
+        cluster.Pass();
+    }
+
+    [Fact]
+    public async Task Machines_are_rebooted_and_a_fault_outlives_no_laptop()
+    {
+        await using var cluster = await FileCluster.CreateAsync();
+        var machines = await AddWorkerAsync(cluster);
 
         var rebooting = PlayAsync(cluster, "rolling-restart");
         List<string> rebooted = [];
@@ -63,15 +62,31 @@ public sealed class FileDrillTests
         cluster.Pass();
     }
 
+    /// <returns>All machines.</returns>
+    private static async Task<DebianMachine[]> AddWorkerAsync(FileCluster cluster)
+    {
+        DebianMachine[] machines = [.. cluster.Planes, cluster.Worker, .. await cluster.Laptop.AddAsync(("w2", 1))];
+        await machines[^1].MustAsync(await cluster.Planes[0].MustAsync("ballast token create --print-join-command"));
+        await File.AppendAllTextAsync(
+            Path.Combine(cluster.Laptop.Folder, "cluster.yaml"),
+            $"\n- {{address: {machines[^1].Address}}}\n",
+            TestContext.Current.CancellationToken
+        );
+        foreach (var worker in machines[3..])
+            File.Copy("/bin/busybox", worker.PathOf("/usr/bin/busybox"));
+        await cluster.NothingIsWrongAsync();
+        return machines;
+    }
+
     /// <summary>Each scenario was played, kept every guarantee, and was repaired.</summary>
     private static async Task<Dictionary<string, JsonNode>> PlayAsync(FileCluster cluster, string scenarios)
     {
         var run = await cluster.Laptop.RunAsync($"ballast drill {scenarios} -f cluster.yaml -o json", limit: TimeSpan.FromMinutes(20));
         cluster.Tell(run.Error);
         Assert.True(run.Code is 0 or 3, run.Error);
-        var played = JsonNode.Parse(run.Output)!["scenarios"]!.AsArray().ToDictionary(s => (string)s!["name"]!, s => s!);
+        var played = JsonNode.Parse(run.Output)!["scenarios"]!.AsArray().ToDictionary(s => (string)s!["scenario"]!, s => s!);
         Assert.Equal(scenarios.Split(' '), played.Keys);
-        foreach (var scenario in played.Values.Where(s => (string?)s["name"] != "etcd-full"))
+        foreach (var scenario in played.Values.Where(s => (string?)s["scenario"] != "etcd-full"))
         {
             Assert.True(scenario["faultAt"] is not null, scenario.ToJsonString());
             Assert.All(scenario["breaches"]!.AsArray(), breach =>
