@@ -60,7 +60,8 @@ internal sealed class FetchedBackup : IDisposable
                 Cluster = file.Cluster with
                 {
                     KubernetesVersion = file.Cluster.KubernetesVersion ?? old.ServedVersion,
-                    LoadBalancerServices = file.Cluster.LoadBalancerServices ?? (old.LoadBalancerServices is { Enabled: true } ? null : new(Enabled: false, [])),
+                    LoadBalancerServices = file.Cluster.LoadBalancerServices
+                        ?? (old.LoadBalancerServices is { Enabled: true } ? null : new(Enabled: false, [])),
                 },
             };
 

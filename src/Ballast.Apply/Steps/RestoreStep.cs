@@ -15,7 +15,10 @@ internal sealed class RestoreStep(Inputs inputs, Fleet fleet, Survey survey)
     public async Task RunAsync(string name, CancellationToken cancel)
     {
         var (entry, machine, _, _) = fleet[name];
-        var (begun, setup) = (survey.Hosts.First(h => h.Name == name).Facts!.Unfinished, HostSetup.Init(inputs.Restore?.Complete(inputs.File) ?? inputs.File, entry));
+        var (begun, setup) = (
+            survey.Hosts.First(h => h.Name == name).Facts!.Unfinished,
+            HostSetup.Init(inputs.Restore?.Complete(inputs.File) ?? inputs.File, entry)
+        );
         // Until the data is back the cluster is empty, and their kubelets would take that as the order to stop every pod.
         await ControlSurvivorsAsync("stop", cancel);
         if (begun <= Unfinished.RestoreInit)
