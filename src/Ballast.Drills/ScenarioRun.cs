@@ -71,6 +71,8 @@ internal sealed class ScenarioRun(Scenario scenario, Stage stage)
         await stage.ServedAsync(repaired);
         await stage.SettleAsync();
         stage.Reach(Measure.Recovery);
+        foreach (var look in stage.Afterwards)
+            await look();
         // A request that hangs is only recorded when it ends.
         await stage.ServedAsync(_seen.Now);
         await stage.Workload.FinishAsync(stage.Cancel);

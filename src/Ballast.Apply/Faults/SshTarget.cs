@@ -102,6 +102,8 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
         return answers.Count > 0 && answers.All(answer => answer.Value is { Done: true }) ? DrillImage.Name : null;
     }
 
+    public Task<string?> LoadDatabaseImageAsync(IReadOnlyList<string> hosts, CancellationToken cancel) => Task.FromResult<string?>(null);
+
     public Task UpdateMonitoringAsync(ISteps steps, CancellationToken cancel) => Task.CompletedTask;
 
     public async ValueTask DisposeAsync()

@@ -59,8 +59,9 @@ internal sealed record StateChange(string Group, string Part, double At, string 
     public const string Balancers = "Load balancers";
     public const string Backends = "API servers, as the load balancer sees them";
     public const string Nodes = "Nodes";
+    public const string Taints = "Taints that evict";
 
-    public override string ToString() => $"{At, 8:0.00} s  {Group}: {Part}: {State}";
+    public override string ToString() => $"{At, 8:0.00} s  {Group}: {Part}: {(State.Length > 0 ? State : "none")}";
 }
 
 internal sealed record Period(double From, double To);

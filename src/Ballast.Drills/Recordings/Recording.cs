@@ -28,6 +28,9 @@ internal sealed class Recording(TimeProvider time)
 
     public ConcurrentQueue<Note> Notes { get; } = new();
 
+    /// <summary>What the cluster did about a fault that it had to sit out, in sentences.</summary>
+    public ConcurrentQueue<string> HastyActions { get; } = new();
+
     /// <summary>When the things happened that the scenario waited for.</summary>
     public ConcurrentDictionary<string, double> Milestones { get; } = new();
 

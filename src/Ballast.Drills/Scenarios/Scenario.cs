@@ -37,6 +37,8 @@ public abstract class Scenario
         new EtcdLeaderPartitioned(),
         new SlowDisk(),
         new SlowNetwork(),
+        new CpuStarved(),
+        new LinkFlapping(),
         new EtcdFull(),
         new BackupRestored(),
         new CertificatesExpiring(),
@@ -44,6 +46,8 @@ public abstract class Scenario
         new WorkerLost(),
         new ZoneLost(),
         .. WriterFenced.Each,
+        new ControlPlanesAway(),
+        new DatabasePrimaryLost(),
         new ClockJump(),
         new TenantFlood(),
         new WebhookDead(),
@@ -76,6 +80,8 @@ public abstract class Scenario
     private protected static Limit LeadersStay => Measure.LeaderChanges.AtMost(0);
 
     private protected static Limit ApplicationUnharmed => Measure.ApplicationErrors.AtMost(0);
+
+    private protected static Limit NoHaste => Census.HastyActions.AtMost(0);
 
     private protected static Measure TakenOut => Measure.Until("taken out", "the load balancer stopped using the API server");
 

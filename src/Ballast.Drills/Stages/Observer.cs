@@ -12,15 +12,19 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
 {
     private const double Pause = 0.3;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1.5);
+    private static readonly string[] GivenUp =
+    [
+        "node.kubernetes.io/not-ready",
+        "node.kubernetes.io/unreachable",
+        "node.kubernetes.io/out-of-service",
+    ];
     private readonly Loops _loops = new(seen, target.Time);
 
     public void Start()
     {
         Follow<V1Lease>(ListScope.One("kube-system", Target.Scheduler), Leader);
         Follow<V1Lease>(ListScope.One("kube-system", Target.ControllerManager), Leader);
-        Follow<V1Node>(ListScope.All, node =>
-            seen.Observe(StateChange.Nodes, node.Metadata.Name, node.Readiness, node.IsReady ? Tone.Good : Tone.Bad)
-        );
+        Follow<V1Node>(ListScope.All, Node);
         foreach (var member in target.Layout.Etcd)
             Poll(StateChange.Members, member.Name, cancel => MemberAsync(new(member.Endpoint), cancel));
         foreach (var balancer in target.Cluster.Balancers)
@@ -28,6 +32,13 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _loops.DisposeAsync();
+
+    private void Node(V1Node node)
+    {
+        seen.Observe(StateChange.Nodes, node.Metadata.Name, node.Readiness, node.IsReady ? Tone.Good : Tone.Bad);
+        var taints = string.Join(", ", (node.Spec?.Taints ?? []).Where(t => t.Effect == "NoExecute").Select(t => t.Key).Intersect(GivenUp));
+        seen.Observe(StateChange.Taints, node.Metadata.Name, taints, taints.Length == 0 ? Tone.Good : Tone.Degraded);
+    }
 
     private void Leader(V1Lease lease)
     {

@@ -43,6 +43,9 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
     /// <summary>These undo the preparations, after everything is measured.</summary>
     public Repairs Cleanups => field ??= new(tell);
 
+    /// <summary>These look at the cluster once it has recovered, while the workload runs.</summary>
+    public List<Func<Task>> Afterwards { get; } = [];
+
     /// <summary>For faults that reach beyond the processes of one machine.</summary>
     public IFaultInjector Hosts =>
         target.Cluster.Faults ?? throw new UnplayableException("it needs a cluster of up, or -f with the cluster's file");
@@ -72,7 +75,10 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
 
     /// <summary>Lets the fault last until it is this many seconds old, or as old as the user wants.</summary>
     /// <param name="seconds">The default outlasts a lease, and gives monitoring time to see the fault.</param>
-    public Task HoldAsync(double seconds = 15) => PauseAsync(seen.FaultAt!.Value + Math.Max(seconds, Hold.TotalSeconds) - seen.Now);
+    public Task HoldAsync(double seconds = 15) => PauseAsync(HoldLeft(seconds));
+
+    /// <summary>How long <see cref="HoldAsync"/> would wait.</summary>
+    public double HoldLeft(double seconds) => seen.FaultAt!.Value + Math.Max(seconds, Hold.TotalSeconds) - seen.Now;
 
     public Task PauseAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(Math.Max(0, seconds)), target.Time, cancel);
 

@@ -11,7 +11,7 @@ public sealed class DrillImage(DrillImage.Loader load, ISteps steps)
 {
     public const string Name = "localhost/ballast/drill:1";
 
-    public delegate Task Loader(string busybox, string image, IReadOnlyList<string> sockets, CancellationToken cancel);
+    public delegate Task Loader(string file, string image, IReadOnlyList<string> sockets, CancellationToken cancel);
 
     /// <returns>Its name; null if none of the hosts runs containers.</returns>
     public async Task<string?> LoadAsync(IEnumerable<HostPaths> hosts, string flags, CancellationToken cancel)

@@ -50,6 +50,10 @@ public interface IDrillTarget
     /// <returns>Its name; null if the workers are out of reach, or run no containers.</returns>
     Task<string?> LoadImageAsync(CancellationToken cancel);
 
+    /// <summary>Puts an image with PostgreSQL and Patroni on these hosts.</summary>
+    /// <returns>Its name; null if they are not on this machine, or run no containers.</returns>
+    Task<string?> LoadDatabaseImageAsync(IReadOnlyList<string> hosts, CancellationToken cancel);
+
     /// <summary>Tells the cluster's Prometheus, if it has one, that a scenario has added or removed a component.</summary>
     Task UpdateMonitoringAsync(ISteps steps, CancellationToken cancel);
 }

@@ -40,6 +40,9 @@ public class LocalTarget(IHostSet hostSet, TimeProvider time) : IDrillTarget
 
     public virtual Task<string?> LoadImageAsync(CancellationToken cancel) => Task.FromResult<string?>(null);
 
+    public virtual Task<string?> LoadDatabaseImageAsync(IReadOnlyList<string> hosts, CancellationToken cancel) =>
+        Task.FromResult<string?>(null);
+
     public virtual Task UpdateMonitoringAsync(ISteps steps, CancellationToken cancel) => Task.CompletedTask;
 
     private HostProcesses ProcessesOf(string host) => new(PathsOf(host));

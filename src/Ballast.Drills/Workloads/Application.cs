@@ -14,7 +14,7 @@ namespace Ballast.Drills.Workloads;
 /// <param name="workers">At least one.</param>
 internal sealed class Application(ApiClient api, string ns, string? image, IReadOnlyList<HostStatus> workers) : IDisposable
 {
-    private const string Name = "web";
+    public const string Name = "web";
     private const int Port = 8080;
     private readonly Dictionary<string, string> _labels = new() { ["app"] = Name };
 

@@ -8,8 +8,14 @@ namespace Ballast.Laboratory.Faults;
 
 /// <summary>A cluster of <c>up</c> as the target of drills.</summary>
 /// <param name="program">Full path of the ballast executable.</param>
-public sealed class LabTarget(ClusterDirectory directory, string program, DrillImage image, ISteps steps, TimeProvider time)
-    : LocalTarget(new LabHostSet(directory, program, time), time)
+public sealed class LabTarget(
+    ClusterDirectory directory,
+    string program,
+    DrillImage image,
+    DatabaseImage database,
+    ISteps steps,
+    TimeProvider time
+) : LocalTarget(new LabHostSet(directory, program, time), time)
 {
     private readonly ClusterSpec _spec = directory.Load();
     private readonly ClusterPrometheus _prometheus = new(directory, time);
@@ -33,6 +39,9 @@ public sealed class LabTarget(ClusterDirectory directory, string program, DrillI
 
     public override Task<string?> LoadImageAsync(CancellationToken cancel) =>
         image.LoadAsync(_spec.Hosts.Select(directory.Paths), Flags, cancel);
+
+    public override Task<string?> LoadDatabaseImageAsync(IReadOnlyList<string> hosts, CancellationToken cancel) =>
+        database.LoadAsync(_spec.Hosts.Where(host => hosts.Contains(host.Name)).Select(directory.Paths), cancel);
 
     public override Task UpdateMonitoringAsync(ISteps steps, CancellationToken cancel) =>
         _prometheus.ApplyAsync(enabled: null, steps, cancel);

@@ -9,12 +9,12 @@ namespace Ballast.Integration.Tests.Drills;
 public sealed class DrillCommandTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Every_scenario_passes_on_a_fresh_cluster_within_20_minutes_and_raises_its_alerts()
+    public async Task Every_scenario_passes_on_a_fresh_cluster_within_45_minutes_and_raises_its_alerts()
     {
         await using var cluster = await TestCluster.UpAsync("--network", "namespaces", "--runtime", "containerd", "--monitoring");
         var report = Path.Combine(cluster.DataDirectory, "report");
 
-        output.WriteLine((await cluster.BallastAsync(TimeSpan.FromMinutes(20), "drill", "--all", "--report", report)).MustSucceed().Output);
+        output.WriteLine((await cluster.BallastAsync(TimeSpan.FromMinutes(45), "drill", "--all", "--report", report)).MustSucceed().Output);
         (await cluster.BallastAsync(TimeSpan.FromMinutes(5), "monitoring", "verify", $"{report}/report.json")).MustSucceed();
     }
 

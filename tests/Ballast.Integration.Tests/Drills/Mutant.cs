@@ -50,6 +50,22 @@ internal sealed record Mutant(string Project, string Source, string Original, st
                 "etcd.DeleteAsync(",
                 """key.Contains("-register-") ? Task.FromResult(Revision) : etcd.DeleteAsync("""
             ),
+            ["one knock"] = new(
+                "Ballast.ControllerManager",
+                "DeadNodes/DeadNodeController.cs",
+                "await IsOutOfReachAsync(node, address, cancel)",
+                "!await _access.Kubelets.KnockAsync(address, TimeSpan.FromMilliseconds(500), cancel)"
+            ),
+            ["peers ignored"] = new("Ballast.Client", "Fencing/SelfFence.cs", ">= promise.VouchesNeeded", "< 0"),
+            ["other bytes stored"] = new(
+                "Ballast.ApiServer",
+                "Storage/Caching/CachedObjectStore.cs",
+                "etcd.UpdateAsync(key, expectedVersion, json,",
+                """
+                etcd.UpdateAsync(key, expectedVersion, !key.EndsWith("-db-config") ? json
+                    : System.Text.Encoding.UTF8.GetBytes(System.Text.Encoding.UTF8.GetString(json.Span).Replace("remote_apply", "local")),
+                """
+            ),
         };
 
     private string Folder => Path.Combine(ConsoleCommand.Root(), "src", Project);

@@ -71,4 +71,39 @@ public sealed class MutantTests(ITestOutputHelper output)
             scratch.Delete(recursive: true);
         }
     }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task A_controller_that_gives_a_node_up_at_once_is_caught_by_a_flapping_link() =>
+        AssertCaughtAsync("one knock", controlPlanes: 3, "link-flapping", "no hasty actions", "NodeEviction of worker-");
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task A_node_that_ignores_its_peers_is_caught_while_the_control_planes_are_away() =>
+        AssertCaughtAsync("peers ignored", controlPlanes: 1, "control-planes-away", "no hasty actions", "bystander");
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task A_store_that_changes_the_settings_of_Patroni_is_caught_with_lost_rows() =>
+        AssertCaughtAsync("other bytes stored", controlPlanes: 3, "database-primary-lost", "no acknowledged row lost", "rows are missing");
+
+    private async Task AssertCaughtAsync(string mutant, int controlPlanes, string scenario, string guarantee, string evidence)
+    {
+        var scratch = Directory.CreateTempSubdirectory("ballast-mutant-");
+        try
+        {
+            await using var cluster = await HasteDrillTests.UpAsync(await Mutant.All[mutant].BuildAsync(scratch.FullName), controlPlanes);
+
+            var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(15), "drill", scenario);
+
+            output.WriteLine(drill.Output + drill.Error);
+            Assert.Contains($"✗ {guarantee}", drill.Output, StringComparison.Ordinal);
+            Assert.Contains(evidence, drill.Output, StringComparison.Ordinal);
+            Assert.Equal(3, drill.Code);
+        }
+        finally
+        {
+            scratch.Delete(recursive: true);
+        }
+    }
 }

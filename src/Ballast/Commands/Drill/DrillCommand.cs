@@ -246,6 +246,7 @@ internal sealed class DrillCommand
                 _selection.Cluster(result),
                 Environment.ProcessPath!,
                 new(BusyboxImage.LoadAsync, _steps),
+                new DatabaseImage(RootFileSystemImage.LoadAsync),
                 _steps,
                 TimeProvider.System
             )
