@@ -29,6 +29,13 @@ public static class KubeletCommand
     /// <summary>Reports to its file what the kubelet would say of a KubeletConfiguration.</summary>
     public static void Check(ConfigurationField document) => new KubeletFlags(new FlagSet(new("kubelet"))).Check(document);
 
+    /// <summary>The result reads the parsed flags and this file. It returns the warnings, or throws <see cref="UsageException"/>.</summary>
+    public static Func<IReadOnlyList<string>> DeclareFlags(FlagSet flagSet, ConfigurationFile configuration)
+    {
+        var flags = new KubeletFlags(flagSet);
+        return () => flags.Read(configuration).Warnings;
+    }
+
     private static async Task<int> RunAsync(KubeletOptions options, ComponentContext context, CancellationToken cancel)
     {
         var logger = context.Logs.CreateLogger<Kubelet>();

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json.Serialization;
 using Wire = global::DevicePlugins.V1beta1;
 
@@ -60,7 +59,7 @@ internal sealed record DeviceCheckpoint(
         var text =
             $"(checkpoint.checkpointData){{PodDeviceEntries:([]checkpoint.PodDevicesEntry){List(entries)} "
             + $"RegisteredDevices:(map[string][]string){Map(devices)}}}";
-        return Encoding.UTF8.GetBytes(text).Aggregate(2166136261, (hash, next) => unchecked((hash ^ next) * 16777619));
+        return Fnv.Hash(text);
 
         static string List<T>(IEnumerable<T> items) => $"[{string.Join(' ', items)}]";
 
