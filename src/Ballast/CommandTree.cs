@@ -50,6 +50,7 @@ internal static class CommandTree
         ["join"] = () => JoinCommand.Create(),
         ["rejoin"] = () => RejoinCommand.Create(),
         ["reset"] = () => ResetCommand.Create(),
+        ["adopt"] = () => AdoptCommand.Create(),
         ["network"] = () => NetworkCommand.Create(),
         ["token"] = () => TokenCommand.Create(),
         ["image"] = () => ImageCommand.Create(),

@@ -31,6 +31,7 @@ public sealed class AdminTests
         "HostSets",
         "Upgrades",
         "Rotations",
+        "Adoption",
     ];
 
     private static readonly string[] Backups = ["Targets", "", "Proofs", "Schedules", "Restore"];

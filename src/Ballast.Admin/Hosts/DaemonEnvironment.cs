@@ -9,7 +9,7 @@ namespace Ballast.Admin.Hosts;
 /// </summary>
 internal static class DaemonEnvironment
 {
-    private static readonly string[] Proxies =
+    public static readonly string[] Proxies =
     [
         "HTTP_PROXY",
         "HTTPS_PROXY",

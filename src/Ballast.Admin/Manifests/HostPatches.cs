@@ -42,6 +42,14 @@ public sealed partial class HostPatches
     internal static HostPatches? KeptOn(HostPaths host) =>
         Directory.Exists(host.Patches) ? Read(host.Patches, _ => { }, problem => throw new ClusterException(problem)) : null;
 
+    /// <param name="files">Their names have a type.</param>
+    internal static HostPatches Of(IEnumerable<(string Name, string Text)> files) =>
+        new([
+            .. from file in files
+            let name = Name().Match(file.Name)
+            select new PatchFile(file.Name, file.Text, name.Groups["target"].Value, name.Groups["type"].Value),
+        ]);
+
     public void KeepOn(HostPaths host)
     {
         AtomicFile.Folder(host.Patches);

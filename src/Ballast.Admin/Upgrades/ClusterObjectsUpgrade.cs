@@ -34,7 +34,8 @@ internal sealed class ClusterObjectsUpgrade(IHostSet hostSet, string program, IS
             Neighbours = hostSet.IsWhole ? new(hostSet.First, [], []) : null,
             Fence = fence,
         };
-        string[] skipped = await HasOwnStorageAsync(api, cancel) ? [$"addon/{BuiltInAddons.StorageClass}"] : [];
+        var keepsStorage = await HasOwnStorageAsync(api, cancel) || await KubeadmOriginal.ExistsAsync(api, cancel);
+        string[] skipped = keepsStorage ? [$"addon/{BuiltInAddons.StorageClass}"] : [];
         await HostPhases.RunAsync(HostPhases.Without(HostPhases.ClusterObjects, skipped), context, cancel);
         return "";
     }

@@ -24,13 +24,7 @@ internal sealed class HostSelection
         HelpName = "ADDRESS",
     };
 
-    private readonly Option<string[]> _ignored = new("--ignore-preflight-errors")
-    {
-        Description = "Checks whose failure is only a warning; 'all' for all of them.",
-        HelpName = "CHECKS",
-        AllowMultipleArgumentsPerToken = false,
-        DefaultValueFactory = _ => [],
-    };
+    private readonly Option<string[]> _ignored = IgnoredOption();
 
     private readonly RuntimeOption _runtime = new();
 
@@ -55,6 +49,15 @@ internal sealed class HostSelection
             Description = "The folder that holds the host's files; / on a real machine.",
             DefaultValueFactory = _ => "/",
             HelpName = "DIR",
+        };
+
+    public static Option<string[]> IgnoredOption() =>
+        new("--ignore-preflight-errors")
+        {
+            Description = "Checks whose failure is only a warning; 'all' for all of them.",
+            HelpName = "CHECKS",
+            AllowMultipleArgumentsPerToken = false,
+            DefaultValueFactory = _ => [],
         };
 
     /// <summary>The file's settings, overridden by the command line.</summary>

@@ -1,0 +1,163 @@
+using Ballast.Integration.Tests.Applications;
+using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Hosts.Platforms;
+
+namespace Ballast.Integration.Tests.Hosts.Kubeadm;
+
+/// <summary>A cluster of upstream's kubeadm goes to Ballast, back, and to Ballast again, and no workload restarts.</summary>
+[Trait("Category", "Long")]
+public sealed class AdoptTests
+{
+    /// <summary>The programs at hand may be of another version than Ballast.</summary>
+    private const string Adopt = "ballast adopt --ignore-preflight-errors KubernetesVersion";
+
+    private const string Files = """
+        find /etc/kubernetes /etc/systemd/system /etc/dpkg /var/lib/kubelet/config.yaml /var/lib/kubelet/kubeadm-flags.env -type f \
+            ! -name .ballast.lock \
+            -printf '%m ' -exec sha256sum {} ';' | sort -k 3
+        """;
+
+    private const string Containers = "get pods -o 'jsonpath={.items[*].status.containerStatuses[?(@.ready==true)].containerID}'";
+    private const string Configuration = "-n kube-system get configmap kubeadm-config -o 'jsonpath={.data}'";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
+
+    [Fact]
+    public async Task A_cluster_of_kubeadm_is_adopted_under_its_pods_and_given_back()
+    {
+        KubeadmMachines.SkipWithoutPrograms();
+        await using var datacenter = await SshDatacenter.CreateAsync(hasBallast: true);
+        var site = datacenter.Site;
+        var (plane, worker) = await KubeadmMachines.CreateAsync(datacenter);
+        await site.KubectlAsync("create configmap words --from-literal word=first");
+        var containers = await RunOnBothAsync(site, "theirs", 2);
+        var (files, configuration) = (await plane.MustAsync(Files) + await worker.MustAsync(Files), await site.KubectlAsync(Configuration));
+
+        await IsRefusedAsync(site, plane, worker);
+        Assert.Equal(files, await plane.MustAsync(Files) + await worker.MustAsync(Files));
+
+        await plane.MustAsync(KilledAfter("Stop kubeadm's control plane", Adopt));
+        await RunAsync(site, plane, Adopt);
+        await RunAsync(site, worker, Adopt);
+        Assert.Contains("nothing to do", await worker.MustAsync(Adopt), StringComparison.Ordinal);
+        await HasItsSettingsAsync(site, plane);
+        Assert.Equal(containers, await site.KubectlAsync(Containers));
+        containers = await RunOnBothAsync(site, "ours", 4);
+        await TestCluster.EventuallyAsync(() => plane.MustAsync("ballast status")!, Timeout, "nothing is wrong");
+
+        await RunAsync(site, worker, "ballast adopt --undo");
+        await plane.MustAsync(KilledAfter("Stop Ballast's components", "ballast adopt --undo"));
+        await RunAsync(site, plane, "ballast adopt --undo");
+        Assert.Equal(files, await plane.MustAsync(Files) + await worker.MustAsync(Files));
+        Assert.Equal(configuration, await site.KubectlAsync(Configuration));
+        await TestCluster.EventuallyAsync(
+            async () => await site.KubectlAsync(Containers) == containers,
+            Timeout,
+            "the same containers run"
+        );
+
+        await RunAsync(site, plane, Adopt);
+        await RunAsync(site, worker, Adopt);
+        await IsManagedAsync(datacenter, plane);
+        await TestCluster.EventuallyAsync(
+            async () => await site.KubectlAsync(Containers) == containers,
+            Timeout,
+            "the same containers run"
+        );
+        site.HasPassed = true;
+    }
+
+    private static async Task IsRefusedAsync(Datacenter site, DebianMachine plane, DebianMachine worker)
+    {
+        var early = await worker.RunAsync(Adopt);
+        Assert.Equal(2, early.Code);
+        Assert.Contains("they come first", early.Error, StringComparison.Ordinal);
+        if (await plane.MustAsync("kubeadm version -o short") is var version && version.Split('.')[1] is not ("36" or "37"))
+            Assert.Contains(
+                "[KubernetesVersion] Ballast would run",
+                (await plane.RunAsync("ballast adopt")).Error,
+                StringComparison.Ordinal
+            );
+        var plan = await RunAsync(site, plane, $"{Adopt} --dry-run");
+        Assert.Matches(@"kept +--audit-policy-file=/srv/audit.yaml", plan);
+        Assert.Matches(@"kept +--max-pods=77", plan);
+    }
+
+    private static async Task HasItsSettingsAsync(Datacenter site, DebianMachine plane)
+    {
+        Assert.Equal("77 77", await site.KubectlAsync("get nodes -o 'jsonpath={.items[*].status.capacity.pods}'"));
+        await site.KubectlAsync("delete secret audited --ignore-not-found");
+        await TestCluster.EventuallyAsync(() => plane.MustAsync("grep audited /srv/audit/log")!, Timeout, "the audit log goes on");
+        Assert.Equal("first", await site.KubectlAsync("exec daemonset/theirs -- cat /word"));
+        Assert.Equal("started", await site.KubectlAsync("logs daemonset/theirs"));
+    }
+
+    /// <summary><c>apply</c> installs its own copy of the program, and so upgrades both hosts.</summary>
+    private static async Task IsManagedAsync(SshDatacenter datacenter, DebianMachine plane)
+    {
+        var site = datacenter.Site;
+        Assert.Contains("Nothing to change", await RunAsync(site, plane, "ballast upgrade plan"), StringComparison.Ordinal);
+        await datacenter.WriteClusterFileAsync(await RunAsync(site, plane, "ballast config export"));
+        site.Tell(await datacenter.MustAsync("ballast apply -f cluster.yaml 2>&1"));
+        await plane.MustAsync(
+            """
+            umask 077; head -c 32 /dev/urandom | base64 >/srv/backup.key
+            ballast etcd snapshot schedule '0 0 1 1 *' --target /srv/backups --key /srv/backup.key
+            """
+        );
+        await TestCluster.EventuallyAsync(
+            () => plane.MustAsync("ballast etcd snapshot list | grep -w proven")!,
+            Timeout,
+            "a backup is proven"
+        );
+        await TestCluster.EventuallyAsync(() => plane.MustAsync("ballast status")!, Timeout, "nothing is wrong");
+        Assert.Empty(await site.KubectlAsync("get storageclasses -o name"));
+    }
+
+    /// <returns>The ids of all containers.</returns>
+    private static async Task<string> RunOnBothAsync(Datacenter site, string name, int inAll)
+    {
+        await site.KubectlAsync(
+            "apply --validate=false -f -",
+            $$"""
+            apiVersion: apps/v1
+            kind: DaemonSet
+            metadata: {name: {{name}} }
+            spec:
+              selector: {matchLabels: {app: {{name}} } }
+              template:
+                metadata: {labels: {app: {{name}} } }
+                spec:
+                  tolerations: [{operator: Exists}]
+                  volumes: [{name: words, configMap: {name: words} }]
+                  containers:
+                  - name: app
+                    image: {{ContainerCluster.Image}}
+                    command: [sh, -c, "echo started; exec sleep 3600"]
+                    volumeMounts: [{name: words, mountPath: /word, subPath: word}]
+            """
+        );
+        var ids = "";
+        await TestCluster.EventuallyAsync(
+            async () => (ids = await site.KubectlAsync(Containers)).Split(' ').Length == inAll,
+            Timeout,
+            $"{name} runs on both"
+        );
+        site.Tell($"{name} runs on both");
+        return ids;
+    }
+
+    private static async Task<string> RunAsync(Datacenter site, DebianMachine machine, string command)
+    {
+        var result = (await machine.RunAsync(command)).MustSucceed();
+        site.Tell($"{machine.Name}: {command}\n{result.Output}{result.Error}");
+        return result.Output;
+    }
+
+    private static string KilledAfter(string step, string command) =>
+        $"""
+            {command} >/run/adopt.log 2>&1 &
+            until grep -qs "✓ {step}" /run/adopt.log || ! kill -0 $!; do sleep 0.05; done
+            cat /run/adopt.log; kill -9 $!
+            """;
+}
