@@ -5,7 +5,8 @@ namespace Ballast.Client.LeaderElection;
 
 /// <summary>
 /// The <see cref="EarlyTakeover"/> from a leader whose port accepts connections, but whose process takes none. A slow leader looks the same
-/// for a while, and replacing it only adds load, so any sign of slowness leaves it its whole lease. Used by one elector, one call at a time.
+/// for a while, and replacing it only adds load, so any sign of slowness leaves it its whole lease.
+/// Used by one elector, one call at a time.
 /// </summary>
 /// <param name="isIgnored">Whether a connection to the port is accepted, and then left alone for this long.</param>
 /// <param name="askGate">Asks for leave, with the reason.</param>
@@ -23,7 +24,7 @@ public sealed class FrozenTakeover(
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.25);
 
-    /// <summary>What a look may take beyond its pause: the probe of the port, and a read. Any more, and the API or this host is slow.</summary>
+    /// <summary>Beyond its pause, for the probe of the port and a read. Any more, and the API or this host is slow.</summary>
     private static readonly TimeSpan PromptLook = TimeSpan.FromMilliseconds(750);
 
     private static readonly TimeSpan SlownessIsRemembered = TimeSpan.FromMinutes(1);
@@ -34,7 +35,7 @@ public sealed class FrozenTakeover(
     private LeaderElectionRecord? _refused;
     private (string Holder, long At)? _slow;
 
-    /// <summary>A leader is busiest when it starts, and keeps its whole lease for this long. So takeovers cannot follow each other.</summary>
+    /// <summary>A new leader is busy, and keeps its whole lease for this long. So takeovers cannot follow each other.</summary>
     public static TimeSpan SettlingTime { get; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Called after each read of the Lease. It waits only for the gate.</summary>

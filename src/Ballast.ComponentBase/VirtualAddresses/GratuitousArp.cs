@@ -70,8 +70,8 @@ internal sealed class GratuitousArp : IAnnouncements
 
     /// <summary>
     /// An ARP packet of an address's owner about itself: Ethernet header and body. Neighbours take a request (RFC 5227 calls it an
-    /// announcement) and a reply alike; here a reply says that the host is not fit. A quiet one has a hardware type for experiments (RFC 5494), which
-    /// neighbours ignore.
+    /// announcement) and a reply alike; here a reply says that the host is not fit. A quiet one has a hardware type for experiments
+    /// (RFC 5494), which neighbours ignore.
     /// </summary>
     internal static byte[] Frame(byte[] address, byte[] hardware, bool isFit, bool quietly = false) =>
         [
