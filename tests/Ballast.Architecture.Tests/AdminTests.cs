@@ -34,7 +34,7 @@ public sealed class AdminTests
         "Adoption",
     ];
 
-    private static readonly string[] Backups = ["Targets", "", "Proofs", "Schedules", "Restore"];
+    private static readonly string[] Backups = ["Targets", "", "Proofs", "Copies", "Schedules", "Restore"];
 
     [Theory]
     [MemberData(nameof(Projects))]
