@@ -7,6 +7,8 @@ namespace Ballast.Integration.Tests;
 /// <summary>Each kind of host, with the real kubelet, lock and gate. The kinds of damage are in the tests of Admin.</summary>
 public sealed class EtcdSelfRepairTests
 {
+    private const long Quota = 32 << 20;
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -64,34 +66,46 @@ public sealed class EtcdSelfRepairTests
         {
             await File.WriteAllTextAsync(
                 manifest,
-                (await File.ReadAllTextAsync(manifest, Cancel)).Replace("=8589934592", "=25165824", StringComparison.Ordinal),
+                (await File.ReadAllTextAsync(manifest, Cancel)).Replace("=8589934592", $"={Quota}", StringComparison.Ordinal),
                 Cancel
             );
             await Task.Delay(TimeSpan.FromSeconds(4), Cancel);
             await machines.VotersAsync("cp1", hosts);
         }
         var large = Path.Combine(network.Folder, "large");
-        await File.WriteAllTextAsync(large, new string('x', 1_000_000), Cancel);
-        for (var i = 0; i < 19; i++)
-            await TestCluster.EventuallyAsync(
-                async () => (await machines.KubectlAsync("create", "configmap", $"large-{i}", $"--from-file={large}")).Code == 0,
-                TimeSpan.FromSeconds(30),
-                "a large ConfigMap is made"
-            );
+        await File.WriteAllTextAsync(large, new string('x', 700_000), Cancel);
+        await TestCluster.EventuallyAsync(
+            async () => (await machines.BallastAsync("cp1", "status")).Code == 0,
+            TimeSpan.FromSeconds(60),
+            "the cluster is healthy again"
+        );
+        for (var i = 0; (await SizesAsync()).Min() < Quota * 0.76; i++)
+            (await machines.KubectlAsync("create", "configmap", $"large-{i}", $"--from-file={large}")).MustSucceed();
         (await machines.KubectlAsync("delete", "configmap", "--all", "--wait=false")).MustSucceed();
         await using var load = SteadyLoad.Start($"{network.Root("cp1")}/etc/kubernetes/admin.conf");
         (await machines.BallastAsync("cp1", "etcd", "compact")).MustSucceed();
 
         await TestCluster.EventuallyAsync(
-            () => Task.FromResult(hosts.All(host => new FileInfo($"{network.Root(host)}/var/lib/etcd/member/snap/db").Length < 10 << 20)),
+            async () => (await SizesAsync()).Max() < Quota / 2,
             TimeSpan.FromMinutes(3),
             "every member is defragmented"
+        );
+        await TestCluster.EventuallyAsync(
+            async () => (await machines.BallastAsync("cp1", "status")).Code == 0,
+            TimeSpan.FromSeconds(60),
+            "the last API server is back"
         );
         await load.StopAsync();
         Assert.Empty(load.UnservedSince(TimeSpan.Zero));
         Assert.Equal($"load-{load.Acknowledged.Count - 1:00000}", load.Acknowledged.Last());
         var listed = (await machines.BallastAsync("cp2", "remediation", "list")).MustSucceed();
         Assert.Equal(3, listed.Lines.Count(line => line.Contains("is defragmented", StringComparison.Ordinal)));
+
+        async Task<IEnumerable<long>> SizesAsync() =>
+            JsonNode
+                .Parse((await machines.BallastAsync("w", "etcd", "member", "list", "-o", "json")).MustSucceed().Output)!
+                .AsArray()
+                .Select(member => (long)member!["databaseBytes"]!);
     }
 
     private static async Task<JsonNode?> RecordAsync(string root)

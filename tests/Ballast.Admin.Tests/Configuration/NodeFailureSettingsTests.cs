@@ -24,6 +24,7 @@ public sealed class NodeFailureSettingsTests
 
     [Theory]
     [InlineData("evictDeadNodes: true")]
+    [InlineData("etcdSelfRepair: false")]
     [InlineData("fencing: true")]
     [InlineData("fencing: false")]
     [InlineData("fencing: {command: ipmi-off}")]

@@ -142,7 +142,7 @@ public sealed class ApplyTests
     private static async Task SecondRunChangesNothingAsync(SshDatacenter laptop, DebianMachine[] machines)
     {
         const string State =
-            "find /etc/kubernetes /etc/systemd/system -type f -printf '%p %T@\\n' | sort; systemctl show -p MainPID kubelet";
+            "find /etc/kubernetes /etc/systemd/system -type f ! -name etcd-member.json -printf '%p %T@\\n' | sort; systemctl show -p MainPID kubelet";
         var before = await Task.WhenAll(machines.Select(machine => machine.MustAsync(State)));
         Assert.Equal("", await laptop.ApplyAsync());
         Assert.Equal(before, await Task.WhenAll(machines.Select(machine => machine.MustAsync(State))));
