@@ -47,7 +47,7 @@ public sealed record ClusterConfiguration
     /// <summary>Null if not said: it is then off in a new cluster, and one that exists stays as it is. kubeadm has no such field.</summary>
     public FencingSettings? Fencing { get; init; }
 
-    /// <summary>Whether etcd's members repair and defragment themselves; null if not said, and they do. kubeadm has no such field.</summary>
+    /// <summary>Null if not said: etcd's members then repair and defragment themselves. kubeadm has no such field.</summary>
     public bool? EtcdSelfRepair { get; init; }
 
     public string DnsDomain { get; init; } = "cluster.local";

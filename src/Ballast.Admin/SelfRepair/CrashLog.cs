@@ -102,7 +102,7 @@ internal static partial class CrashLog
         }
     }
 
-    /// <summary>Go's panic, a fatal line of either of etcd's loggers, or the bare error with which a server that embeds etcd exits.</summary>
+    /// <summary>Go's panic, a fatal line of either of etcd's loggers, or the bare error of a program that embeds etcd.</summary>
     [GeneratedRegex(
         """^(panic: |\{"level":"(fatal|panic)"|\S+ \S+ C \| |walpb: |wal: |proto: ).*""",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture
