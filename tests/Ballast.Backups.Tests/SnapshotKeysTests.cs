@@ -3,7 +3,6 @@ using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
 using Ballast.Backups.Proofs;
-using Ballast.Backups.Schedules;
 using Ballast.Testing.Etcd;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.ApiServer.Registry;
-using Ballast.ApiServer.Tests.Compatibility;
 using Ballast.Testing.ApiServer;
 
 namespace Ballast.ApiServer.Tests.Versions;
