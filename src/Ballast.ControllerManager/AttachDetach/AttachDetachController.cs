@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Events;
+using Ballast.Client.Fencing;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.Pods;
@@ -207,7 +208,7 @@ public sealed class AttachDetachController : IController
     /// <summary>The volumes of the node's pods, each with a pod that has it.</summary>
     private IEnumerable<(AttachableVolume Volume, V1Pod Pod)> WantedOn(string node) =>
         from pod in _podsByNode[node]
-        where !HasEnded(pod)
+        where NeedsVolumes(pod)
         from volume in BoundVolumesOf(pod)
         where volume.Spec.Csi is { } source && _drivers.Get("", source.Driver)?.Spec.AttachRequired != false
         select (new AttachableVolume(volume), pod);
@@ -233,7 +234,7 @@ public sealed class AttachDetachController : IController
     private List<string> AttachSanVolumes(string name, V1Node? node)
     {
         var unwanted = _san.On(name).ToList();
-        foreach (var pod in _podsByNode[name].Where(p => !HasEnded(p)))
+        foreach (var pod in _podsByNode[name].Where(NeedsVolumes))
         foreach (var (volume, source) in SanVolumesOf(pod))
         {
             unwanted.Remove(volume);
@@ -326,6 +327,16 @@ public sealed class AttachDetachController : IController
     }
 
     private static bool IsOutOfService(V1Node? node) => node?.Spec?.Taints?.Any(t => t.Key == OutOfService) == true;
+
+    /// <summary>A node that has fenced itself has stopped only some pods. Its others may run, whatever their last status says.</summary>
+    private bool NeedsVolumes(V1Pod pod) =>
+        !HasEnded(pod)
+        || (
+            !pod.IsTerminal
+            && _nodes.Get("", pod.Spec.NodeName) is { } node
+            && FencingMarks.FenceOf(node) == FencingMarks.SelfFenced
+            && !node.HasFenced(pod)
+        );
 
     /// <summary>Whether the pod has permanently stopped running.</summary>
     private static bool HasEnded(V1Pod pod) =>

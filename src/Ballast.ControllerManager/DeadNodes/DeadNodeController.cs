@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
@@ -18,6 +19,12 @@ internal sealed class DeadNodeController : IController
     /// <summary>Up to this size, the knocking begins before a Lease is due, so that the verdict is ready when it is late.</summary>
     private const int SmallCluster = 250;
 
+    /// <summary>
+    /// A node that renews this often in a row while nobody reaches it is behind a firewall or NAT, so knocking says nothing about it.
+    /// Once is not enough: it may have died right after that renewal.
+    /// </summary>
+    private const int Hidden = 2;
+
     private const string Reason = "its lease is late, and neither the control plane nor its peers reach it";
 
     private static readonly TimeSpan Alone = TimeSpan.FromSeconds(3);
@@ -32,6 +39,7 @@ internal sealed class DeadNodeController : IController
     private readonly LeaseSilences _leases;
     private readonly NodeCases _cases;
     private readonly ILogger _logger;
+    private readonly ConcurrentDictionary<string, int> _renewedUnreached = [];
 
     public DeadNodeController(ControllerContext context, NodeAccess access)
     {
@@ -58,6 +66,8 @@ internal sealed class DeadNodeController : IController
     {
         var nodes = IsOn ? _nodes.List() : [];
         _leases.KeepOnly(_nodes);
+        foreach (var gone in _renewedUnreached.IsEmpty ? [] : _renewedUnreached.Keys.Except(nodes.Select(node => node.Uid())))
+            _renewedUnreached.TryRemove(gone, out _);
         foreach (var node in nodes)
         {
             if (
@@ -77,7 +87,11 @@ internal sealed class DeadNodeController : IController
 
     private async Task InvestigateAsync(V1Node node, KubeletAddress address, SeenLease lease, CancellationToken cancel)
     {
-        if (await IsOutOfReachAsync(node, address, cancel) && IsOn && await _leases.IsUnchangedAsync(node.Name(), lease, cancel))
+        if (!await IsOutOfReachAsync(node, address, cancel))
+            _renewedUnreached.TryRemove(node.Uid(), out _);
+        else if (!await _leases.IsUnchangedAsync(node.Name(), lease, cancel))
+            _renewedUnreached.AddOrUpdate(node.Uid(), 1, (_, times) => Math.Min(times + 1, Hidden));
+        else if (IsOn && _renewedUnreached.GetValueOrDefault(node.Uid()) < Hidden)
             await GiveUpAsync(node, cancel);
         await Task.Delay(BetweenKnocks, _context.Time, cancel);
     }

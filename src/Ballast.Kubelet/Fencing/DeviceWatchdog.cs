@@ -9,6 +9,8 @@ namespace Ballast.Kubelet.Fencing;
 internal sealed class DeviceWatchdog : IWatchdog
 {
     private const string Devices = "/sys/class/watchdog";
+    private const nuint WDIOC_GETSUPPORT = 0x80285700;
+    private const int WDIOF_MAGICCLOSE = 0x100;
     private const nuint WDIOC_SETTIMEOUT = 0xC0045706;
 
     private SafeFileHandle? _open;
@@ -44,10 +46,11 @@ internal sealed class DeviceWatchdog : IWatchdog
 
     public void Dispose() => _open?.Dispose();
 
+    /// <summary>Only one that sysfs says can be stopped: merely trying any other would reset the machine.</summary>
     private static string? Find() =>
         (Directory.Exists(Devices) ? Directory.GetDirectories(Devices) : [])
             .Order(StringComparer.Ordinal)
-            .Where(folder => !Says(folder, "nowayout", "1") && !Says(folder, "state", "active"))
+            .Where(folder => Says(folder, "nowayout", "0") && !Says(folder, "state", "active"))
             .Select(folder => $"/dev/{Path.GetFileName(folder)}")
             .FirstOrDefault(Fits);
 
@@ -60,7 +63,7 @@ internal sealed class DeviceWatchdog : IWatchdog
         try
         {
             var handle = Open(device);
-            var fits = Enumerable.Range(1, 9).Reverse().All(seconds => Timeout(handle, seconds) is { } set ? set == seconds : seconds < 4);
+            var fits = HasMagicClose(handle) && Enumerable.Range(1, 9).Reverse().All(seconds => Timeout(handle, seconds) is { } set ? set == seconds : seconds < 4);
             Close(handle);
             return fits;
         }
@@ -68,6 +71,13 @@ internal sealed class DeviceWatchdog : IWatchdog
         {
             return false; // systemd or another daemon has it.
         }
+    }
+
+    /// <summary>Without it the kernel stops the timer whenever the file is closed, also when the kubelet is killed.</summary>
+    private static bool HasMagicClose(SafeFileHandle device)
+    {
+        Span<int> info = stackalloc int[10]; // struct watchdog_info, which begins with the options
+        return Libc.Control(device, WDIOC_GETSUPPORT, ref info[0]) == 0 && (info[0] & WDIOF_MAGICCLOSE) != 0;
     }
 
     private static SafeFileHandle Open(string device)

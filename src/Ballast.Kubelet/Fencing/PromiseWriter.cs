@@ -149,6 +149,16 @@ internal sealed class PromiseWriter(
         fence.Withdrawn();
     }
 
+    private async Task<V1Node?> WithdrawUnlessFencedAsync(CancellationToken cancel)
+    {
+        var node = await own.ReadAsync(cancel);
+        if (node is null)
+            fence.Withdrawn(); // The promise went with the Node.
+        else if (FencingMarks.FenceOf(node) is null)
+            await WithdrawAsync(node, cancel);
+        return node;
+    }
+
     private Task WriteAsync(V1Node node, FencingPromise promise, CancellationToken cancel)
     {
         var annotations = new JsonObject { [FencingPromise.Annotation] = $"{promise}" };
@@ -165,8 +175,8 @@ internal sealed class PromiseWriter(
         {
             if (fenced.AreStopped(pods))
                 fence.Stopped(pods);
-            else if (await own.ReadAsync(limit.Token) is { } node && FencingMarks.FenceOf(node) is null)
-                await WithdrawAsync(node, limit.Token);
+            else
+                await Retry.OnConflictAsync(WithdrawUnlessFencedAsync, limit.Token);
         }
         catch (Exception e)
         {

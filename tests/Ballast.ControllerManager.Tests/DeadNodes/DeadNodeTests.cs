@@ -101,6 +101,18 @@ public sealed class DeadNodeTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_node_that_nobody_ever_reaches_is_not_dead_when_its_lease_is_late()
+    {
+        await StartAsync();
+        _nodes.BehindFirewall.Add("w1-a");
+        Hosts.Gone = ["w1-a"];
+        await _nodes.PassAsync(40);
+        _nodes.Overloaded.Add("w1-a");
+        await _nodes.PassAsync(25);
+        Assert.Empty(Hosts.Remediations);
+    }
+
+    [Fact]
     public async Task Liars_cannot_have_a_node_evicted_that_the_control_plane_reaches()
     {
         await StartAsync();

@@ -20,6 +20,9 @@ internal sealed class FailingNodes : IAsyncDisposable
     /// <summary>Hosts that answer, but renew no lease.</summary>
     public HashSet<string> Overloaded { get; } = [];
 
+    /// <summary>These renew their leases even if nobody reaches them.</summary>
+    public HashSet<string> BehindFirewall { get; } = [];
+
     /// <summary>Called twice a second.</summary>
     public Action EveryTick { get; set; } = () => { };
 
@@ -101,7 +104,7 @@ internal sealed class FailingNodes : IAsyncDisposable
     {
         for (var tick = 0; tick < seconds * 2; tick++)
         {
-            foreach (var node in _ticks++ % 20 == 0 ? _nodes.Where(Hosts.Reaches).Except(Overloaded) : [])
+            foreach (var node in _ticks++ % 20 == 0 ? _nodes.Where(Hosts.Reaches).Union(BehindFirewall).Except(Overloaded) : [])
                 await RenewAsync(node);
             EveryTick();
             await Task.Delay(4, Cluster.Cancel); // lets watches and workers catch up; what the test waits for is fake time
