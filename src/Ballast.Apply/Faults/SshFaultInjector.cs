@@ -45,7 +45,7 @@ internal sealed class SshFaultInjector(IReadOnlyDictionary<string, SshHost> host
 
     public async Task StartAsync(string host)
     {
-        if (!_rebooting.TryRemove(host, out var before))
+        if (!_rebooting.TryGetValue(host, out var before))
         {
             await HealAsync(host);
             return;
@@ -59,6 +59,7 @@ internal sealed class SshFaultInjector(IReadOnlyDictionary<string, SshHost> host
             if (!await poll.NextAsync(CancellationToken.None))
                 throw new ClusterException($"{host} has not booted {poll.Within}: {now.Problem ?? "it never went down"}");
         }
+        _rebooting.TryRemove(host, out _);
     }
 
     public Task FreezeAsync(string host) => InjectAsync(host, new(FaultAction.Freeze));

@@ -22,7 +22,7 @@ internal sealed class EtcdFull()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        _ = stage.Up;
+        _ = stage.Up; // Skips the scenario anywhere else.
         var host = stage.FilesOf(stage.EtcdFollower());
         var member = new Uri(stage.Target.Layout.Etcd.Single(m => m.Name == host.Name).Endpoint);
         var etcd = stage.Target.Etcd;

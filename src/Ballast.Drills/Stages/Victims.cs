@@ -40,7 +40,7 @@ internal static class Victims
 
         public async Task<IReadOnlyList<string>> ApplicationHostsAsync()
         {
-            _ = stage.Hosts;
+            _ = stage.Hosts; // Skips the scenario where hosts cannot be broken.
             Stage.Require(stage.Target.Workers.Count > 1, "it needs at least two workers");
             Stage.Require(stage.Target.Application is not null, "it needs the application: give --image");
             return [.. (await stage.Target.Application!.ReadyPodsAsync(stage.Cancel)).Select(pod => pod.Spec.NodeName)];
