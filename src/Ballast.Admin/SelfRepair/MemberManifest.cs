@@ -39,6 +39,9 @@ internal sealed partial class MemberManifest
 
     public bool HasLog => HasLogIn(DataDir, WalDir);
 
+    /// <summary>Otherwise a start without data founds a cluster.</summary>
+    public bool JoinsCluster => Flag("initial-cluster-state") == "existing";
+
     public long Quota =>
         long.TryParse(Flag("quota-backend-bytes"), CultureInfo.InvariantCulture, out var bytes) && bytes > 0 ? bytes : DefaultQuota;
 

@@ -24,6 +24,11 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
         {
             if (others.Own is { Name.Length: 0 } && !EtcdDataFolders.HasData(manifest.DataDir))
             {
+                if (!manifest.JoinsCluster)
+                    throw new ClusterException("somebody has added a member at this host's address, but the manifest would found a new cluster")
+                    {
+                        Hint = "ballast etcd replace",
+                    };
                 steps.Warn($"somebody has added the new member {others.OwnId} at this host's address: it may start without data");
                 MemberRecord.Forget(_host.Paths);
                 return;
@@ -60,8 +65,15 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
             };
     }
 
-    /// <summary>A new member must not meet the same fate, and data that is only out of sight is not lost.</summary>
+    /// <summary>A new member must not meet the same fate.</summary>
     private async Task RequireFitHostAsync(OtherMembers others, MemberRecord member, CancellationToken cancel)
+    {
+        RequireSameDisk(member).RequireRoomFor(others.DatabaseBytes);
+        await JoinCheck.RunAsync(others.Etcd, _host, time, cancel);
+    }
+
+    /// <summary>Data that is only out of sight is not lost.</summary>
+    private DataDisk RequireSameDisk(MemberRecord member)
     {
         if (manifest.DataDir != member.DataDir || manifest.DataDir != _host.Paths.EtcdData || manifest.WalDir is not null)
             throw new ClusterException($"the manifest does not keep all data in {_host.Paths.EtcdData}, where it is expected")
@@ -74,8 +86,7 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
             {
                 Hint = "mount its disk again; if that is gone for good: ballast etcd replace",
             };
-        disk.RequireRoomFor(others.DatabaseBytes);
-        await JoinCheck.RunAsync(others.Etcd, _host, time, cancel);
+        return disk;
     }
 
     /// <summary>
@@ -111,6 +122,9 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
         using var held = HostLock.Take(_host.Paths);
         // The locks may have been a long time coming.
         using var others = await OthersAsync(repair, cancel);
+        RequireSameDisk(repair.Old);
+        if (repair.HasSuccessor && others.OwnId is null)
+            throw new ClusterException("somebody has removed the new member") { Hint = "to give this host another: ballast etcd replace" };
         if (!repair.IsAllowed)
         {
             RequireSameMember(others, repair);
@@ -119,6 +133,7 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
         if (others.OwnId is { } id && id != repair.Old.Member)
         {
             // Its successor is there, and may have taken in gigabytes by now.
+            (repair with { IsAllowed = true, HasSuccessor = true }).KeepOn(_host.Paths);
             await new MemberJoin(others.Etcd, _host, manifest.WriteFor, steps, time).RunAsync(MemberReplacement.Timeout, cancel);
         }
         else

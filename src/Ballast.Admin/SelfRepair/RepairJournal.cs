@@ -11,6 +11,9 @@ namespace Ballast.Admin.SelfRepair;
 /// <param name="IsAllowed">False while a member is only stopped, so that its alarm can be cleared and the cluster can be asked.</param>
 internal sealed record RepairJournal(MemberRecord Old, string Damage, string Manifest, bool IsAllowed)
 {
+    /// <summary>The new member has been seen, so if it is gone, somebody has removed it.</summary>
+    public bool HasSuccessor { get; init; }
+
     public static bool Exists(HostPaths paths) => File.Exists(FileOn(paths));
 
     public static RepairJournal? Find(HostPaths paths) => JsonFile.Find<RepairJournal>(FileOn(paths));

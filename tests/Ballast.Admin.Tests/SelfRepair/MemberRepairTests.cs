@@ -69,6 +69,8 @@ public sealed class MemberRepairTests
         Directory.Delete(host.Data, recursive: true);
         AtomicFile.Write(manifest, good, AtomicFile.Secret);
         await RefusedAsync(host, "somebody has removed the member");
+        await new EtcdMembership(quorum.Etcd, TimeProvider.System).AddAsync(ClusterEtcd.PeerUrlOf(host.Host), Cancel);
+        await RefusedAsync(host, "the manifest would found a new cluster");
         Assert.Empty(quorum.Counted);
     }
 
