@@ -4,6 +4,7 @@ using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.SelfRepair;
 using Ballast.Client;
 using k8s.Autorest;
 
@@ -62,7 +63,12 @@ public sealed class HostAdoption(string program, IComponentChecks checks, ISteps
             var notes = new AdoptionNotes(IgnorePreflightErrors);
             var change = new HostSwitch(_paths, record, Timeout, steps, time);
             if (record.IsControlPlane)
-                CheckWayBack(record, change, await change.Peers.CheckAsync(notes, cancel), notes);
+            {
+                var member = await change.Peers.CheckAsync(notes, cancel);
+                if (change.Cluster.ExternalEtcd is null)
+                    CheckEtcdGoesBack(record, member?.Version ?? (await InstalledEtcd.FindAsync("etcd", cancel))?.Version, notes);
+                CheckWayBack(record, change, notes);
+            }
             Judge(notes);
             return DryRun || await LockedAsync("ballast adopt --undo", () => change.ToKubeadmAsync(cancel), cancel);
         });
@@ -155,10 +161,17 @@ public sealed class HostAdoption(string program, IComponentChecks checks, ISteps
 
     private static Version? MinorOf(string? etcd) => EtcdVersions.Parse(etcd ?? "") is { } version ? EtcdVersions.MinorOf(version) : null;
 
-    private void CheckWayBack(AdoptionRecord record, HostSwitch change, MemberStatus? member, AdoptionNotes notes)
+    /// <summary>Without data, kubeadm's manifest of the first control plane would found an empty cluster.</summary>
+    private void CheckEtcdGoesBack(AdoptionRecord record, string? version, AdoptionNotes notes)
     {
-        if (member is not null && MinorOf(member.Version) != MinorOf(record.EtcdVersion))
-            notes.Refuse("EtcdVersion", $"etcd has been upgraded to {member.Version}, and kubeadm's manifest has {record.EtcdVersion}");
+        if (!MemberManifest.HasLogIn(_paths.EtcdData, null))
+            notes.Refuse("Etcd", "this host's member has no data. First: ballast etcd replace");
+        if (version is not null && MinorOf(version) != MinorOf(record.EtcdVersion))
+            notes.Refuse("EtcdVersion", $"etcd has been upgraded to {version}, and kubeadm's manifest has {record.EtcdVersion}");
+    }
+
+    private void CheckWayBack(AdoptionRecord record, HostSwitch change, AdoptionNotes notes)
+    {
         if (record.Stage != AdoptionStage.Adopted || ManifestVersion.On(_paths) is not { } now)
             return;
         if (now != change.Cluster.ServedVersion)

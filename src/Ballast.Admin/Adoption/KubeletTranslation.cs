@@ -68,6 +68,7 @@ internal sealed class KubeletTranslation(Host host, IReadOnlyList<string> runnin
         return
         [
             new("default-pod-network", "false"),
+            new("upstream-container-hashes", "true"),
             new(RuntimeFlag, socket.StartsWith('/') ? $"unix://{socket}" : socket),
             new("cgroup-root", Setting("cgroup-root", "cgroupRoot") ?? "/"),
             .. from flag in _flags

@@ -13,6 +13,9 @@ internal sealed record ContainerOptions
     /// <summary>A container that names no seccomp profile gets the runtime's, instead of none.</summary>
     public bool SeccompDefault { get; init; }
 
+    /// <summary>Upstream's kubelet would keep the containers that this one makes. An earlier build of Ballast would restart them.</summary>
+    public bool UpstreamHashes { get; init; }
+
     /// <summary>False if CPU limits are not enforced.</summary>
     public bool CpuQuota { get; init; } = true;
 
@@ -55,6 +58,12 @@ internal sealed class ContainerFlags(Settings settings)
         false,
         "Give the runtime's seccomp profile to containers that name none."
     );
+    private readonly Setting<bool> _upstreamHashes = settings.Bool(
+        "upstream-container-hashes",
+        null,
+        false,
+        "Mark containers as upstream's kubelet does, so that it can take them over. 'ballast adopt' sets this."
+    );
     private readonly Setting<bool> _quota = settings.Bool("cpu-cfs-quota", "cpuCFSQuota", true, "Enforce CPU limits.");
     private readonly Setting<string> _swap = settings.String(null, "memorySwap.swapBehavior", "NoSwap");
     private readonly Setting<int> _ids = settings.Int(null, "userNamespaces.idsPerPod", Defaults.IdsPerPod);
@@ -73,6 +82,7 @@ internal sealed class ContainerFlags(Settings settings)
             ),
             LogMaxFiles = _logFiles.Demand(count => count >= 2, "must be 2 or more"),
             SeccompDefault = _seccomp.Value,
+            UpstreamHashes = _upstreamHashes.Value,
             CpuQuota = _quota.Value,
             LimitedSwap = IsSwapLimited(),
             IdsPerPod = _ids.OrDefault(ids => ids > 0 && ids % 65536 == 0, "is not a multiple of 65536"),

@@ -84,7 +84,7 @@ internal sealed class ManifestFolder(string path, IReadOnlyList<ResourceDefiniti
             );
         var schema = definition.Versions[0].Schema;
         var problem = DocumentTypes.Decode(document, schema, false)
-            ?? UnknownFields.FindAndPrune(document, schema).FirstOrDefault()
+            ?? (UnknownFields.FindAndPrune(document, schema) is [var unknown, ..] ? unknown : null)
             ?? ProblemOf(document, before);
         if (problem is not null)
             throw new FormatException($"{document.Kind} \"{document.Name}\": {problem}");

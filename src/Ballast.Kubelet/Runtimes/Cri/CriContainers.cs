@@ -63,7 +63,7 @@ internal sealed class CriContainers(CriSettings settings)
         result.Labels[CriLabels.PodName] = pod.Metadata.Name;
         result.Labels[CriLabels.PodNamespace] = pod.Metadata.NamespaceProperty;
         result.Labels[CriLabels.PodUid] = pod.Metadata.Uid;
-        result.Annotations[CriLabels.Hash] = ContainerConfigs.UpstreamHash(spec);
+        result.Annotations[CriLabels.Hash] = settings.Containers.UpstreamHashes ? ContainerConfigs.UpstreamHash(spec) : config.Hash;
         result.Annotations[CriLabels.Round] = config.Round.ToString(CultureInfo.InvariantCulture);
         result.Annotations[CriLabels.RestartCount] = config.Attempt.ToString(CultureInfo.InvariantCulture);
         result.Annotations[CriLabels.TerminationMessagePolicy] = spec.TerminationMessagePolicy ?? "File";
