@@ -25,7 +25,9 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
             if (others.Own is { Name.Length: 0 } && !EtcdDataFolders.HasData(manifest.DataDir))
             {
                 if (!manifest.JoinsCluster)
-                    throw new ClusterException("somebody has added a member at this host's address, but the manifest would found a new cluster")
+                    throw new ClusterException(
+                        "somebody has added a member at this host's address, but the manifest would found a new cluster"
+                    )
                     {
                         Hint = "ballast etcd replace",
                     };

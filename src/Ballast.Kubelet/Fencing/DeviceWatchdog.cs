@@ -63,7 +63,9 @@ internal sealed class DeviceWatchdog : IWatchdog
         try
         {
             var handle = Open(device);
-            var fits = HasMagicClose(handle) && Enumerable.Range(1, 9).Reverse().All(seconds => Timeout(handle, seconds) is { } set ? set == seconds : seconds < 4);
+            var fits =
+                HasMagicClose(handle)
+                && Enumerable.Range(1, 9).Reverse().All(seconds => Timeout(handle, seconds) is { } set ? set == seconds : seconds < 4);
             Close(handle);
             return fits;
         }

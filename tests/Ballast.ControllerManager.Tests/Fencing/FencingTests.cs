@@ -201,7 +201,8 @@ public sealed class FencingTests : IAsyncDisposable
         await AnnotateAsync(
             new("1", peers, [.. (await _nodes.Cluster.ListAsync<V1Pod>()).Where(FencingMarks.HasOptedIn).Select(pod => pod.Uid())])
         );
-        _nodes.EveryTick = () => _isRefused |= !Hosts.IsGone(Node) && peers.Where(peer => Hosts.VouchersOf(peer.Node).Vouch(Node)).ToList() is [];
+        _nodes.EveryTick = () =>
+            _isRefused |= !Hosts.IsGone(Node) && peers.Where(peer => Hosts.VouchersOf(peer.Node).Vouch(Node)).ToList() is [];
         await _nodes.PassAsync(6);
     }
 
