@@ -20,7 +20,7 @@ internal sealed record AwaitHealth(TimeSpan Timeout) : Request<ClusterHealth>
             try
             {
                 var status = await reader.ReadAsync(cancel);
-                health = new(status.Budget.MayFail, status.Budget.Summary, status.Problems);
+                health = new(status.Budget.MayFail, status.Budget.Summary, ProblemsOf(status));
             }
             catch (ClusterException silent)
             {
@@ -29,6 +29,17 @@ internal sealed record AwaitHealth(TimeSpan Timeout) : Request<ClusterHealth>
         } while (health.Problems.Count > 0 && await poll.NextAsync(cancel));
         return health;
     }
+
+    /// <summary>A part that is short of members is often only slow to start, so <c>status</c> names no problem for it.</summary>
+    internal static IReadOnlyList<string> ProblemsOf(ClusterStatus status) =>
+        status.Problems.Count > 0
+            ? status.Problems
+            :
+            [
+                .. status
+                    .Budget.Parts.Where(p => p.Healthy < p.Members)
+                    .Select(p => $"{p.Name}: only {p.Healthy} of {p.Members} are healthy"),
+            ];
 }
 
 internal sealed record ClusterHealth(int MayFail, string Summary, IReadOnlyList<string> Problems);

@@ -56,6 +56,7 @@ public sealed class MachineStatus(ClusterMachines machines)
             .Select(host => $"{host.Name} is in the file, but not in the cluster; try: ballast apply{flags}");
         return best with
         {
+            Hosts = [.. best.Hosts.Select(host => IsSilent(host, best, answers) ? host with { State = HostStatus.Unreachable } : host)],
             Certificates = [.. given.SelectMany(answer => answer.Value!.Certificates).OrderBy(certificate => certificate.NotAfter)],
             HostProblems = [.. given.SelectMany(answer => answer.Value!.HostProblems).DistinctBy(problem => problem.Summary)],
             Problems = [.. answers.Select(answer => answer.Problem).OfType<string>(), .. missing, .. seen],
@@ -83,6 +84,13 @@ public sealed class MachineStatus(ClusterMachines machines)
             Findings = [.. checks.SelectMany(check => FindingsOf(check, given)).Concat(hosts).OrderByDescending(f => f.Severity)],
         };
     }
+
+    /// <summary>Its Node says otherwise for most of a minute.</summary>
+    private static bool IsSilent(HostStatus host, ClusterStatus status, IEnumerable<HostAnswer<ClusterStatus>> answers) =>
+        status.Etcd.Any(member => member.Name == host.Name && !member.Healthy)
+        && answers.Any(answer =>
+            answer.Failure is SshException { Failure: SshFailure.Unreachable } && $"{answer.Host.Entry.Address}" == host.Address
+        );
 
     /// <summary>Each control plane says that it could not see the others' files. Together, the hosts have seen all.</summary>
     private static Finding WithAllHostsAsked(Finding finding) =>

@@ -122,7 +122,7 @@ internal sealed class Planner
                     }
                 );
             else if (machine?.Facts is not null || !known.IsAlive)
-                Forget(known, machine?.Facts is null ? "it does not answer" : "its machine has left");
+                Forget(known, machine?.Facts is null ? "it cannot be reached" : "its machine has left");
             else
                 _problems.Add(
                     $"{known.Name} is to be removed and still runs, but cannot be reset ({machine?.Error}): describe the way to "

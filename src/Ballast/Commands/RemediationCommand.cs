@@ -114,7 +114,7 @@ internal static class RemediationCommand
                 }
                 catch (Exception e) when (e is HttpRequestException or HttpOperationException or TimeoutException)
                 {
-                    var why = e is TimeoutException ? $"no answer in {Timeout.TotalSeconds} s" : e.ApiMessage;
+                    var why = e is TimeoutException ? $"no answer in {Timeout.TotalSeconds} s" : e.GetBaseException().ApiMessage;
                     throw new ClusterException($"the API cannot be asked: {why}") { Hint = $"ballast status{scope.Flags(result)}" };
                 }
             }

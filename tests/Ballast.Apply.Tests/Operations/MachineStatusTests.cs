@@ -3,6 +3,7 @@ using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Status;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Operations;
 using Ballast.Apply.Ssh;
 using Ballast.Monitoring.Doctor;
@@ -38,6 +39,28 @@ public sealed class MachineStatusTests : IAsyncLifetime
             ],
             merged.Problems
         );
+    }
+
+    [Fact]
+    public void A_host_whose_SSH_and_etcd_are_both_silent_is_unreachable_whatever_its_Node_says()
+    {
+        var seen = Status(0);
+        var member = EtcdMemberStatus.Silent(seen.Hosts[2].Name, new("https://10.0.0.3:2379"), "refused");
+        var off = new SshException(SshFailure.Unreachable, "it does not answer");
+
+        var merged = MachineStatus.Merge(
+            [Answer(0, seen with { Etcd = [member] }), new(_hosts[1], null, off), new(_hosts[2], null, off)],
+            ""
+        );
+
+        Assert.Equal([member.Name], merged.Hosts.Where(host => host.State == HostStatus.Unreachable).Select(host => host.Name));
+    }
+
+    [Fact]
+    public void Apply_does_not_take_a_cluster_for_healthy_that_is_short_of_API_servers()
+    {
+        var status = Status(0) with { Budget = FailureBudget.None with { Parts = [new("kube-apiserver", 3, 1, 0, "")] } };
+        Assert.Equal(["kube-apiserver: only 1 of 3 are healthy"], AwaitHealth.ProblemsOf(status));
     }
 
     [Fact]
