@@ -4,7 +4,7 @@ using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Hosts.Platforms;
 
-/// <summary>Flannel's <c>flanneld</c> and its CNI plugin <c>flannel</c>, built without cgo, in the folder that <c>FLANNEL_BIN</c> names.</summary>
+/// <summary><c>flanneld</c> and the CNI plugin <c>flannel</c>, built without cgo, in the folder that <c>FLANNEL_BIN</c> names.</summary>
 [Trait("Category", "Long")]
 public sealed partial class FlannelTests
 {
