@@ -220,7 +220,11 @@ public sealed class FailoverTests
         // Each member lists those it knows of, which may be a little behind.
         await Eventually.TrueAsync(async () => (await client.Members.ListAsync(Cancel)).Count == 3, "three members");
         await Assert.ThrowsAsync<EtcdException>(() => client.Members.PromoteAsync(learner.Id, Cancel)); // it never caught up
-        await client.Members.RemoveAsync(learner.Id, Cancel);
+        await WhenAllowedAsync(async () =>
+        {
+            if ((await client.Members.ListAsync(Cancel)).Any(m => m.Id == learner.Id))
+                await client.Members.RemoveAsync(learner.Id, Cancel);
+        });
         await Eventually.TrueAsync(async () => (await client.Members.ListAsync(Cancel)).Count == 2, "two members");
     }
 

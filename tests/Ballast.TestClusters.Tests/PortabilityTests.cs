@@ -28,6 +28,8 @@ public sealed partial class PortabilityTests : ClusterTest
         "KubeletOptions..ctor: /etc/resolv.conf", // read only for real containers
         "SecureServing.TlsOptions: CipherSuitesPolicy", // only if a flag names cipher suites
         "PodFolders.Delete: MountTable", // only if the folder exists, and a hollow pod has none
+        ": FolderSync.After", // asks which system it is on
+        "Linux.Libc.Open: ", // a declaration; its callers are judged themselves
         ": CgroupLimits", // numbers
     ];
 

@@ -56,7 +56,8 @@ internal sealed class FakeHosts(TimeProvider time) : IKubelets, IRemediationGate
 
     public Task<RemediationDecision> TryBeginAsync(RemediationKind kind, V1ObjectReference target, string reason, CancellationToken cancel)
     {
-        if (Decision == RemediationDecision.Allowed)
+        // As for the real gate, a question that is repeated after a conflict is the same action.
+        if (Decision == RemediationDecision.Allowed && Remediations.LastOrDefault() != $"{kind.Name} {target.Name}")
             Remediations.Enqueue($"{kind.Name} {target.Name}");
         return Task.FromResult(Decision);
     }

@@ -2,7 +2,10 @@ using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Applications;
 
-/// <summary>csi-driver-host-path with its sidecars, built without cgo, in the folder that <c>CSI_HOSTPATH_BIN</c> names.</summary>
+/// <summary>
+/// csi-driver-host-path with its sidecars, in the folder that <c>CSI_HOSTPATH_BIN</c> names. They must be built without cgo, and the
+/// driver with a version (<c>-X main.version=v1</c>).
+/// </summary>
 [Trait("Category", "Long")]
 public sealed class CsiHostPathTests(ContainerCluster fixture) : ApplicationTest(fixture)
 {
