@@ -11,6 +11,7 @@ public sealed class CsiHostPathTests(ContainerCluster fixture) : ApplicationTest
 {
     private const string Driver = "hostpath.csi.k8s.io";
     private const string Node = "worker-2";
+    private const string SizeAndConditions = "{.status.capacity.storage}{.status.conditions[?(@.type!=\"Unused\")].type}";
     private const string Mount = "volumeMounts: [{name: v, mountPath: /v}]";
     private const string Claim = "securityContext: {fsGroup: 2000}, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]";
 
@@ -35,14 +36,13 @@ public sealed class CsiHostPathTests(ContainerCluster fixture) : ApplicationTest
 
         await KubectlAsync("patch", "pvc", "data", "-p", """{"spec":{"resources":{"requests":{"storage":"2Mi"}}}}""");
         await TestCluster.EventuallyAsync(
-            async () =>
-                await FieldAsync("pvc/data", "{.status.capacity.storage}{.status.conditions[*].type}") is not ("1Mi" or "1MiResizing"),
+            async () => await FieldAsync("pvc/data", SizeAndConditions) is not ("1Mi" or "1MiResizing"),
             Timeout,
             "the resizer is done"
         );
         // Otherwise the kubelet looks within a minute.
         await KubectlAsync("annotate", "pod", "writer", "refresh=now");
-        await SeenAsync("pvc/data", "{.status.capacity.storage}{.status.conditions}{.status.allocatedResourceStatuses}", "2Mi");
+        await SeenAsync("pvc/data", SizeAndConditions + "{.status.allocatedResourceStatuses.storage}", "2Mi");
 
         (await Cluster.BallastAsync("component", "kill", $"kubelet@{Node}")).MustSucceed();
         await KubectlAsync("delete", "pod", "writer");
