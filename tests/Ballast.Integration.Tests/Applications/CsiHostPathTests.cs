@@ -51,7 +51,7 @@ public sealed class CsiHostPathTests(ContainerCluster fixture) : ApplicationTest
         await CreatePodAsync("inline", Node, "sleep 1000", Mount, $"volumes: [{{name: v, csi: {{driver: {Driver}}}}}]");
         await ReadyAsync("reader");
         await ReadyAsync("inline");
-        Assert.Equal("kept\n2000", await KubectlAsync("exec", "reader", "--", "sh", "-c", "cat /v/file; stat -c %g /v/file"));
+        Assert.Equal("kept\n2000\n", await KubectlAsync("exec", "reader", "--", "sh", "-c", "cat /v/file; stat -c %g /v/file"));
         Assert.Equal(2, Volumes().Length);
 
         await KubectlAsync("delete", "pod/reader", "pod/inline", "pvc/data");
