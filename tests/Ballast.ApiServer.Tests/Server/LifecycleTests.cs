@@ -34,7 +34,9 @@ public sealed class LifecycleTests(ApiServerFixture fixture)
             async () => (await server.Admin.GetAsync("/readyz/shutdown", Cancel)).StatusCode == HttpStatusCode.InternalServerError,
             "/readyz fails"
         );
-        Assert.Equal(HttpStatusCode.OK, (await server.Admin.GetAsync("/livez", Cancel)).StatusCode);
+        using var old = new HttpRequestMessage(HttpMethod.Get, "/livez") { Version = HttpVersion.Version11 };
+        using var last = await server.Admin.SendAsync(old, Cancel);
+        Assert.Equal((HttpStatusCode.OK, true), (last.StatusCode, last.Headers.ConnectionClose == true));
         Assert.Equal(HttpStatusCode.OK, (await server.Admin.GetAsync("/api/v1/namespaces/default", Cancel)).StatusCode);
         await Eventually.TrueAsync(
             async () => !(await AddressesAsync()).Contains("127.0.0.9"),
