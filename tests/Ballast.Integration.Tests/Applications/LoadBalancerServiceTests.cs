@@ -40,8 +40,9 @@ public sealed class LoadBalancerServiceTests(ContainerCluster fixture, ITestOutp
             Cluster.BallastAsync("node", "kill", isOnFirst ? "worker-1" : "worker-2")
         );
         output.WriteLine($"no connection was accepted for {gap.TotalSeconds:0.0} s");
-        Assert.InRange(gap, TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(3));
+        Assert.InRange(gap, TimeSpan.Zero, TimeSpan.FromSeconds(3));
         await AnswersAsync(() => web.GetAsync($"http://{pool[0]}"));
+        Assert.NotEqual(holder, (await Shell.RunAsync("ip", ["neighbour", "show", pool[0]])).Output.Split(' ')[4]);
     }
 
     /// <summary>Tries ten new connections a second, until five seconds after the fault.</summary>
