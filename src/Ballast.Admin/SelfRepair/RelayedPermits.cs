@@ -20,7 +20,7 @@ internal sealed class RelayedPermits(Func<EtcdClient> connect, TimeProvider time
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Longer than a control plane takes to look, and shorter than the lease.</summary>
-    internal TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(20);
+    internal TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(20);
 
     private sealed record Entry(PermitRequest Request, bool IsGranted);
 
@@ -36,7 +36,7 @@ internal sealed class RelayedPermits(Func<EtcdClient> connect, TimeProvider time
         {
             // A grant that an earlier process got may have outlived its lock.
             await PutAsync(new(request, IsGranted: false));
-            var poll = new Poll(PollEvery, Patience, time);
+            var poll = new Poll(PollEvery, Timeout, time);
             if (!await poll.UntilAsync(async () => Read(await etcd.KeyValues.GetAsync(key, cancel)) is { IsGranted: true }, cancel))
                 throw new ClusterException("no control plane has allowed it") { Hint = "the log of a control plane's kubelet says why" };
             var working = work(cancel);

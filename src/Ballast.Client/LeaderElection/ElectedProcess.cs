@@ -55,7 +55,7 @@ public sealed class ElectedProcess : IAsyncDisposable
                 : new(earlyTakeoverAt, (peer, cancel) => TcpProbe.AcceptsAsync(peer, context.Time, cancel))
                 {
                     Frozen = new(
-                        (peer, patience) => TcpProbe.IsIgnoredAsync(peer, patience, context.Time),
+                        (peer, timeout) => TcpProbe.IsIgnoredAsync(peer, timeout, context.Time),
                         (reason, cancel) => gate.TryBeginAsync(RemediationKind.LeaderTakeover, target, reason, cancel),
                         context.Time
                     ),

@@ -22,7 +22,7 @@ public sealed class FrozenTakeover(
     /// <summary>One late renewal comes with any failure of etcd or an API server. So many, within a minute, come with overload.</summary>
     private const int LateRenewalsOfASlowOne = 3;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.25);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1.25);
 
     /// <summary>Beyond its pause, for the probe of the port and a read. Any more, and the API or this host is slow.</summary>
     private static readonly TimeSpan PromptLook = TimeSpan.FromMilliseconds(750);
@@ -54,7 +54,7 @@ public sealed class FrozenTakeover(
             return false;
         if (_suspicion is not { } suspicion || time.GetElapsedTime(suspicion.LookedAt) > options.OverduePause + PromptLook)
         {
-            _suspicion = new(record, isIgnored(holder, Patience), time.GetTimestamp(), Looks: 1);
+            _suspicion = new(record, isIgnored(holder, Timeout), time.GetTimestamp(), Looks: 1);
             return false;
         }
         if (suspicion.IsIgnored.IsCompleted && !await suspicion.IsIgnored)

@@ -17,7 +17,7 @@ public static class HostProbe
     /// </summary>
     public static async Task<bool> ReachesAsync(
         IReadOnlyList<IPEndPoint> ports,
-        TimeSpan patience,
+        TimeSpan timeout,
         TimeProvider time,
         CancellationToken cancel
     )
@@ -27,7 +27,7 @@ public static class HostProbe
         var knocks = new List<Task>();
         for (
             var waited = TimeSpan.Zero;
-            waited < patience && !answered.Task.IsCompleted && !done.IsCancellationRequested;
+            waited < timeout && !answered.Task.IsCompleted && !done.IsCancellationRequested;
             waited += Interval
         )
         {

@@ -7,9 +7,9 @@ namespace Ballast.Client.Nodes;
 public interface IKubelets
 {
     /// <summary>Whether this host reaches that of <paramref name="node"/>, as <see cref="HostProbe"/> does.</summary>
-    Task<bool> KnockAsync(KubeletAddress node, TimeSpan patience, CancellationToken cancel);
+    Task<bool> KnockAsync(KubeletAddress node, TimeSpan timeout, CancellationToken cancel);
 
-    /// <summary>Has <paramref name="witness"/> knock for <see cref="KubeletClient.WitnessPatience"/>. For the controller manager.</summary>
+    /// <summary>Has <paramref name="witness"/> knock for <see cref="KubeletClient.WitnessTimeout"/>. For the controller manager.</summary>
     Task<bool?> ReachesAsync(KubeletAddress witness, KubeletAddress node, CancellationToken cancel);
 
     /// <summary>Asks a peer to vouch for the caller, which is a node.</summary>

@@ -10,7 +10,7 @@ namespace Ballast.Client.Nodes;
 /// </summary>
 public sealed class KubeletClient(string kubeconfig, TimeProvider time) : IKubelets, IDisposable
 {
-    public static readonly TimeSpan WitnessPatience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan WitnessTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(9);
 
@@ -19,8 +19,8 @@ public sealed class KubeletClient(string kubeconfig, TimeProvider time) : IKubel
         new(new CertificateRotationHandler(new(kubeconfig), Connect, time)) { Timeout = Timeout, MaxResponseContentBufferSize = 1024 }
     );
 
-    public Task<bool> KnockAsync(KubeletAddress node, TimeSpan patience, CancellationToken cancel) =>
-        HostProbe.ReachesAsync([node.Endpoint], patience, time, cancel);
+    public Task<bool> KnockAsync(KubeletAddress node, TimeSpan timeout, CancellationToken cancel) =>
+        HostProbe.ReachesAsync([node.Endpoint], timeout, time, cancel);
 
     public Task<bool?> ReachesAsync(KubeletAddress witness, KubeletAddress node, CancellationToken cancel) =>
         AskAsync<bool>(witness, $"reach?node={Uri.EscapeDataString($"{node}")}", cancel);

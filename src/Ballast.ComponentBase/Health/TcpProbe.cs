@@ -38,9 +38,9 @@ public static class TcpProbe
     /// Whether the port accepts a connection that no process then takes. The connection is ended at once, so a server that runs closes
     /// it, whatever its protocol.
     /// </summary>
-    public static async Task<bool> IsIgnoredAsync(IPEndPoint peer, TimeSpan patience, TimeProvider time)
+    public static async Task<bool> IsIgnoredAsync(IPEndPoint peer, TimeSpan timeout, TimeProvider time)
     {
-        using var deadline = new CancellationTokenSource(patience, time);
+        using var deadline = new CancellationTokenSource(timeout, time);
         using var socket = new Socket(peer.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         var isAccepted = false;
         try

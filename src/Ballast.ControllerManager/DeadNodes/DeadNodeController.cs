@@ -28,7 +28,7 @@ internal sealed class DeadNodeController : IController
     private const string Reason = "its lease is late, and neither the control plane nor its peers reach it";
 
     private static readonly TimeSpan Alone = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Patience = Alone + KubeletClient.WitnessPatience;
+    private static readonly TimeSpan KnockTimeout = Alone + KubeletClient.WitnessTimeout;
     private static readonly TimeSpan Lateness = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan BetweenKnocks = TimeSpan.FromSeconds(1.5);
 
@@ -83,7 +83,7 @@ internal sealed class DeadNodeController : IController
     /// <summary>A new leader goes by the wall clocks to begin at once. If they are wrong, the knocking still takes its time.</summary>
     private bool IsDue(SeenLease lease, int nodes) =>
         _context.Time.GetElapsedTime(lease.Seen) + lease.Age
-        >= lease.Period + Lateness - (nodes <= SmallCluster ? Patience : TimeSpan.Zero);
+        >= lease.Period + Lateness - (nodes <= SmallCluster ? KnockTimeout : TimeSpan.Zero);
 
     private async Task InvestigateAsync(V1Node node, KubeletAddress address, SeenLease lease, CancellationToken cancel)
     {
@@ -100,7 +100,7 @@ internal sealed class DeadNodeController : IController
     {
         if (await _access.Kubelets.KnockAsync(address, Alone, cancel))
             return false;
-        var own = _access.Kubelets.KnockAsync(address, KubeletClient.WitnessPatience, cancel);
+        var own = _access.Kubelets.KnockAsync(address, KubeletClient.WitnessTimeout, cancel);
         var confirmed = Witnesses.Of(node, _nodes.List(), Random.Shared).ConfirmAsync(address, _access.Kubelets, cancel);
         return await Task.WhenAll(own, confirmed) is [false, true];
     }

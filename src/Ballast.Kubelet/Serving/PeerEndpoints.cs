@@ -44,6 +44,6 @@ internal sealed class PeerEndpoints(string nodeName, CertificateAuthorities? aut
 
     private Task<bool> ReachesAsync(string about, CancellationToken cancel) =>
         KubeletAddress.Parse(about) is { Endpoint: var kubelet }
-            ? HostProbe.ReachesAsync([kubelet, new IPEndPoint(kubelet.Address, ProxyPort)], KubeletClient.WitnessPatience, time, cancel)
+            ? HostProbe.ReachesAsync([kubelet, new IPEndPoint(kubelet.Address, ProxyPort)], KubeletClient.WitnessTimeout, time, cancel)
             : throw new RequestRefusedException(StatusCodes.Status400BadRequest, "node should be like worker-1=10.0.0.21:10250");
 }

@@ -23,7 +23,7 @@ internal sealed class SecondOpinion(BackendPool pool, IHealthProbe probe, TimeSp
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(1.5);
 
     /// <summary>How long <c>/readyz</c> may wait for etcd on a server that is otherwise prompt.</summary>
-    private static readonly TimeSpan EtcdPatience = TimeSpan.FromSeconds(1.4);
+    private static readonly TimeSpan EtcdTimeout = TimeSpan.FromSeconds(1.4);
 
     private TimeSpan Beat => interval / 10;
 
@@ -68,7 +68,7 @@ internal sealed class SecondOpinion(BackendPool pool, IHealthProbe probe, TimeSp
 
         string? Why()
         {
-            if (alive.InARow >= Answers - 1 && time.GetElapsedTime(since) >= EtcdPatience)
+            if (alive.InARow >= Answers - 1 && time.GetElapsedTime(since) >= EtcdTimeout)
                 return $"{IHealthProbe.WithoutEtcd}, and another server does";
             var lastSign = Math.Max(since, Math.Max(suspect.LastHeard ?? since, alive.LastYes ?? since));
             return time.GetElapsedTime(lastSign) >= Silence ? "it is silent, and another server answers" : null;

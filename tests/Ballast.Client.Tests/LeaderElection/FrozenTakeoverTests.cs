@@ -139,9 +139,9 @@ public sealed class FrozenTakeoverTests
             return Task.FromResult(true);
         }
 
-        private Task<bool> IsIgnoredAsync(IPEndPoint peer, TimeSpan patience)
+        private Task<bool> IsIgnoredAsync(IPEndPoint peer, TimeSpan timeout)
         {
-            _knocks.Add((new(), Now + patience.TotalSeconds));
+            _knocks.Add((new(), Now + timeout.TotalSeconds));
             return _knocks[^1].IsIgnored.Task;
         }
 

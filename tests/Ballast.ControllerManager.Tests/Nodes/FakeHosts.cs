@@ -37,14 +37,14 @@ internal sealed class FakeHosts(TimeProvider time) : IKubelets, IRemediationGate
 
     public bool Reaches(string node) => !IsGone(node) && !CutOff.Contains(node);
 
-    public Task<bool> KnockAsync(KubeletAddress node, TimeSpan patience, CancellationToken cancel) =>
-        WithinAsync(patience, () => Reaches(node.Node), cancel);
+    public Task<bool> KnockAsync(KubeletAddress node, TimeSpan timeout, CancellationToken cancel) =>
+        WithinAsync(timeout, () => Reaches(node.Node), cancel);
 
     public async Task<bool?> ReachesAsync(KubeletAddress witness, KubeletAddress node, CancellationToken cancel) =>
         !Reaches(witness.Node) ? null
         : Liars.Contains(witness.Node) ? false
         : await WithinAsync(
-            KubeletClient.WitnessPatience,
+            KubeletClient.WitnessTimeout,
             () => witness.Node.StartsWith("cp", StringComparison.Ordinal) ? Reaches(node.Node) : !IsGone(node.Node),
             cancel
         );
@@ -64,9 +64,9 @@ internal sealed class FakeHosts(TimeProvider time) : IKubelets, IRemediationGate
 
     public Task<bool> IsPausedAsync(CancellationToken cancel) => Task.FromResult(Decision == RemediationDecision.Paused);
 
-    private async Task<bool> WithinAsync(TimeSpan patience, Func<bool> answers, CancellationToken cancel)
+    private async Task<bool> WithinAsync(TimeSpan timeout, Func<bool> answers, CancellationToken cancel)
     {
-        for (var start = time.GetTimestamp(); time.GetElapsedTime(start) < patience; await Task.Delay(Round, time, cancel))
+        for (var start = time.GetTimestamp(); time.GetElapsedTime(start) < timeout; await Task.Delay(Round, time, cancel))
         {
             if (answers())
                 return true;

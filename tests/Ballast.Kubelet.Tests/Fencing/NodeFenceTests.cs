@@ -242,7 +242,7 @@ public sealed class NodeFenceTests : IAsyncDisposable
 
         public Task<bool?> VouchAsync(KubeletAddress peer, CancellationToken cancel) => Task.FromResult<bool?>(Vouches ? true : null);
 
-        public Task<bool> KnockAsync(KubeletAddress node, TimeSpan patience, CancellationToken cancel) => throw new NotSupportedException();
+        public Task<bool> KnockAsync(KubeletAddress node, TimeSpan timeout, CancellationToken cancel) => throw new NotSupportedException();
 
         public Task<bool?> ReachesAsync(KubeletAddress witness, KubeletAddress node, CancellationToken cancel) =>
             throw new NotSupportedException();

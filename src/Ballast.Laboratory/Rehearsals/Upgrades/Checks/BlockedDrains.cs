@@ -19,7 +19,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A hollow pod is Ready at once. If no eviction passes for this long, none will.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     private readonly ResourceClient<V1Pod> _pods = api.Resources<V1Pod>();
 
@@ -107,7 +107,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
         await Task.WhenAll(budgets.Select(budget => EmptyAsync(node, budget, cancel)));
         await drain.UncordonAsync(cancel);
         // As an upgrade does, give the pods that wait for this node the time to come back.
-        await new Poll(PollEvery, Patience, time).UntilAsync(
+        await new Poll(PollEvery, Timeout, time).UntilAsync(
             async () => (await Task.WhenAll(budgets.Select(budget => StuckAsync(budget, cancel)))).All(reason => reason is null),
             cancel
         );
@@ -118,7 +118,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
         foreach (var pod in budget.Pods.Where(pod => pod.Spec.NodeName == node))
         {
             string? refusal = null;
-            var poll = new Poll(PollEvery, Patience, time);
+            var poll = new Poll(PollEvery, Timeout, time);
             if (await poll.UntilAsync(async () => (refusal = await RefusalAsync(pod, isDryRun: false, cancel)) is null, cancel))
                 continue;
             Block(budget, node, await StuckAsync(budget, cancel) is { } reason ? $"no new pod can run elsewhere: {reason}" : refusal!);
