@@ -17,8 +17,12 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
     private const int PayloadBytes = 1024;
 
     private readonly string _payload = Payload();
-    private readonly List<string> _namespaces = [];
+    private readonly HashSet<string> _namespaces = [];
+    private readonly List<string> _leftovers = [];
     private bool _filled;
+
+    /// <summary>The server is thrown away afterwards, so nothing needs to be removed.</summary>
+    public bool IsThrowaway { get; init; }
 
     public BenchOptions Options => options;
 
@@ -54,7 +58,10 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
                 cancel
             );
         _namespaces.Add(name);
+        _leftovers.AddRange([$"/api/v1/namespaces/{name}/configmaps", $"/api/v1/namespaces/{name}"]);
     }
+
+    public void RemoveAtTheEnd(string path) => _leftovers.Add(path);
 
     public void Filled() => _filled = true;
 
@@ -74,11 +81,8 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
     public async ValueTask DisposeAsync()
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        foreach (var name in _namespaces)
-        {
-            await ForgetAsync($"/api/v1/namespaces/{name}/configmaps", deadline.Token);
-            await ForgetAsync($"/api/v1/namespaces/{name}", deadline.Token);
-        }
+        foreach (var path in IsThrowaway ? [] : _leftovers)
+            await ForgetAsync(path, deadline.Token);
         foreach (var connection in Connections)
             connection.Dispose();
     }

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Ballast.Admin;
 using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Measuring;
+using Ballast.Bench.Load.Objects;
 using Ballast.Bench.Load.Reporting;
 using Ballast.Bench.Load.Scheduling;
 using Ballast.Bench.Load.Workloads;
@@ -116,7 +117,7 @@ internal static class BenchCommand
                         Only = [.. Keys(result.GetValue(only)!)],
                     };
                     var directory = new ClusterDirectory(result.GetValue(dataDirectory)!, result.GetValue(name)!);
-                    var workloads = WorkloadsOf(
+                    IReadOnlyList<IWorkload> Workloads() => WorkloadsOf(
                         options,
                         result.GetValue(cluster),
                         result.GetValue(program)!,
@@ -137,15 +138,10 @@ internal static class BenchCommand
                     else if (result.GetValue(standalone))
                     {
                         var theirs = result.GetValue(reference) is { } binary
-                            ? await BenchRun.StandaloneAsync(result.GetValue(program)!, binary, workloads, options, cancel)
+                            ? await BenchRun.StandaloneAsync(result.GetValue(program)!, binary, Workloads(), options, cancel)
                             : [];
-                        var ours = await BenchRun.StandaloneAsync(result.GetValue(program)!, null, workloads, options, cancel);
-                        results =
-                        [
-                            .. ours.Select(r =>
-                                theirs.FirstOrDefault(t => t.Work == r.Work)?.Figures is { } figures ? r with { Reference = figures } : r
-                            ),
-                        ];
+                        var ours = await BenchRun.StandaloneAsync(result.GetValue(program)!, null, Workloads(), options, cancel);
+                        results = [.. ours.Select(r => r.Beside(theirs.FirstOrDefault(t => t.Work == r.Work)))];
                     }
                     else
                     {
@@ -154,7 +150,7 @@ internal static class BenchCommand
                         var processes = result.GetValue(pids) is { Length: > 0 } ids
                             ? new ServerProcesses(ids)
                             : ServerProcesses.Find(file, target.Server);
-                        results = await BenchRun.AgainstAsync(target, processes, workloads, options, cancel);
+                        results = await BenchRun.AgainstAsync(target, processes, Workloads(), options, cancel);
                         if (directory.Exists && Path.GetFullPath(file).StartsWith(directory.Path + "/", StringComparison.Ordinal))
                             results = [.. results, .. ComponentMemory.Of(directory)];
                     }
@@ -177,9 +173,13 @@ internal static class BenchCommand
             new ListWorkload(),
             new PatchWorkload(),
             new ApplyWorkload(),
+            new DeleteWorkload(),
             new WatchWorkload(),
             new MemoryWorkload(),
         };
+        // They define a CRD and make thousands of pods, which somebody else's cluster gets only when they are named.
+        if (directory is null || options.Only.Count > 0)
+            all.AddRange(ObjectWorkloads.All());
         if (cluster)
         {
             all.Insert(0, new UpWorkload(program));

@@ -18,11 +18,8 @@ internal static class BenchRun
         CancellationToken cancel
     )
     {
-        var results = new List<Result>();
         await using var bench = new Bench(target, processes, options);
-        foreach (var workload in workloads)
-            results.Add(await RunAsync(workload, bench, cancel));
-        return results;
+        return await RunAsync(workloads, bench, cancel);
     }
 
     /// <summary>Against a server of its own.</summary>
@@ -41,8 +38,17 @@ internal static class BenchRun
             server.StartScheduler();
         }
         var target = ApiTarget.FromKubeconfig(server.Kubeconfig, null);
-        var results = await AgainstAsync(target, ServerProcesses.Find(server.Kubeconfig, target.Server), workloads, options, cancel);
+        await using var bench = new Bench(target, ServerProcesses.Find(server.Kubeconfig, target.Server), options) { IsThrowaway = true };
+        var results = await RunAsync(workloads, bench, cancel);
         return options.Includes(Works.Start) ? [new Result(Works.Start, server.StartFigures, null), .. results] : results;
+    }
+
+    private static async Task<IReadOnlyList<Result>> RunAsync(IReadOnlyList<IWorkload> workloads, Bench bench, CancellationToken cancel)
+    {
+        var results = new List<Result>();
+        foreach (var workload in workloads)
+            results.Add(await RunAsync(workload, bench, cancel));
+        return results;
     }
 
     private static async Task<Result> RunAsync(IWorkload workload, Bench bench, CancellationToken cancel)

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Protobuf;
 
 namespace Ballast.Bench.Load.Api;
 
@@ -63,10 +64,34 @@ internal sealed class ApiConnection(Uri server, SocketsHttpHandler handler, Auth
         return JsonNode.Parse(await response.Content.ReadAsByteArrayAsync(cancel))!.AsObject();
     }
 
-    /// <summary>Opens a watch. Returns when the server has begun to answer; the caller disposes the stream.</summary>
-    public async Task<Stream> OpenAsync(string path, CancellationToken cancel)
+    /// <summary>Sends a request, and returns the answer as it came.</summary>
+    public async Task<byte[]> ExchangeAsync(
+        HttpMethod method,
+        string path,
+        ReadOnlyMemory<byte> body,
+        string contentType,
+        string accept,
+        CancellationToken cancel
+    )
     {
-        var request = Request(HttpMethod.Get, path, default, "");
+        using var request = Request(method, path, body, contentType, accept);
+        using var response = await _http.SendAsync(request, cancel);
+        await RefusedAsync(response, cancel);
+        return await response.Content.ReadAsByteArrayAsync(cancel);
+    }
+
+    /// <summary>Creates an object. False if it was there already.</summary>
+    public Task<bool> EnsureAsync(string collection, string json, CancellationToken cancel) =>
+        UnlessAsync(HttpStatusCode.Conflict, SendAsync(HttpMethod.Post, collection, Encoding.UTF8.GetBytes(json), Bench.Json, cancel));
+
+    public Task<bool> ExistsAsync(string path, CancellationToken cancel) => UnlessAsync(HttpStatusCode.NotFound, GetAsync(path, cancel));
+
+    /// <summary>Opens a watch. Returns when the server has begun to answer; the caller disposes the stream.</summary>
+    public Task<Stream> OpenAsync(string path, CancellationToken cancel) => OpenAsync(path, Bench.Json, cancel);
+
+    public async Task<Stream> OpenAsync(string path, string accept, CancellationToken cancel)
+    {
+        var request = Request(HttpMethod.Get, path, default, "", accept);
         var response = await _http.SendAsync(request, cancel);
         await RefusedAsync(response, cancel);
         return await response.Content.ReadAsStreamAsync(cancel);
@@ -78,14 +103,27 @@ internal sealed class ApiConnection(Uri server, SocketsHttpHandler handler, Auth
         handler.Dispose();
     }
 
-    private HttpRequestMessage Request(HttpMethod method, string path, ReadOnlyMemory<byte> body, string contentType)
+    private static async Task<bool> UnlessAsync(HttpStatusCode refusal, ValueTask<long> request)
+    {
+        try
+        {
+            await request;
+            return true;
+        }
+        catch (ApiException refused) when (refused.Code == refusal)
+        {
+            return false;
+        }
+    }
+
+    private HttpRequestMessage Request(HttpMethod method, string path, ReadOnlyMemory<byte> body, string contentType, string accept = Bench.Json)
     {
         var request = new HttpRequestMessage(method, new Uri(server, path))
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
-        request.Headers.TryAddWithoutValidation("Accept", "application/json");
+        request.Headers.TryAddWithoutValidation("Accept", accept);
         request.Headers.TryAddWithoutValidation("User-Agent", "ballast-bench/1.0");
         request.Headers.Authorization = authorization;
         if (contentType.Length > 0)
@@ -100,7 +138,8 @@ internal sealed class ApiConnection(Uri server, SocketsHttpHandler handler, Auth
     {
         if (response.IsSuccessStatusCode)
             return;
-        var text = Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync(cancel));
+        var body = await response.Content.ReadAsByteArrayAsync(cancel);
+        var text = body.AsSpan().StartsWith(ProtobufObject.Magic) ? ProtobufObject.Decode(body).ToJsonString() : Encoding.UTF8.GetString(body);
         string? message = null;
         try
         {

@@ -8,10 +8,6 @@ namespace Ballast.Bench.Load.Measuring;
 /// <summary>The API server's processes on this machine, for what they cost. Empty if the server is elsewhere.</summary>
 internal sealed partial class ServerProcesses(IReadOnlyList<int> ids)
 {
-    private const int ClockTicksName = 2; // _SC_CLK_TCK
-
-    private static readonly double TicksPerSecond = SystemConfiguration(ClockTicksName);
-
     public IReadOnlyList<int> Ids => ids;
 
     /// <summary>User and system time of all, since they began; null if there are none, or one has ended.</summary>
@@ -100,18 +96,23 @@ internal sealed partial class ServerProcesses(IReadOnlyList<int> ids)
         }
     }
 
-    private static double ReadCpu(int id)
-    {
-        var stat = File.ReadAllText($"/proc/{id}/stat");
-        var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-        return (long.Parse(fields[11], CultureInfo.InvariantCulture) + long.Parse(fields[12], CultureInfo.InvariantCulture))
-            / TicksPerSecond;
-    }
+    /// <summary>By the process's clock: /proc counts in steps of 10 ms, which is more than an idle component uses in seconds.</summary>
+    private static double ReadCpu(int id) =>
+        ClockOfProcess(id, out var clock) == 0 && ReadClock(clock, out var time) == 0
+            ? time.Seconds + time.Nanoseconds / 1e9
+            : throw new IOException($"process {id} has ended");
 
     private static double ReadResident(int id) =>
         long.Parse(File.ReadAllText($"/proc/{id}/statm").Split(' ')[1], CultureInfo.InvariantCulture) * (double)Environment.SystemPageSize;
 
-    [LibraryImport("libc", EntryPoint = "sysconf")]
+    [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial long SystemConfiguration(int name);
+    private static partial int ClockOfProcess(int process, out int clock);
+
+    [LibraryImport("libc", EntryPoint = "clock_gettime")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int ReadClock(int clock, out TimeSpec time);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct TimeSpec(long Seconds, long Nanoseconds);
 }

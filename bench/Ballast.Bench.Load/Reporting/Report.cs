@@ -25,7 +25,7 @@ internal static class Report
                 {
                     work.Title,
                     WithUnit(result.Ours, work),
-                    work.Goal.In(work.Unit) is { } goal ? "≤ " + WithUnit(goal, work) : "-",
+                    result.GoalRatio is { } ratio ? $"ratio ≤ {ratio.ToString(CultureInfo.InvariantCulture)}" : work.Goal.In(work.Unit) is { } goal ? "≤ " + WithUnit(goal, work) : "-",
                     WithUnit(result.Reference.In(work.Unit), work),
                     Number(result.Ratio),
                     Number(figures?.PerSecond),
@@ -62,6 +62,7 @@ internal static class Report
             row["goal"] = Json(result.Work.Goal);
             row["reference"] = Json(result.Reference);
             row["ratio"] = result.Ratio;
+            row["goalRatio"] = result.GoalRatio;
             row["goalMet"] = result.IsGoalMet;
             works.Add(row);
         }

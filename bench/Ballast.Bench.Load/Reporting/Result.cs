@@ -8,8 +8,14 @@ namespace Ballast.Bench.Load.Reporting;
 /// <param name="Failure">Why it failed.</param>
 internal sealed record Result(Work Work, Figures? Figures, string? Failure)
 {
-    /// <summary>The reference's figures of the same run; else the table's.</summary>
-    public Figures Reference { get; init; } = Work.Reference;
+    /// <summary>What upstream's program did in the same run.</summary>
+    public Figures? Upstream { get; init; }
+
+    /// <summary>Upstream's figures of the same run; else the table's.</summary>
+    public Figures Reference => Upstream ?? Work.Reference;
+
+    /// <summary>Null without a run of upstream's: a ratio to another machine's figure says little.</summary>
+    public double? GoalRatio => Upstream is null ? null : Work.GoalRatio;
 
     /// <summary>The figure that the goal is about.</summary>
     public double? Ours => Figures?.In(Work.Unit);
@@ -17,9 +23,18 @@ internal sealed record Result(Work Work, Figures? Figures, string? Failure)
     /// <summary>Ours to the reference's.</summary>
     public double? Ratio => Ours / Reference.In(Work.Unit);
 
+    /// <summary>With upstream's result of the same work. If that failed, the comparison has.</summary>
+    public Result Beside(Result? theirs) =>
+        this with
+        {
+            Upstream = theirs?.Figures,
+            Failure = Failure ?? (theirs?.Failure is { } failure ? $"upstream's: {failure}" : null),
+        };
+
     /// <summary>Null if there is nothing to compare.</summary>
     public bool? IsGoalMet =>
-        Ours is null || Work.Goal.In(Work.Unit) is null
+        GoalRatio is not null && Ratio is not null ? Ratio <= GoalRatio
+        : Ours is null || Work.Goal.In(Work.Unit) is null
             ? null
             : Ours <= Work.Goal.In(Work.Unit) && !(Figures!.P99Milliseconds > Work.Goal.P99Milliseconds);
 }

@@ -17,8 +17,6 @@ internal sealed class PerfCluster(StandaloneServer server, ApiTarget target, Ben
 
     public const string Measured = "measured";
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
-
     // One for all clients, as client-go has it.
     private readonly ApiConnection _api = target.Connect();
 
@@ -101,17 +99,7 @@ internal sealed class PerfCluster(StandaloneServer server, ApiTarget target, Ben
 
     public Task<JsonObject> GetAsync(string path) => _api.GetObjectAsync(path, cancel);
 
-    /// <exception cref="WorkloadException">It did not happen within five minutes.</exception>
-    public async Task UntilAsync(string what, Func<Task<bool>> isDone)
-    {
-        var started = Stopwatch.GetTimestamp();
-        while (!await isDone())
-        {
-            if (Stopwatch.GetElapsedTime(started) > Timeout)
-                throw new WorkloadException($"waited {Timeout.TotalSeconds} s for {what}");
-            await Task.Delay(200, cancel);
-        }
-    }
+    public Task UntilAsync(string what, Func<Task<bool>> isDone) => Wait.UntilAsync(what, isDone, cancel);
 
     public void Dispose() => _api.Dispose();
 

@@ -13,5 +13,12 @@ internal interface IWorkload
     Task<Figures> RunAsync(Bench bench, CancellationToken cancel);
 }
 
+internal sealed class Workload(Work work, Func<Bench, CancellationToken, Task<Figures>> run) : IWorkload
+{
+    public Work Work => work;
+
+    public Task<Figures> RunAsync(Bench bench, CancellationToken cancel) => run(bench, cancel);
+}
+
 /// <summary>The work could not be measured.</summary>
 internal sealed class WorkloadException(string message) : Exception(message);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 
 namespace Ballast.Bench.Load.Workloads;
@@ -98,6 +99,41 @@ internal sealed class ApplyWorkload : IWorkload
                     stop
                 );
             },
+            cancel
+        );
+    }
+}
+
+/// <summary>Deletes objects one by one. They are made for it, in rounds; the last round is the one that counts.</summary>
+internal sealed class DeleteWorkload : IWorkload
+{
+    private const int Round = 3000;
+
+    public Work Work => Works.Delete;
+
+    public async Task<Figures> RunAsync(Bench bench, CancellationToken cancel)
+    {
+        await bench.FillAsync(cancel);
+        var started = Stopwatch.GetTimestamp();
+        do await RoundAsync(bench, Round / 3, cancel);
+        while (Stopwatch.GetElapsedTime(started) < bench.Options.WarmUp);
+        return await RoundAsync(bench, Round, cancel);
+    }
+
+    private static async Task<Figures> RoundAsync(Bench bench, int count, CancellationToken cancel)
+    {
+        var first = bench.Options.Objects;
+        await RequestLoop.CountAsync(
+            bench,
+            count,
+            (api, index, stop) =>
+                api.SendAsync(HttpMethod.Post, bench.ConfigMaps, bench.ConfigMap(bench.Namespace, first + index), Bench.Json, stop),
+            cancel
+        );
+        return await RequestLoop.CountAsync(
+            bench,
+            count,
+            (api, index, stop) => api.SendAsync(HttpMethod.Delete, $"{bench.ConfigMaps}/{Bench.NameOf(first + index)}", default, "", stop),
             cancel
         );
     }

@@ -37,7 +37,11 @@ internal sealed record Figures
 /// <param name="Unit">Of the main figure.</param>
 /// <param name="Reference">kube-apiserver 1.36.2 with one etcd 3.5 on a 2-core machine.</param>
 /// <param name="Goal">Upper bounds.</param>
-internal sealed record Work(string Key, string Title, string Unit, Figures Reference, Figures Goal);
+internal sealed record Work(string Key, string Title, string Unit, Figures Reference, Figures Goal)
+{
+    /// <summary>The most that ours may be of upstream's, when both are measured in one run. It then replaces <see cref="Goal"/>.</summary>
+    public double? GoalRatio { get; init; }
+}
 
 /// <summary>The design's performance table.</summary>
 internal static class Works
@@ -45,19 +49,21 @@ internal static class Works
     public static Work Start { get; } = new("start", "start to /readyz", "s", new() { Seconds = 2.0 }, new() { Seconds = 1.0 });
 
     public static Work Create { get; } =
-        new("create", "create", "ms", new() { CpuMilliseconds = 0.65, PerSecond = 1580 }, new() { CpuMilliseconds = 0.30 });
+        new("create", "create", "ms", new() { CpuMilliseconds = 0.65, PerSecond = 1580 }, new() { CpuMilliseconds = 0.30 }) { GoalRatio = 0.12 };
 
     public static Work Get { get; } =
-        new("get", "get, consistent", "ms", new() { CpuMilliseconds = 0.29, PerSecond = 3100 }, new() { CpuMilliseconds = 0.10 });
+        new("get", "get, consistent", "ms", new() { CpuMilliseconds = 0.29, PerSecond = 3100 }, new() { CpuMilliseconds = 0.10 }) { GoalRatio = 0.10 };
 
     public static Work List { get; } =
-        new("list", "list of 3,000", "ms", new() { CpuMilliseconds = 36, PerSecond = 26 }, new() { CpuMilliseconds = 4 });
+        new("list", "list of 3,000", "ms", new() { CpuMilliseconds = 36, PerSecond = 26 }, new() { CpuMilliseconds = 4 }) { GoalRatio = 0.10 };
 
     public static Work Patch { get; } =
-        new("patch", "merge patch", "ms", new() { CpuMilliseconds = 0.88, PerSecond = 1400 }, new() { CpuMilliseconds = 0.35 });
+        new("patch", "merge patch", "ms", new() { CpuMilliseconds = 0.88, PerSecond = 1400 }, new() { CpuMilliseconds = 0.35 }) { GoalRatio = 0.12 };
 
     public static Work Apply { get; } =
-        new("apply", "server-side apply", "ms", new() { CpuMilliseconds = 1.07, PerSecond = 1180 }, new() { CpuMilliseconds = 0.45 });
+        new("apply", "server-side apply", "ms", new() { CpuMilliseconds = 1.07, PerSecond = 1180 }, new() { CpuMilliseconds = 0.45 }) { GoalRatio = 0.12 };
+
+    public static Work Delete { get; } = Beside("delete", "delete", "ms", 0.12);
 
     public static Work Watch { get; } =
         new(
@@ -71,10 +77,20 @@ internal static class Works
                 P99Milliseconds = 181,
             },
             new() { CpuMilliseconds = 0.005, P99Milliseconds = 40 }
-        );
+        ) { GoalRatio = 0.15 };
 
     public static Work Memory { get; } =
-        new("memory", "memory after that load", "MiB", new() { MebiBytes = 407 }, new() { MebiBytes = 150 });
+        new("memory", "memory after that load", "MiB", new() { MebiBytes = 407 }, new() { MebiBytes = 150 }) { GoalRatio = 0.30 };
+
+    public static Work PodStatus { get; } = Beside("pod-status", "pod of 8 KB, protobuf: update of its status", "ms", 0.2);
+
+    public static Work PodPatch { get; } = Beside("pod-patch", "pod of 8 KB, protobuf: a kubelet's patch of its status", "ms", 0.2);
+
+    public static Work PodCreate { get; } = Beside("pod-create", "pod, protobuf: create", "ms", 0.2);
+
+    public static Work CustomUpdate { get; } = Beside("custom-update", "custom resource with CEL rules: update", "ms", 0.2);
+
+    public static Work CustomCreate { get; } = Beside("custom-create", "custom resource with CEL rules: create", "ms", 0.2);
 
     public static Work Deployment { get; } =
         new("deployment", "500 replicas on 100 nodes, all bound", "s", new() { Seconds = 24 }, new() { Seconds = 3 });
@@ -126,8 +142,14 @@ internal static class Works
         List,
         Patch,
         Apply,
+        Delete,
         Watch,
         Memory,
+        PodStatus,
+        PodPatch,
+        CustomUpdate,
+        PodCreate,
+        CustomCreate,
         Deployment,
         Schedule,
         ScheduleSpread,
@@ -144,6 +166,10 @@ internal static class Works
         PodStart100,
         TestCluster,
     ];
+
+    /// <summary>Has a reference only when upstream is measured in the same run.</summary>
+    private static Work Beside(string key, string title, string unit, double? ratio) =>
+        new(key, title, unit, new(), new()) { GoalRatio = ratio };
 
     /// <summary>The reference is upstream's SLO for the 99th percentile.</summary>
     private static Work Starting(string key, string how) =>
