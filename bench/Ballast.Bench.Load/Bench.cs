@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -62,6 +63,19 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
     }
 
     public void RemoveAtTheEnd(string path) => _leftovers.Add(path);
+
+    /// <summary>
+    /// Returns what tells when the server is warm. It compiles while it runs, which takes processor time: on a busy machine that is
+    /// longer than <see cref="BenchOptions.WarmUp"/> by the clock.
+    /// </summary>
+    public Func<bool> BeginWarmUp()
+    {
+        var (started, cpu) = (Stopwatch.GetTimestamp(), processes.Cpu);
+        return () =>
+            Stopwatch.GetElapsedTime(started) is var elapsed
+            && elapsed >= options.WarmUp
+            && (elapsed >= 8 * options.WarmUp || !(processes.Cpu - cpu < 0.75 * options.WarmUp));
+    }
 
     public void Filled() => _filled = true;
 

@@ -138,7 +138,7 @@ internal static class BenchCommand
                     else if (result.GetValue(standalone))
                     {
                         var theirs = result.GetValue(reference) is { } binary
-                            ? await BenchRun.StandaloneAsync(result.GetValue(program)!, binary, Workloads(), options, cancel)
+                            ? await BenchRun.StandaloneAsync(result.GetValue(program)!, binary, Workloads(), options with { WarmUp = TimeSpan.FromSeconds(1) }, cancel)
                             : [];
                         var ours = await BenchRun.StandaloneAsync(result.GetValue(program)!, null, Workloads(), options, cancel);
                         results = [.. ours.Select(r => r.Beside(theirs.FirstOrDefault(t => t.Work == r.Work)))];

@@ -44,7 +44,7 @@ internal sealed class ObjectWorkloads(ObjectKind kind, string name)
     private async Task<Figures> CreateAsync(Bench bench, CancellationToken cancel)
     {
         var collection = await CollectionAsync(bench, $"new-{name}", cancel);
-        await using var watchers = await Watchers.StartAsync(bench, collection, kind, cancel);
+        await using var watchers = new Watchers(bench.Target, collection, kind);
         var next = -1;
         return await RequestLoop.ForAWhileAsync(
             bench,
@@ -58,7 +58,7 @@ internal sealed class ObjectWorkloads(ObjectKind kind, string name)
         var collection = await CollectionAsync(bench, name, cancel);
         if (_objects.IsEmpty)
             await RequestLoop.CountAsync(bench, Math.Max(bench.Options.Clients, bench.Options.Objects / 3), AddAsync, cancel);
-        await using var watchers = await Watchers.StartAsync(bench, collection, kind, cancel);
+        await using var watchers = new Watchers(bench.Target, collection, kind);
         var figures = await RequestLoop.ForAWhileAsync(bench, ChangeNextAsync, cancel);
         figures.Details["as JSON, bytes"] = await bench.Connections[0].GetAsync($"{collection}/{Bench.NameOf(0)}", cancel);
         return figures;

@@ -1,5 +1,4 @@
 using Ballast.Bench.Load.Api;
-using Ballast.Bench.Load.Workloads;
 
 namespace Ballast.Bench.Load.Objects;
 
@@ -7,33 +6,30 @@ namespace Ballast.Bench.Load.Objects;
 internal sealed class Watchers : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
-    private readonly List<Task> _reading = [];
+    private readonly Task _reading;
 
-    public static async Task<Watchers> StartAsync(Bench bench, string collection, ObjectKind kind, CancellationToken cancel)
-    {
-        var version = (await bench.Connections[0].GetObjectAsync($"{collection}?limit=1", cancel))["metadata"]!["resourceVersion"];
-        var watchers = new Watchers();
-        for (var i = 0; i < kind.Watchers; i++)
-            watchers._reading.Add(watchers.ReadAsync(bench.Target, $"{collection}?watch=true&resourceVersion={version}", kind.MediaType));
-        return watchers;
-    }
+    public Watchers(ApiTarget target, string collection, ObjectKind kind) =>
+        _reading = Task.WhenAll(Enumerable.Range(0, kind.Watchers).Select(_ => ReadAsync(target, collection, kind.MediaType)));
 
-    /// <exception cref="WorkloadException">A watch ended early, so the server had less to do than it should.</exception>
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
-        await Task.WhenAll(_reading);
+        await _reading;
         _end.Dispose();
     }
 
-    private async Task ReadAsync(ApiTarget target, string watch, string mediaType)
+    private async Task ReadAsync(ApiTarget target, string collection, string mediaType)
     {
         using var api = target.Connect();
         try
         {
-            await using var events = await api.OpenAsync(watch, mediaType, _end.Token);
-            await events.CopyToAsync(Stream.Null, _end.Token);
-            throw new WorkloadException("the server ended a watch");
+            // Servers cut off a watcher that lags.
+            while (true)
+            {
+                var version = (await api.GetObjectAsync($"{collection}?limit=1", _end.Token))["metadata"]!["resourceVersion"];
+                await using var events = await api.OpenAsync($"{collection}?watch=true&resourceVersion={version}", mediaType, _end.Token);
+                await events.CopyToAsync(Stream.Null, _end.Token);
+            }
         }
         catch (Exception closing) when (_end.IsCancellationRequested && closing is OperationCanceledException or IOException)
         {

@@ -21,9 +21,12 @@ internal static class RequestLoop
         return await ForAsync(bench, bench.Options.Duration, request, cancel);
     }
 
-    /// <summary>Sends unmeasured requests for a while.</summary>
-    public static Task WarmUpAsync(Bench bench, BenchRequest request, CancellationToken cancel) =>
-        ForAsync(bench, bench.Options.WarmUp, request, cancel);
+    /// <summary>Sends unmeasured requests until the server is warm.</summary>
+    public static Task WarmUpAsync(Bench bench, BenchRequest request, CancellationToken cancel)
+    {
+        var isWarm = bench.BeginWarmUp();
+        return MeasureAsync(bench, _ => !isWarm(), request, cancel);
+    }
 
     private static Task<Figures> ForAsync(Bench bench, TimeSpan duration, BenchRequest request, CancellationToken cancel)
     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 
 namespace Ballast.Bench.Load.Workloads;
@@ -114,9 +113,9 @@ internal sealed class DeleteWorkload : IWorkload
     public async Task<Figures> RunAsync(Bench bench, CancellationToken cancel)
     {
         await bench.FillAsync(cancel);
-        var started = Stopwatch.GetTimestamp();
+        var isWarm = bench.BeginWarmUp();
         do await RoundAsync(bench, Round / 3, cancel);
-        while (Stopwatch.GetElapsedTime(started) < bench.Options.WarmUp);
+        while (!isWarm());
         return await RoundAsync(bench, Round, cancel);
     }
 
