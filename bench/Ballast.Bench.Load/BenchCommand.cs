@@ -117,12 +117,13 @@ internal static class BenchCommand
                         Only = [.. Keys(result.GetValue(only)!)],
                     };
                     var directory = new ClusterDirectory(result.GetValue(dataDirectory)!, result.GetValue(name)!);
-                    IReadOnlyList<IWorkload> Workloads() => WorkloadsOf(
-                        options,
-                        result.GetValue(cluster),
-                        result.GetValue(program)!,
-                        result.GetValue(standalone) ? null : directory
-                    );
+                    IReadOnlyList<IWorkload> Workloads() =>
+                        WorkloadsOf(
+                            options,
+                            result.GetValue(cluster),
+                            result.GetValue(program)!,
+                            result.GetValue(standalone) ? null : directory
+                        );
                     IReadOnlyList<Result> results;
                     if (options.Only.Contains(Works.TestCluster.Key))
                     {
@@ -138,7 +139,16 @@ internal static class BenchCommand
                     else if (result.GetValue(standalone))
                     {
                         var theirs = result.GetValue(reference) is { } binary
-                            ? await BenchRun.StandaloneAsync(result.GetValue(program)!, binary, Workloads(), options with { WarmUp = TimeSpan.FromSeconds(1) }, cancel)
+                            ? await BenchRun.StandaloneAsync(
+                                result.GetValue(program)!,
+                                binary,
+                                Workloads(),
+                                options with
+                                {
+                                    WarmUp = TimeSpan.FromSeconds(1),
+                                },
+                                cancel
+                            )
                             : [];
                         var ours = await BenchRun.StandaloneAsync(result.GetValue(program)!, null, Workloads(), options, cancel);
                         results = [.. ours.Select(r => r.Beside(theirs.FirstOrDefault(t => t.Work == r.Work)))];

@@ -116,7 +116,13 @@ internal sealed class ApiConnection(Uri server, SocketsHttpHandler handler, Auth
         }
     }
 
-    private HttpRequestMessage Request(HttpMethod method, string path, ReadOnlyMemory<byte> body, string contentType, string accept = Bench.Json)
+    private HttpRequestMessage Request(
+        HttpMethod method,
+        string path,
+        ReadOnlyMemory<byte> body,
+        string contentType,
+        string accept = Bench.Json
+    )
     {
         var request = new HttpRequestMessage(method, new Uri(server, path))
         {
@@ -139,7 +145,9 @@ internal sealed class ApiConnection(Uri server, SocketsHttpHandler handler, Auth
         if (response.IsSuccessStatusCode)
             return;
         var body = await response.Content.ReadAsByteArrayAsync(cancel);
-        var text = body.AsSpan().StartsWith(ProtobufObject.Magic) ? ProtobufObject.Decode(body).ToJsonString() : Encoding.UTF8.GetString(body);
+        var text = body.AsSpan().StartsWith(ProtobufObject.Magic)
+            ? ProtobufObject.Decode(body).ToJsonString()
+            : Encoding.UTF8.GetString(body);
         string? message = null;
         try
         {

@@ -20,12 +20,13 @@ internal static class Report
         foreach (var result in results)
         {
             var (work, figures) = (result.Work, result.Figures);
-            table.AddRow(
-                new[]
+            table.AddRow(new[]
                 {
                     work.Title,
                     WithUnit(result.Ours, work),
-                    result.GoalRatio is { } ratio ? $"ratio ≤ {ratio.ToString(CultureInfo.InvariantCulture)}" : work.Goal.In(work.Unit) is { } goal ? "≤ " + WithUnit(goal, work) : "-",
+                    result.GoalRatio is { } ratio ? $"ratio ≤ {ratio.ToString(CultureInfo.InvariantCulture)}"
+                    : work.Goal.In(work.Unit) is { } goal ? "≤ " + WithUnit(goal, work)
+                    : "-",
                     WithUnit(result.Reference.In(work.Unit), work),
                     Number(result.Ratio),
                     Number(figures?.PerSecond),
@@ -33,10 +34,7 @@ internal static class Report
                     Number(figures?.P50Milliseconds),
                     Number(figures?.P99Milliseconds) + (work.Goal.P99Milliseconds is { } most ? $" (≤ {Number(most)})" : ""),
                     Verdict(result),
-                }
-                    .Select(Markup.Escape)
-                    .ToArray()
-            );
+                }.Select(Markup.Escape).ToArray());
             foreach (var (name, value) in figures?.Details ?? [])
                 table.AddRow("  " + name, Number(value));
         }

@@ -34,7 +34,6 @@ internal sealed record Result(Work Work, Figures? Figures, string? Failure)
     /// <summary>Null if there is nothing to compare.</summary>
     public bool? IsGoalMet =>
         GoalRatio is not null && Ratio is not null ? Ratio <= GoalRatio
-        : Ours is null || Work.Goal.In(Work.Unit) is null
-            ? null
-            : Ours <= Work.Goal.In(Work.Unit) && !(Figures!.P99Milliseconds > Work.Goal.P99Milliseconds);
+        : Ours is null || Work.Goal.In(Work.Unit) is null ? null
+        : Ours <= Work.Goal.In(Work.Unit) && !(Figures!.P99Milliseconds > Work.Goal.P99Milliseconds);
 }

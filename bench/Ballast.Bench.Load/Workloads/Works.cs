@@ -49,19 +49,34 @@ internal static class Works
     public static Work Start { get; } = new("start", "start to /readyz", "s", new() { Seconds = 2.0 }, new() { Seconds = 1.0 });
 
     public static Work Create { get; } =
-        new("create", "create", "ms", new() { CpuMilliseconds = 0.65, PerSecond = 1580 }, new() { CpuMilliseconds = 0.30 }) { GoalRatio = 0.12 };
+        new("create", "create", "ms", new() { CpuMilliseconds = 0.65, PerSecond = 1580 }, new() { CpuMilliseconds = 0.30 })
+        {
+            GoalRatio = 0.12,
+        };
 
     public static Work Get { get; } =
-        new("get", "get, consistent", "ms", new() { CpuMilliseconds = 0.29, PerSecond = 3100 }, new() { CpuMilliseconds = 0.10 }) { GoalRatio = 0.10 };
+        new("get", "get, consistent", "ms", new() { CpuMilliseconds = 0.29, PerSecond = 3100 }, new() { CpuMilliseconds = 0.10 })
+        {
+            GoalRatio = 0.10,
+        };
 
     public static Work List { get; } =
-        new("list", "list of 3,000", "ms", new() { CpuMilliseconds = 36, PerSecond = 26 }, new() { CpuMilliseconds = 4 }) { GoalRatio = 0.10 };
+        new("list", "list of 3,000", "ms", new() { CpuMilliseconds = 36, PerSecond = 26 }, new() { CpuMilliseconds = 4 })
+        {
+            GoalRatio = 0.10,
+        };
 
     public static Work Patch { get; } =
-        new("patch", "merge patch", "ms", new() { CpuMilliseconds = 0.88, PerSecond = 1400 }, new() { CpuMilliseconds = 0.35 }) { GoalRatio = 0.12 };
+        new("patch", "merge patch", "ms", new() { CpuMilliseconds = 0.88, PerSecond = 1400 }, new() { CpuMilliseconds = 0.35 })
+        {
+            GoalRatio = 0.12,
+        };
 
     public static Work Apply { get; } =
-        new("apply", "server-side apply", "ms", new() { CpuMilliseconds = 1.07, PerSecond = 1180 }, new() { CpuMilliseconds = 0.45 }) { GoalRatio = 0.12 };
+        new("apply", "server-side apply", "ms", new() { CpuMilliseconds = 1.07, PerSecond = 1180 }, new() { CpuMilliseconds = 0.45 })
+        {
+            GoalRatio = 0.12,
+        };
 
     public static Work Delete { get; } = Beside("delete", "delete", "ms", 0.12);
 
@@ -77,7 +92,10 @@ internal static class Works
                 P99Milliseconds = 181,
             },
             new() { CpuMilliseconds = 0.005, P99Milliseconds = 40 }
-        ) { GoalRatio = 0.15 };
+        )
+        {
+            GoalRatio = 0.15,
+        };
 
     public static Work Memory { get; } =
         new("memory", "memory after that load", "MiB", new() { MebiBytes = 407 }, new() { MebiBytes = 150 }) { GoalRatio = 0.30 };
