@@ -11,9 +11,9 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.Admin.SelfRepair;
 
 /// <summary>Asks the API, on a host that has an administrator's kubeconfig. It holds no connection between two requests.</summary>
-internal sealed class ApiPermits(string kubeconfig, TimeProvider time, ILogger logger) : IPermits
+internal sealed class ApiPermits(Func<ApiClient> connect, TimeProvider time, ILogger logger) : IPermits
 {
-    private const string Component = "etcd-self-repair";
+    public const string Component = "etcd-self-repair";
 
     /// <summary>Each refusal is an event, and takes the lock from a person who wants to step in.</summary>
     private static readonly TimeSpan AfterRateLimit = TimeSpan.FromMinutes(5);
@@ -22,7 +22,7 @@ internal sealed class ApiPermits(string kubeconfig, TimeProvider time, ILogger l
 
     public async Task RequireEnabledAsync(CancellationToken cancel)
     {
-        using var api = ClientFactory.Create(kubeconfig, Component);
+        using var api = connect();
         if ((await ClusterObjects.CachedConfigurationAsync(api, cancel)).EtcdSelfRepair == false)
             throw new ClusterException("etcdSelfRepair is off");
         var log = RemediationLog.In((await api.Resources<V1ConfigMap>().ListCachedAsync(RemediationLog.Scope, cancel)).FirstOrDefault());
@@ -35,7 +35,7 @@ internal sealed class ApiPermits(string kubeconfig, TimeProvider time, ILogger l
         await RequireEnabledAsync(cancel);
         if (!request.IsResumed && _limited.TryGetValue(request.Kind, out var at) && time.GetElapsedTime(at) < AfterRateLimit)
             throw RateLimited(request);
-        using var api = ClientFactory.Create(kubeconfig, Component);
+        using var api = connect();
         // It names no process: the kubelet lives on, so a lock that it could not give back would never pass for abandoned.
         var holder = $"the kubelet ({request.Kind} of {request.Host}, {RandomNumberGenerator.GetHexString(8, lowercase: true)})";
         await new ChangeLock(new LeaseLock(api, "kube-system", ChangeLock.LeaseName, holder), new LoggedSteps(logger), time).RunAsync(
