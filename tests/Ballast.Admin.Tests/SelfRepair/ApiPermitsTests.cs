@@ -6,6 +6,7 @@ using Ballast.Client;
 using Ballast.Client.LeaderElection;
 using Ballast.Client.Remediation;
 using Ballast.Testing.Api;
+using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Admin.Tests.SelfRepair;
@@ -28,7 +29,7 @@ public sealed class ApiPermitsTests : IDisposable
     [Fact]
     public async Task Nothing_is_done_or_counted_while_it_is_off_paused_or_another_host_is_being_changed()
     {
-        await ClusterObjects.EnsureKubeadmConfigurationAsync(_api, Cluster with { EtcdSelfRepair = false }, Cancel);
+        await SetUpAsync(Cluster with { EtcdSelfRepair = false });
         await RefusedAsync("etcdSelfRepair is off");
 
         await ClusterObjects.ChangeConfigurationAsync(_api, Cluster with { EtcdSelfRepair = true }, Cancel);
@@ -46,7 +47,7 @@ public sealed class ApiPermitsTests : IDisposable
     [Fact]
     public async Task The_rate_limit_stops_a_new_repair_but_not_one_that_has_begun()
     {
-        await ClusterObjects.EnsureKubeadmConfigurationAsync(_api, Cluster, Cancel);
+        await SetUpAsync(Cluster);
         for (var i = 0; i < Kind.Limit; i++)
             await RunAsync($"damage {i}");
 
@@ -61,6 +62,14 @@ public sealed class ApiPermitsTests : IDisposable
     {
         _api.Dispose();
         _server.Dispose();
+    }
+
+    /// <summary>The server in memory creates nothing on an apply.</summary>
+    private async Task SetUpAsync(ClusterConfiguration cluster)
+    {
+        await ClusterObjects.EnsureKubeadmConfigurationAsync(_api, cluster, Cancel);
+        var metadata = new V1ObjectMeta { NamespaceProperty = RemediationLog.Namespace, Name = RemediationLog.Name };
+        await _api.Resources<V1ConfigMap>().CreateAsync(new() { Metadata = metadata }, Cancel);
     }
 
     private Task RunAsync(string reason, bool isResumed = false) =>
