@@ -131,27 +131,35 @@ public sealed class MemberRepairTests
         ];
 
         foreach (var isDone in steps)
-        {
-            using var killed = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-            var rounds = Task.Run(
-                async () =>
-                {
-                    for (; ; await Task.Delay(200, killed.Token))
-                        await host.RoundAsync(killed.Token);
-                },
-                Cancel
-            );
-            await KeptQuorum.UntilAsync(async () => await isDone() ? null : "the step is not reached");
-            await killed.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => rounds);
-            host.RestartKubelet();
-        }
+            await KillWhenAsync(host, isDone);
 
         await KeptQuorum.UntilAsync(async () => await host.RoundAsync(Cancel) ?? (RepairJournal.Exists(host.Paths) ? "unfinished" : null));
         await quorum.WholeAsync();
         Assert.DoesNotContain(old, await IdsAsync(quorum));
         Assert.Single(quorum.Counted);
         Assert.Single(host.SetAside);
+    }
+
+    [Fact]
+    public async Task A_repair_that_was_killed_does_not_continue_without_its_disk_or_after_its_new_member_was_removed()
+    {
+        await using var quorum = await KeptQuorum.StartAsync();
+        var host = await quorum.FollowerAsync();
+        var old = MemberRecord.Find(host.Paths)!.Member;
+        await DamageAsync(host, "log");
+        await KillWhenAsync(host, async () => !(await IdsAsync(quorum)).Contains(old));
+        await host.HoldAsync();
+        var repair = RepairJournal.Find(host.Paths)!;
+
+        (repair with { Old = repair.Old with { Mount = "/data" } }).KeepOn(host.Paths);
+        await RefusedAsync(host, "was on the mount /data");
+
+        repair.KeepOn(host.Paths);
+        await KillWhenAsync(host, async () => (await IdsAsync(quorum)).Length == 3);
+        await KillWhenAsync(host, () => Task.FromResult(RepairJournal.Find(host.Paths)!.HasSuccessor));
+        await quorum.Etcd.Members.RemoveAsync((await quorum.Etcd.Members.ListAsync(Cancel)).Single(m => m.IsLearner).Id, Cancel);
+        await RefusedAsync(host, "somebody has removed the new member");
+        Assert.Equal(2, (await IdsAsync(quorum)).Length);
     }
 
     [Fact]
@@ -194,6 +202,24 @@ public sealed class MemberRepairTests
                 Encoding.ASCII.GetBytes("as it was misread").CopyTo(bytes, at);
             File.WriteAllBytes(file, damage == "cut off" ? bytes[..8192] : bytes);
         });
+    }
+
+    /// <summary>Plays the host's rounds up to that point, and restarts its kubelet.</summary>
+    private static async Task KillWhenAsync(KeptHost host, Func<Task<bool>> isReached)
+    {
+        using var killed = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+        var rounds = Task.Run(
+            async () =>
+            {
+                for (; ; await Task.Delay(200, killed.Token))
+                    await host.RoundAsync(killed.Token);
+            },
+            Cancel
+        );
+        await KeptQuorum.UntilAsync(async () => await isReached() ? null : "the step is not reached");
+        await killed.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => rounds);
+        host.RestartKubelet();
     }
 
     private static Task RefusedAsync(KeptHost host, string reason) =>

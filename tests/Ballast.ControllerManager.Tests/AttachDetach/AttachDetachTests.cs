@@ -1,3 +1,4 @@
+using Ballast.Client.Fencing;
 using Ballast.ControllerManager.AttachDetach;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;
@@ -126,6 +127,32 @@ public sealed class AttachDetachTests : IAsyncDisposable
             },
             "the volume on the other node"
         );
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_node_that_has_fenced_itself_loses_only_the_volumes_of_the_pods_that_it_promised_to_stop(bool isPromised)
+    {
+        await AddVolumeAsync();
+        await AddNodeAsync("node-1", ready: "Unknown");
+        await SetInUseAsync("node-1", Disk);
+        await AddPodAsync("app", "node-1");
+        await _cluster.RunAsync(c => new AttachDetachController(c));
+        await AnswerAsync(await AttachmentAsync("node-1"));
+        var pods = _cluster.Client.Resources<V1Pod>();
+        var pod = await pods.MergePatchAsync("default", "app", """{"metadata": {"finalizers": ["example.com/stay"]}}""", Cluster.Cancel);
+        var node = await NodeAsync("node-1");
+        node.SetAnnotation(FencingPromise.Annotation, $"{new FencingPromise("1", [], [isPromised ? pod.Uid() : "another"])}");
+        var taints = new[] { new { key = FencingMarks.OutOfService, value = FencingMarks.SelfFenced, effect = "NoSchedule" } };
+        var fenced = new { metadata = new { annotations = node.Metadata.Annotations }, spec = new { taints } };
+
+        await _cluster.Client.Resources<V1Node>().MergePatchAsync(null, "node-1", fenced, Cluster.Cancel);
+        await SyncAsync("node-1");
+        await pods.DeleteAsync("default", "app", new(), Cluster.Cancel);
+        await SyncAsync("node-1");
+
+        Assert.Equal(isPromised ? [] : ["node-1"], await NodesWithDiskAsync());
     }
 
     [Fact]

@@ -93,6 +93,23 @@ public sealed class NodeFenceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_stopping_kubelet_withdraws_its_promise_although_the_Node_has_just_changed()
+    {
+        await PromiseAsync();
+        var patches = 0;
+        _server.Intercept = async (request, cancel) =>
+        {
+            if (request.Method == HttpMethod.Patch && Interlocked.Increment(ref patches) == 1)
+                await _api.Resources<V1Node>().MergePatchAsync(null, "node", """{"spec": {"unschedulable": true}}""", cancel);
+            return null;
+        };
+
+        await StopAsync();
+
+        Assert.Equal((null, null, true), (await StoredAsync(), _host.Deadline, _host.Runs));
+    }
+
+    [Fact]
     public async Task A_node_that_boots_and_finds_itself_fenced_starts_none_of_those_pods_and_says_when_it_is_clean()
     {
         var node = NewNode();
