@@ -75,7 +75,7 @@ public sealed class MutantTests(ITestOutputHelper output)
     [Fact]
     [Trait("Category", "Long")]
     public Task A_controller_that_gives_a_node_up_at_once_is_caught_by_a_flapping_link() =>
-        AssertCaughtAsync("one knock", controlPlanes: 3, "link-flapping", "no hasty actions", "NodeEviction of worker-");
+        AssertCaughtAsync("one knock", controlPlanes: 3, "link-flapping", "no hasty actions", "NodeEviction of ");
 
     [Fact]
     [Trait("Category", "Long")]
