@@ -41,6 +41,20 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     /// <summary>Null if there is none of this name.</summary>
     public Task<StoredBackup?> FindAsync(string name, CancellationToken cancel) => FindAsync(name, mayHaveProof: true, cancel);
 
+    /// <summary>The one of this name, or else the newest.</summary>
+    /// <param name="proven">Whether the newest must have its proof.</param>
+    /// <exception cref="ClusterException">There is none.</exception>
+    public async Task<Backup> ChooseAsync(string? name, bool proven, CancellationToken cancel)
+    {
+        var all = await ListAsync(cancel);
+        var wanted = name is not null ? $"backup {name}" : proven ? "proven backup" : "backup";
+        return all.LastOrDefault(stored => name is null ? stored.Proven || !proven : stored.Name == name)?.Backup
+            ?? throw new ClusterException($"there is no {wanted} in {Description}")
+            {
+                Hint = all.Count == 0 ? "name the folder or bucket that has the files snapshot-*.json" : $"--backup {all[^1].Name}",
+            };
+    }
+
     /// <summary>Writes a snapshot and its PKI, and then the manifest that makes them a backup.</summary>
     /// <param name="name">Its name.</param>
     /// <param name="snapshot">A file that was checked.</param>

@@ -37,7 +37,7 @@ internal sealed class FetchedBackup : IDisposable
         var isBucket = from.Target.Contains("://", StringComparison.Ordinal);
         using var target = BackupTarget.Open(isBucket ? from.Target : Path.GetFullPath(from.Target), file.Backups.S3CredentialsFile);
         var store = new BackupStore(target, time);
-        var backup = Choose(await store.ListAsync(cancel), from);
+        var backup = await store.ChooseAsync(from.Backup, proven: true, cancel);
         var fetched = new FetchedBackup();
         try
         {
@@ -66,13 +66,6 @@ internal sealed class FetchedBackup : IDisposable
             };
 
     public void Dispose() => _folder.Delete(recursive: true);
-
-    private static Backup Choose(IReadOnlyList<StoredBackup> all, RestoreOptions from) =>
-        all.LastOrDefault(backup => from.Backup is null ? backup.Proven : backup.Name == from.Backup)?.Backup
-        ?? throw new ClusterException($"{from.Target} has no {(from.Backup is null ? "proven backup" : $"backup {from.Backup}")}")
-        {
-            Hint = all.Count == 0 ? "name the folder or bucket that has the files snapshot-*.json" : $"--backup {all[^1].Name}",
-        };
 
     private async Task OpenAsync(BackupStore store, Backup backup, BackupKey key, CancellationToken cancel)
     {

@@ -21,12 +21,7 @@ public static class CopiedBackup
         CancellationToken cancel
     )
     {
-        var all = await store.ListAsync(cancel);
-        var backup = all.LastOrDefault(stored => name is null || stored.Name == name)?.Backup
-            ?? throw new ClusterException($"there is no backup {(name is null ? "" : name + " ")}in {store.Description}")
-            {
-                Hint = all.Count == 0 ? "name the folder or bucket that has the files snapshot-*.json" : $"--backup {all[^1].Name}",
-            };
+        var backup = await store.ChooseAsync(name, proven: false, cancel);
         if (key is not null)
             await UnsealAsync(store, backup, key, keys, cancel);
         return await store.FetchAsync(backup.Snapshot, snapshot, cancel) is { } damage ? throw new ClusterException(damage) : backup.Name;
