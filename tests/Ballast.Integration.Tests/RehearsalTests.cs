@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests;
@@ -30,6 +31,29 @@ public sealed class RehearsalTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("ballast-rehearsal-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_mistyped_flag_of_a_component_is_named_before_any_host_is_reached()
+    {
+        const string Kubelet = """
+            ---
+            apiVersion: kubeadm.k8s.io/v1beta4
+            kind: JoinConfiguration
+            nodeRegistration: {kubeletExtraArgs: [{name: max-pod, value: "9"}]}
+            """;
+        Write("apps/map.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: from-the-file}\n");
+        var file = Write("cluster.yaml", Cluster.Replace("{name: v,", "{name: leader-elct, value: x}, {name: v,") + Kubelet);
+
+        var checkedFile = (await Shell.RunAsync(TestCluster.Program, ["config", "validate", file])).MustSucceed();
+
+        Assert.Equal(
+            [
+                "kube-scheduler would not start: unknown flag \"--leader-elct\", did you mean \"--leader-elect\"?",
+                "kubelet would not start: unknown flag \"--max-pod\", did you mean \"--max-pods\"?",
+            ],
+            Regex.Matches(checkedFile.Error, "kube.* would not start.*").Select(line => line.Value)
+        );
+    }
 
     [Fact]
     [Trait("Category", "Long")]

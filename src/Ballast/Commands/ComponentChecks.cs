@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin.Adoption;
+using Ballast.Admin.Configuration;
 using Ballast.ApiServer;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
@@ -16,6 +17,12 @@ internal sealed class ComponentChecks : IComponentChecks
     public string? HelpOf(string component, string flag) =>
         CommandOf(component).Options.FirstOrDefault(option => option.Name == $"--{flag}")?.Description;
 
+    /// <summary>Only warnings: the hosts may run another build, or upstream's program.</summary>
+    public IEnumerable<string> UnknownFlags(ClusterFile file) =>
+        ((string[])["kube-apiserver", "kube-controller-manager", "kube-scheduler"])
+            .SelectMany(component => UnknownFlags(component, file.Cluster.ArgumentsOf(component)))
+            .Concat(UnknownFlags("kubelet", file.Hosts.SelectMany(host => file.SettingsOf(host).KubeletArguments)));
+
     public async Task<(string? Problem, IReadOnlyList<string> Warnings)> CheckAsync(IReadOnlyList<string> command, string? configuration)
     {
         var (component, flags) = (command[0], command.Skip(1).ToList());
@@ -30,6 +37,13 @@ internal sealed class ComponentChecks : IComponentChecks
             _ => (null, []),
         };
     }
+
+    private IEnumerable<string> UnknownFlags(string component, IEnumerable<KeyValuePair<string, string>> arguments) =>
+        from flag in arguments.Select(argument => $"--{argument.Key}").Distinct()
+        let known = CommandOf(component).Options.SelectMany(option => option.Aliases.Prepend(option.Name))
+        where !known.Contains(flag)
+        let nearest = CommandLine.Nearest(flag, known)
+        select $"{component} would not start: unknown flag \"{flag}\"" + (nearest is null ? "" : $", did you mean \"{nearest}\"?");
 
     private static Func<IReadOnlyList<string>> DeclareApiServer(FlagSet flags)
     {

@@ -47,7 +47,8 @@ internal static class ConfigCommand
             {
                 var file = ClusterFile.Read(result.GetValue(path)!, ClusterFileUse.Machines, InitCommand.Components);
                 RegistrySettings.FilesOf(file.Registries);
-                foreach (var warning in file.Warnings.Concat(ManifestFiles.Read(file.Manifests).Warnings))
+                var unknown = new ComponentChecks().UnknownFlags(file);
+                foreach (var warning in file.Warnings.Concat(unknown).Concat(ManifestFiles.Read(file.Manifests).Warnings))
                     new ConsoleSteps(TimeProvider.System).Warn(warning);
                 output.Write(
                     result,
