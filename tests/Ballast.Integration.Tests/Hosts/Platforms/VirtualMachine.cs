@@ -1,0 +1,72 @@
+using System.Runtime.InteropServices;
+using Ballast.Integration.Tests.Clusters;
+
+namespace Ballast.Integration.Tests.Hosts.Platforms;
+
+/// <summary>
+/// For what a shared kernel cannot show: a Debian boots with Debian's kernel in qemu, runs one script, and ends. It has no network, and its
+/// processor is emulated.
+/// </summary>
+internal sealed class VirtualMachine : IDisposable
+{
+    /// <summary>On the kernel's command line, so that what harms a machine can tell that it runs in this one.</summary>
+    private const string Mark = "ballast.test=vm";
+
+    private const string Mount = """
+        cd "$1"; root=$2; shift 2
+        apt-get download $(apt-cache depends linux-image-cloud-amd64 | awk '$1 == "Depends:" { print $2 }')
+        dpkg-deb --extract linux-image-*.deb kernel
+        mv kernel/boot/vmlinuz-* vmlinuz
+        mkdir upper work merged
+        mount -t overlay overlay -o "lowerdir=$root,upperdir=upper,workdir=work" merged
+        mount -t proc proc merged/proc
+        cp -a "$(find kernel -type d -path '*/lib/modules')" merged/usr/lib
+        depmod --basedir merged "$(ls merged/usr/lib/modules)"
+        cp /bin/busybox merged/usr/sbin/modprobe
+        cp check merged/srv
+        """;
+
+    private const string MakeDisk = """
+        rm -r merged/var/cache/apt merged/var/lib/apt/lists
+        umount merged/proc
+        mke2fs -q -t ext4 -d merged disk 20G
+        """;
+
+    private const string CommandLine =
+        $"{Mark} root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet panic=-1 mitigations=off systemd.show_status=no "
+        + "systemd.run=\"/bin/sh -e /srv/check\" systemd.run_success_action=poweroff-immediate systemd.run_failure_action=poweroff-immediate";
+
+    public static bool IsThisMachine => File.ReadAllText("/proc/cmdline").Split(' ').Contains(Mark);
+
+    public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-vm-").FullName;
+
+    /// <param name="install">Runs here, at full speed, in <see cref="Folder"/>. The machine's files are in <c>merged</c>.</param>
+    /// <param name="check">Runs in the machine.</param>
+    public async Task InstallAsync(string suite, string install, string[] arguments, string check)
+    {
+        Assert.SkipUnless(RuntimeInformation.OSArchitecture == Architecture.X64, "the virtual machine is an amd64");
+        await File.WriteAllTextAsync($"{Folder}/check", $"exec >/dev/ttyS0 2>&1\n{check}", TestContext.Current.CancellationToken);
+        string[] shell = ["sh", "-ec", $"{Mount}\n{install}\n{MakeDisk}", "sh", Folder, await DebianRoot.OfAsync(suite), .. arguments];
+        (await Shell.RunAsync("unshare", ["--mount", .. shell], limit: TimeSpan.FromMinutes(10))).MustSucceed();
+    }
+
+    /// <returns>What its console has shown by the time that it powers off or is reset.</returns>
+    public async Task<string> BootAsync(params string[] devices)
+    {
+        string[] arguments =
+        [
+            // Without AVX2, the program would use none of its precompiled code.
+            .. "-accel tcg -cpu max".Split(' '),
+            // The kernel needs no initrd for an NVMe disk.
+            .. "-m 2G -nodefaults -display none -serial stdio -no-reboot -device nvme,drive=disk,serial=1".Split(' '),
+            .. devices.SelectMany(device => (string[])["-device", device]),
+            .. (string[])["-drive", $"id=disk,file={Folder}/disk,format=raw,if=none,cache=unsafe"],
+            .. (string[])["-kernel", $"{Folder}/vmlinuz", "-append", CommandLine],
+        ];
+        var console = (await Shell.RunAsync("qemu-system-x86_64", arguments, limit: TimeSpan.FromMinutes(12))).MustSucceed().Output;
+        TestContext.Current.TestOutputHelper?.WriteLine(console);
+        return console;
+    }
+
+    public void Dispose() => Directory.Delete(Folder, recursive: true);
+}
