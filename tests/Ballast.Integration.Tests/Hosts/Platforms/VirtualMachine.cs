@@ -51,7 +51,7 @@ internal sealed class VirtualMachine : IDisposable
     }
 
     /// <returns>What its console has shown by the time that it powers off or is reset.</returns>
-    public async Task<string> BootAsync(params string[] devices)
+    public async Task<string> BootAsync()
     {
         string[] arguments =
         [
@@ -59,7 +59,6 @@ internal sealed class VirtualMachine : IDisposable
             .. "-accel tcg -cpu max".Split(' '),
             // The kernel needs no initrd for an NVMe disk.
             .. "-m 2G -nodefaults -display none -serial stdio -no-reboot -device nvme,drive=disk,serial=1".Split(' '),
-            .. devices.SelectMany(device => (string[])["-device", device]),
             .. (string[])["-drive", $"id=disk,file={Folder}/disk,format=raw,if=none,cache=unsafe"],
             .. (string[])["-kernel", $"{Folder}/vmlinuz", "-append", CommandLine],
         ];

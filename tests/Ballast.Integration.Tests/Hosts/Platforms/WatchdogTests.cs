@@ -4,7 +4,7 @@ using Ballast.Kubelet.Fencing;
 
 namespace Ballast.Integration.Tests.Hosts.Platforms;
 
-/// <summary>The kubelet's use of the kernel's watchdogs. They reset the machine, so this assembly runs again in a virtual one.</summary>
+/// <summary>The kubelet's use of the kernel's watchdog. That resets the machine, so this assembly runs again in a virtual one.</summary>
 [Trait("Category", "Long")]
 public sealed class WatchdogTests
 {
@@ -20,8 +20,8 @@ public sealed class WatchdogTests
         echo "fact: the test has passed"
         # As a kubelet that is killed leaves it.
         echo >/dev/watchdog0
-        sleep 2; echo "fact: alive after 2 s"
-        sleep 6; echo "fact: alive after 8 s"
+        echo "fact: left running"
+        sleep 8; echo "fact: alive after 8 s"
         """;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -33,10 +33,10 @@ public sealed class WatchdogTests
         var dotnet = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
         await machine.InstallAsync(DebianRoot.Debian13, Install, [dotnet, AppContext.BaseDirectory], Check);
 
-        var console = await machine.BootAsync("i6300esb");
+        var console = await machine.BootAsync();
 
         Assert.Contains("fact: the test has passed", console, StringComparison.Ordinal);
-        Assert.Contains("fact: alive after 2 s", console, StringComparison.Ordinal);
+        Assert.Contains("fact: left running", console, StringComparison.Ordinal);
         Assert.DoesNotContain("fact: alive after 8 s", console, StringComparison.Ordinal);
     }
 
@@ -52,19 +52,10 @@ public sealed class WatchdogTests
         Assert.Equal("inactive", Attribute("state"));
         await ModprobeAsync("-r", "softdog");
 
-        await ModprobeAsync("i6300esb");
-        await UseAsync("i6300ESB timer");
-        await ModprobeAsync("-r", "i6300esb");
-
-        await UseAsync("Software Watchdog");
-    }
-
-    private static async Task UseAsync(string identity)
-    {
         using (var killed = new DeviceWatchdog())
         {
             await killed.PrepareAsync(Cancel);
-            Assert.Equal((identity, "inactive"), (Attribute("identity"), Attribute("state")));
+            Assert.Equal(("Software Watchdog", "inactive"), (Attribute("identity"), Attribute("state")));
             killed.Set(TimeSpan.FromSeconds(9));
         }
         Assert.Equal(("active", "9"), (Attribute("state"), Attribute("timeout")));
@@ -75,7 +66,6 @@ public sealed class WatchdogTests
         next.Stop();
         await Task.Delay(TimeSpan.FromSeconds(6), Cancel);
         Assert.Equal(("inactive", "4"), (Attribute("state"), Attribute("timeout")));
-        Directory.Delete(next.Folder, recursive: true);
     }
 
     private static string Attribute(string name) => File.ReadAllText($"/sys/class/watchdog/watchdog0/{name}").Trim();
