@@ -47,7 +47,10 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     public async Task<Backup> ChooseAsync(string? name, bool proven, CancellationToken cancel)
     {
         var all = await ListAsync(cancel);
-        var wanted = name is not null ? $"backup {name}" : proven ? "proven backup" : "backup";
+        var wanted =
+            name is not null ? $"backup {name}"
+            : proven ? "proven backup"
+            : "backup";
         return all.LastOrDefault(stored => name is null ? stored.Proven || !proven : stored.Name == name)?.Backup
             ?? throw new ClusterException($"there is no {wanted} in {Description}")
             {

@@ -55,7 +55,8 @@ public sealed class EtcdKeeper
         init;
     }
 
-    private ApiPermits Api => field ??= new(() => ClientFactory.Create(_paths.Kubeconfig("admin.conf"), ApiPermits.Component), _time, _logger);
+    private ApiPermits Api =>
+        field ??= new(() => ClientFactory.Create(_paths.Kubeconfig("admin.conf"), ApiPermits.Component), _time, _logger);
 
     private MemberDefragmentation Defragmentation => field ??= new(Permits, _steps, _time);
 

@@ -144,7 +144,15 @@ public sealed class AttachDetachTests : IAsyncDisposable
         var pod = await pods.MergePatchAsync("default", "app", """{"metadata": {"finalizers": ["example.com/stay"]}}""", Cluster.Cancel);
         var node = await NodeAsync("node-1");
         node.SetAnnotation(FencingPromise.Annotation, $"{new FencingPromise("1", [], [isPromised ? pod.Uid() : "another"])}");
-        var taints = new[] { new { key = FencingMarks.OutOfService, value = FencingMarks.SelfFenced, effect = "NoSchedule" } };
+        var taints = new[]
+        {
+            new
+            {
+                key = FencingMarks.OutOfService,
+                value = FencingMarks.SelfFenced,
+                effect = "NoSchedule",
+            },
+        };
         var fenced = new { metadata = new { annotations = node.Metadata.Annotations }, spec = new { taints } };
 
         await _cluster.Client.Resources<V1Node>().MergePatchAsync(null, "node-1", fenced, Cluster.Cancel);
