@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Logging;
+using Ballast.ComponentBase.Memory;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ComponentBase.Commands;
@@ -16,7 +17,7 @@ public sealed class UsageException(string message, int exitCode = 1) : Exception
     public int ExitCode { get; } = exitCode;
 }
 
-/// <summary>Creates the command of a component: flags, signals, logging and exit code are the same for all.</summary>
+/// <summary>Creates the command of a component: flags, signals, logging, memory and exit code are the same for all.</summary>
 public static class ComponentCommand
 {
     /// <param name="name"><c>kube-apiserver</c>.</param>
@@ -40,6 +41,7 @@ public static class ComponentCommand
             {
                 flags.Read(result);
                 using var logs = KlogLoggerFactory.Create(verbosity.Value);
+                using var memory = IdleMemory.Watch(TimeProvider.System);
                 using var stop = new CancellationTokenSource();
                 using var term = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
                 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);

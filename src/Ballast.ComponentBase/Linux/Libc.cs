@@ -107,6 +107,12 @@ public static partial class Libc
     [LibraryImport("libc", EntryPoint = "sigemptyset")]
     public static unsafe partial int SignalsEmpty(byte* signals);
 
+    [LibraryImport("libc", EntryPoint = "mallopt")]
+    internal static partial int SetMallocOption(int option, int value);
+
+    [LibraryImport("libc", EntryPoint = "malloc_trim")]
+    internal static partial int MallocTrim(nuint padding);
+
     [LibraryImport("libc", EntryPoint = "sync")]
     public static partial void Sync();
 
