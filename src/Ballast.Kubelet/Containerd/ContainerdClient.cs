@@ -29,6 +29,8 @@ internal sealed class ContainerdClient(CriConnection cri, string? lease = null)
 
     public Wire.Diff.DiffClient Diff => new(_calls);
 
+    public Wire.Events.EventsClient Events => new(_calls);
+
     public Wire.Images.ImagesClient Images => new(_calls);
 
     public Wire.Snapshots.SnapshotsClient Snapshots => new(_calls);

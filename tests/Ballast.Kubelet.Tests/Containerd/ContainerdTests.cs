@@ -491,6 +491,30 @@ public sealed class ContainerdTests(ContainerdHost host) : WholeKubelet, IAsyncL
         }
     }
 
+    [Fact]
+    public async Task It_reports_the_end_of_a_sandbox_and_its_own()
+    {
+        await StopAsync();
+        using var connection = new CriConnection(host.Socket);
+        var heard = 0;
+        var ends = new ContainerEnds(connection, () => Interlocked.Increment(ref heard), NullLogger.Instance);
+        foreach (var uid in new[] { "before-the-crash", "after-it" })
+        {
+            ends.EnsureSubscribed(Cancel);
+            heard = 0;
+            await StartAsync(uid, Cancel);
+            Assert.Equal((0, false), (heard, ends.Subscription.IsCompleted));
+
+            var pause = Assert.Single(HostProcess.All(), id => host.Shims().Contains(HostProcess.ParentOf(id) ?? 0));
+            Assert.Equal(0, ComponentBase.Linux.Libc.Kill(pause, ComponentBase.Linux.Libc.SIGKILL));
+            await Eventually.TrueAsync(() => heard > 0 && !_runtime.FindPodSandbox(uid)!.Ready, "its end");
+            await RemoveAllButAsync(kept: null, shims: 0, () => { });
+
+            await host.CrashAsync();
+            await ends.Subscription.WaitAsync(Timeout, Cancel);
+        }
+    }
+
     private Task<PodSandbox> StartAsync(string uid, CancellationToken cancel)
     {
         var pod = Build.Pod(uid, isStatic: false);

@@ -10,15 +10,11 @@ namespace Ballast.Kubelet.Runtimes.Cri;
 
 /// <summary>
 /// Runs pods with whatever speaks CRI v1 on a Unix socket. What runs is the runtime's: a kubelet that starts finds it there, and one that
-/// stops leaves it alone. CRI reports no changes, so everything is relisted every second, as upstream does.
+/// stops leaves it alone. CRI reports no changes, so everything is relisted: every second as upstream does, or when containerd has news.
 /// </summary>
 internal sealed class CriRuntime : IRuntime
 {
     private static readonly TimeSpan RelistTimeout = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan RelistInterval = TimeSpan.FromSeconds(1);
-
-    // A runtime that is starting, or loading its network, will be ready any moment and cannot announce it.
-    private static readonly TimeSpan EagerInterval = TimeSpan.FromMilliseconds(25);
 
     private readonly ConcurrentDictionary<string, PodSandbox> _sandboxes = new();
     private readonly ConcurrentDictionary<string, Container> _containers = new();
@@ -32,7 +28,7 @@ internal sealed class CriRuntime : IRuntime
     private readonly Func<CancellationToken, Task> _prepare;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly PeriodicTimer _relists;
+    private readonly RelistTimer _relists;
     private readonly Task _following;
     private Prometheus.ITimer? _sinceRelist;
 
@@ -50,7 +46,7 @@ internal sealed class CriRuntime : IRuntime
         _describeContainer = new CriContainers(settings);
         _rotation = new CriLogRotation(time, logger, settings.Containers.LogMaxSize, settings.Containers.LogMaxFiles);
         Images = new CriImageService(connection, settings.Pull);
-        _relists = new(EagerInterval, time);
+        _relists = new(time);
         _following = Task.Run(FollowAsync);
     }
 
@@ -84,7 +80,7 @@ internal sealed class CriRuntime : IRuntime
         var request = new Wire.UpdateRuntimeConfigRequest { RuntimeConfig = new() { NetworkConfig = new() { PodCidr = range } } };
         await _connection.Runtime.UpdateRuntimeConfigAsync(request, cancellationToken: cancel).Answer(cancel);
         await Containerd.DefaultNetwork.UpdateAsync(_connection, range.Split(','), cancel);
-        _relists.Period = EagerInterval;
+        _relists.Hurry(RelistTimer.Eager);
         return true;
     }
 
@@ -251,7 +247,6 @@ internal sealed class CriRuntime : IRuntime
             return;
         await _stopping.CancelAsync();
         await _following;
-        _relists.Dispose();
         _connection.Dispose();
         _stopping.Dispose();
     }
@@ -272,9 +267,10 @@ internal sealed class CriRuntime : IRuntime
     {
         var prepared = false;
         var shims = new Containerd.LeakedShims(_connection.Socket, _time, _logger);
+        var ends = new Containerd.ContainerEnds(_connection, () => _relists.Hurry(RelistTimer.AfterEnd), _logger);
         try
         {
-            do
+            while (true)
             {
                 using var deadline = new CancellationTokenSource(RelistTimeout, _time);
                 using var round = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, deadline.Token);
@@ -287,19 +283,21 @@ internal sealed class CriRuntime : IRuntime
                     await _rotation.CheckAsync(RunningLogs(), ReopenAsync, round.Token);
                     shims.Sweep();
                     Judge(await _connection.Runtime.StatusAsync(new(), cancellationToken: round.Token).Answer(round.Token));
+                    if (Name == "containerd")
+                        ends.EnsureSubscribed(_stopping.Token);
                 }
                 catch (Exception e) when (!_stopping.IsCancellationRequested)
                 {
                     prepared &= e is not RuntimeException { IsOutage: true }; // It may come back as another version.
                     SetError($"container runtime is down: {(deadline.IsCancellationRequested ? "it does not answer" : e.Message)}");
                 }
-                if (_relists.Period < RelistInterval)
-                    _relists.Period = Error is null || _relists.Period * 2 > RelistInterval ? RelistInterval : _relists.Period * 1.5;
-            } while (await _relists.WaitForNextTickAsync(_stopping.Token));
+                var isCalm = Error is null && !ends.Subscription.IsCompleted;
+                await _relists.WaitAsync(isCalm ? RelistTimer.Calm : RelistTimer.Polling, _stopping.Token);
+            }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // Stopped.
+            await ends.Subscription.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
