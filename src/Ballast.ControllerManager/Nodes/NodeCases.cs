@@ -1,4 +1,5 @@
 using Ballast.Client;
+using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
 using Microsoft.Extensions.Logging;
 
@@ -20,15 +21,16 @@ internal sealed class NodeCases(TimeProvider time, ILogger logger)
 
     public async Task RunAsync(Action pass, CancellationToken cancel)
     {
-        using var timer = new PeriodicTimer(Period, time);
         try
         {
-            do
+            while (true)
             {
+                var next = Beat.NextAsync(Period, time, cancel);
                 foreach (var (node, _) in _open.Where(open => open.Value.IsCompleted).ToList())
                     _open.Remove(node);
                 pass();
-            } while (await timer.WaitForNextTickAsync(cancel));
+                await next;
+            }
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Pods;
@@ -166,7 +167,7 @@ internal sealed class EvictionManager(
         while (true)
         {
             await TryAsync(round, cancel);
-            await Task.Delay(interval, time, cancel);
+            await Beat.NextAsync(interval, time, cancel);
         }
     }
 

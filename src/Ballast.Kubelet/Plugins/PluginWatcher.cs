@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Volumes;
 using Grpc.Core;
@@ -49,9 +50,12 @@ internal sealed class PluginWatcher(string root, HostPaths paths, IReadOnlyList<
         // Drivers mount these as hostPath volumes of type Directory.
         Directory.CreateDirectory(Path.Combine(root, "plugins"));
         var folder = Directory.CreateDirectory(Path.Combine(root, "plugins_registry")).FullName;
-        using var timer = new PeriodicTimer(ScanInterval, time);
-        do await ScanAsync(new(folder), cancel);
-        while (await timer.WaitForNextTickAsync(cancel));
+        while (true)
+        {
+            var next = Beat.NextAsync(ScanInterval, time, cancel);
+            await ScanAsync(new(folder), cancel);
+            await next;
+        }
     }
 
     private async Task ScanAsync(DirectoryInfo folder, CancellationToken cancel)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Ballast.Client.Events;
+using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Serving;
@@ -139,7 +140,11 @@ internal sealed class PodProbes(IProbeRunner runner, IRuntime runtime, PodEnviro
                     && counter.Verdict != ProbeVerdict.Success
                     && pod.Spec.PriorityClassName == "system-node-critical";
                 var pause = awaited ? TimeSpan.FromSeconds(1) : period;
-                await Task.Delay(waiting ? TimeSpan.FromMilliseconds(200) : pause, _time, cancel);
+                // Only the node's own components keep the beat: the probes of a hundred pods are better spread out.
+                if (target.IsOwnComponent && !waiting && kind != ProbeKind.Startup && counter.IsPassing)
+                    await Beat.NextAsync(pause, _time, cancel);
+                else
+                    await Task.Delay(waiting ? TimeSpan.FromMilliseconds(200) : pause, _time, cancel);
             }
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -181,6 +186,8 @@ internal sealed class ProbeCounter(ProbeKind kind, int successThreshold, int fai
 
     /// <summary>The last verdict reached; null before the first.</summary>
     public ProbeVerdict? Verdict { get; private set; }
+
+    public bool IsPassing => _last;
 
     /// <summary>The verdict after one more result; null while there is none yet or the streak is too short to change it.</summary>
     public ProbeVerdict? Add(bool passed)

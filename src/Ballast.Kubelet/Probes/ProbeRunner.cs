@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using Ballast.ComponentBase.Http;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Runtimes.Processes;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Probes;
@@ -15,7 +16,10 @@ internal interface IProbeRunner
 }
 
 /// <param name="Host">The pod's address.</param>
-internal sealed record ProbeTarget(IRuntime Runtime, string ContainerId, V1Container Container, string Host);
+internal sealed record ProbeTarget(IRuntime Runtime, string ContainerId, V1Container Container, string Host)
+{
+    public bool IsOwnComponent => OwnComponents.IsOne(Container.Image);
+}
 
 /// <summary>
 /// Probes as upstream defines them: http and https (any certificate will do), tcp, grpc health, and a command in the container.
@@ -35,6 +39,9 @@ internal sealed class ProbeRunner : IProbeRunner, IDisposable
     private readonly HttpMessageInvoker _http = new(
         new HttpTransport { Trust = ServerTrust.Any, ConnectionLifetime = TimeSpan.Zero }.CreateHandler()
     );
+
+    // A handshake costs ten times what the answer does. Ballast's own components hang or die with all their connections.
+    private readonly HttpMessageInvoker _kept = new(KeepingHandler());
 
     public async Task<string?> RunAsync(V1Probe probe, ProbeTarget target, CancellationToken cancel)
     {
@@ -66,7 +73,18 @@ internal sealed class ProbeRunner : IProbeRunner, IDisposable
         }
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        _kept.Dispose();
+    }
+
+    private static SocketsHttpHandler KeepingHandler()
+    {
+        var handler = new HttpTransport { Trust = ServerTrust.Any, ConnectionLifetime = TimeSpan.FromMinutes(2) }.CreateHandler();
+        handler.MaxResponseDrainSize = 0; // The rest of etcd's metrics is not worth a connection.
+        return handler;
+    }
 
     /// <summary>The URL that an HTTP action requests.</summary>
     /// <exception cref="RuntimeException">The port's name is not one of the container's.</exception>
@@ -98,7 +116,7 @@ internal sealed class ProbeRunner : IProbeRunner, IDisposable
             for (var redirects = 0; redirects < MostRedirects; redirects++)
             {
                 using var request = Request(action, url);
-                using var response = await _http.SendAsync(request, cancel);
+                using var response = await (target.IsOwnComponent ? _kept : _http).SendAsync(request, cancel);
                 await ReadSomeAsync(response, cancel);
                 if (LocalRedirect(response, url) is not { } next)
                     return (int)response.StatusCode is >= 200 and < 400

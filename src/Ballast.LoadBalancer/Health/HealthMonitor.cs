@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using Ballast.ComponentBase.Waiting;
 using Ballast.LoadBalancer.Backends;
 using Ballast.LoadBalancer.Status;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.Health;
 
-/// <summary>Checks every server on its own timer, and closes the connections of those that cannot serve them any more.</summary>
+/// <summary>Checks every server in a loop of its own, and closes the connections of those that cannot serve them any more.</summary>
 internal sealed class HealthMonitor(
     BackendPool pool,
     IHealthProbe probe,
@@ -107,6 +108,7 @@ internal sealed class HealthMonitor(
             while (!cancel.IsCancellationRequested)
             {
                 var started = time.GetTimestamp();
+                var next = Beat.NextAsync(options.Interval, time, cancel);
                 var check = CheckAsync(backend, cancel);
                 await check.WaitAsync(SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (backend.Connections > 0 && (!check.IsCompleted || backend.Health.Reason == IHealthProbe.WithoutEtcd))
@@ -123,7 +125,7 @@ internal sealed class HealthMonitor(
                     Evict(backend);
                 if (!backend.Listed && !backend.Seed && backend.Connections == 0)
                     pool.Forget(backend);
-                await PauseAsync(wakeup, options.Interval - time.GetElapsedTime(started), cancel);
+                await PauseAsync(wakeup, next, cancel);
             }
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested) { }
@@ -233,16 +235,17 @@ internal sealed class HealthMonitor(
     }
 
     // A report of trouble cuts the wait short, but a broken server is not asked in a tight loop.
-    private async Task PauseAsync(SemaphoreSlim wakeup, TimeSpan pause, CancellationToken cancel)
+    private async Task PauseAsync(SemaphoreSlim wakeup, Task next, CancellationToken cancel)
     {
-        var shortest = options.Interval / 10;
-        await Task.Delay(shortest, time, cancel);
+        var ended = time.GetTimestamp();
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var wait = Task.Delay(pause > shortest ? pause - shortest : TimeSpan.Zero, time, enough.Token);
-        var woken = wakeup.WaitAsync(enough.Token);
-        _ = await Task.WhenAny(wait, woken);
-        await enough.CancelAsync();
+        _ = await Task.WhenAny(next, wakeup.WaitAsync(enough.Token));
+        enough.Cancel();
+        if (options.Interval / 10 - time.GetElapsedTime(ended) is { Ticks: > 0 } rest)
+            await Task.Delay(rest, time, cancel);
         cancel.ThrowIfCancellationRequested();
+        // What was asked for meanwhile is answered by the check that begins now.
+        _ = wakeup.Wait(0, CancellationToken.None);
     }
 
     private void LogChange(Backend backend)

@@ -8,7 +8,7 @@ namespace Ballast.LoadBalancer.Health;
 internal sealed class ReadyzProbe(ClusterTrust trust, TimeProvider time) : IHealthProbe, IDisposable
 {
     // Connections are kept between checks to spare the servers a handshake a second, but not for long: accepting is checked too.
-    private readonly HttpClient _http = new(trust.CreateHandler(TimeSpan.FromSeconds(30)))
+    private readonly HttpClient _http = new(trust.CreateHandler(TimeSpan.FromMinutes(2)))
     {
         Timeout = Timeout.InfiniteTimeSpan,
         DefaultRequestVersion = HttpVersion.Version11,

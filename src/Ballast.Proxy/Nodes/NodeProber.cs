@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Supervision;
+using Ballast.ComponentBase.Waiting;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -90,7 +91,7 @@ internal sealed class NodeProber
             ];
             Change(all => all.Except(all.Where(finding => !peers.Contains(finding.Peer))));
             foreach (var round in peers.Chunk(NodesPerRound).DefaultIfEmpty([]))
-                await Task.WhenAll([Task.Delay(Interval, _time, cancel), .. round.Select(peer => probe(peer, cancel))]);
+                await Task.WhenAll([Beat.NextAsync(Interval, _time, cancel), .. round.Select(peer => probe(peer, cancel))]);
         }
     }
 

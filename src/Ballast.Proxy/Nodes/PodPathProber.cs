@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Proxy.Nodes;
 
@@ -39,7 +40,7 @@ internal sealed class PodPathProber(
         foreach (var round in routes.Current.Where(HasGateway).Chunk(NodeProber.NodesPerRound).DefaultIfEmpty([]))
         {
             var results = Task.WhenAll(round.Select(route => IsBrokenAsync(route, cancel)));
-            await Task.WhenAll(results, Task.Delay(options.PathProbePeriod, context.Time, cancel));
+            await Task.WhenAll(results, Beat.NextAsync(options.PathProbePeriod, context.Time, cancel));
             broken.AddRange(round.Zip(await results).Where(probed => probed.Second).Select(probed => probed.First));
         }
         return broken;

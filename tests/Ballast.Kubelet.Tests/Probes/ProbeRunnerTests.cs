@@ -56,6 +56,36 @@ public sealed class ProbeRunnerTests : IDisposable
     }
 
     [Theory]
+    [InlineData("nginx", 3)]
+    [InlineData("ballast/kube-scheduler:v1", 1)]
+    public async Task Only_our_own_components_are_probed_over_one_connection_and_their_end_is_seen(string image, int connections)
+    {
+        var seen = new System.Collections.Concurrent.ConcurrentBag<string>();
+        var (app, port) = await ServeAsync(http =>
+        {
+            seen.Add(http.Connection.Id);
+            return http.Response.WriteAsync("ok", http.RequestAborted);
+        });
+        var (probe, target) = (
+            new V1Probe
+            {
+                HttpGet = new() { Port = port },
+                TimeoutSeconds = 60,
+            },
+            Target()
+        );
+        target.Container.Image = image;
+        await using (app)
+        {
+            for (var i = 0; i < 3; i++)
+                Assert.Null(await _runner.RunAsync(probe, target, Cancel));
+            await app.StopAsync(Cancel);
+        }
+        Assert.Equal(connections, seen.Distinct().Count());
+        Assert.NotNull(await _runner.RunAsync(probe, target, Cancel));
+    }
+
+    [Theory]
     [InlineData("app")]
     [InlineData("not a host")]
     public async Task A_broken_exchange_is_a_failure(string host)

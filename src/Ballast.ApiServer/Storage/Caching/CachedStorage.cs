@@ -11,8 +11,6 @@ public sealed partial class CachedStorage : IStorage
     private static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FillRetry = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ProbeValidity = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SizeTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly EtcdClient _etcd;
@@ -25,7 +23,7 @@ public sealed partial class CachedStorage : IStorage
     private readonly WriteEpoch _epoch;
     private readonly WatchFeed _feed;
     private readonly SharedRead<long> _currentRevision;
-    private long _probedAt;
+    private readonly EtcdProbe _probe;
     private readonly Supervisor _background;
 
     /// <summary>Guards the resources; by prefix.</summary>
@@ -60,6 +58,7 @@ public sealed partial class CachedStorage : IStorage
         {
             NeedsFilling = (cache, epoch) => _ = FillAsync(cache, epoch),
         };
+        _probe = new(etcd.KeyValues.CurrentRevisionAsync, time);
         _currentRevision = new SharedRead<long>(ReadCurrentRevisionAsync);
         Freshness = new(TryCatchUpAsync, time);
         _epoch = new WriteEpoch(etcd.KeyValues);
@@ -135,29 +134,7 @@ public sealed partial class CachedStorage : IStorage
         }
     }
 
-    public async ValueTask<string?> ProbeAsync(CancellationToken cancel)
-    {
-        // Every host's load balancer probes this, and anonymous clients can too, so not every probe reaches etcd.
-        var asked = _time.GetTimestamp();
-        if (_time.GetElapsedTime(Volatile.Read(ref _probedAt), asked) < ProbeValidity)
-            return null;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        timeout.CancelAfter(ProbeTimeout);
-        try
-        {
-            _ = await _etcd.KeyValues.CurrentRevisionAsync(timeout.Token);
-            Volatile.Write(ref _probedAt, asked);
-            return null;
-        }
-        catch (EtcdException e)
-        {
-            return e.Message;
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            return "etcd did not answer within 2 s";
-        }
-    }
+    public ValueTask<string?> ProbeAsync(CancellationToken cancel) => new(_probe.AskAsync(cancel));
 
     /// <summary>Updates the metric of etcd's size from its largest member. If none answers within 0.5 s, the last value stays.</summary>
     public async Task MeasureSizeAsync(CancellationToken cancel)

@@ -13,7 +13,7 @@ internal sealed record LogFile(string Path)
 
     public string TimesPath => Path + ".times";
 
-    public long Length => File.Exists(Path) ? new FileInfo(Path).Length : 0;
+    public long Length => new FileInfo(Path) is { Exists: true } file ? file.Length : 0;
 
     /// <summary>The rotated parts, oldest first.</summary>
     public IReadOnlyList<string> Rotated =>

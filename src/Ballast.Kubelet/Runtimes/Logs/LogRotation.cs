@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Kubelet.Runtimes.Logs;
 
@@ -15,11 +16,13 @@ internal sealed class LogRotation(TimeProvider time, ILogger logger, long maxSiz
 
     public async Task RunAsync(Func<IEnumerable<LogFile>> logs, CancellationToken cancel)
     {
-        using var timer = new PeriodicTimer(Interval, time);
         try
         {
-            while (await timer.WaitForNextTickAsync(cancel))
+            while (true)
+            {
+                await Beat.NextAsync(Interval, time, cancel);
                 Check(logs());
+            }
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -34,8 +37,9 @@ internal sealed class LogRotation(TimeProvider time, ILogger logger, long maxSiz
         {
             try
             {
-                Note(log);
-                if (log.Length >= maxSize)
+                var length = log.Length;
+                Note(log, length);
+                if (length >= maxSize)
                     Rotate(log);
             }
             catch (IOException e)
@@ -45,9 +49,8 @@ internal sealed class LogRotation(TimeProvider time, ILogger logger, long maxSiz
         }
     }
 
-    private void Note(LogFile log)
+    private void Note(LogFile log, long length)
     {
-        var length = log.Length;
         var before = _seen.TryGetValue(log.Path, out var known) ? known : LastNoted(log);
         if (length > before)
             LogTimes.Append(log.TimesPath, before, time.GetUtcNow());

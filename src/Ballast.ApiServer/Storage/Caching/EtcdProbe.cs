@@ -1,0 +1,48 @@
+using Ballast.Etcd;
+
+namespace Ballast.ApiServer.Storage.Caching;
+
+/// <summary>
+/// Whether etcd answers a read that needs its quorum. Every host's load balancer asks, and anonymous clients can too, so those who ask
+/// within a moment share one read, also while it is under way.
+/// </summary>
+internal sealed class EtcdProbe(Func<CancellationToken, Task> read, TimeProvider time)
+{
+    private static readonly TimeSpan Validity = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _lock = new(); // Guards the field below.
+    private (long AskedAt, Task<string?> Failure)? _last;
+
+    /// <summary>Null if it does, else why not.</summary>
+    public Task<string?> AskAsync(CancellationToken cancel)
+    {
+        lock (_lock)
+        {
+            if (_last is not { } last || time.GetElapsedTime(last.AskedAt) >= Validity || HasFailed(last.Failure))
+                _last = last = (time.GetTimestamp(), ReadAsync());
+            return last.Failure.WaitAsync(cancel);
+        }
+    }
+
+    private static bool HasFailed(Task<string?> answer) =>
+        answer.IsCompleted && (!answer.IsCompletedSuccessfully || answer.Result is not null);
+
+    private async Task<string?> ReadAsync()
+    {
+        using var timeout = new CancellationTokenSource(Timeout, time);
+        try
+        {
+            await read(timeout.Token);
+            return null;
+        }
+        catch (EtcdException e)
+        {
+            return e.Message;
+        }
+        catch (OperationCanceledException)
+        {
+            return "etcd did not answer within 2 s";
+        }
+    }
+}
