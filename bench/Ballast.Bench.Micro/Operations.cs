@@ -48,11 +48,12 @@ internal static class Operations
         new("check types", 4600, () => TypeErrors.FindFirst(Sent, Schema)),
         new("copy", 7600, () => Copy(Sent)),
         new("defaults, and a copy", 12_200, () => Strategy.Default(Copy(Sent))),
-        new("managed fields of an update, and a copy", 70_000, () => ManagedFields.TrackUpdate(Live, Copy(Changed), Manager, Schema)),
-        new("apply that changes nothing", 95_000, () => ManagedFields.Apply(Live, Sent, Manager, force: false, Schema)),
-        new("JSON patch, and a copy", 19_000, () => JsonPatch.Apply(Copy(Live), ChangeSteps)),
-        new("merge patch, and a copy", 18_300, () => MergePatch.Apply(Copy(Live), Change)),
-        new("strategic merge patch, and a copy", 32_500, () => StrategicMergePatch.Apply(Copy(Live), Change, Schema)),
+        new("managed fields of an update, and a copy", 24_000, () => ManagedFields.TrackUpdate(Live, Copy(Changed), Manager, Schema)),
+        new("managed fields of a patch, and the parsing", 19_500, TrackPatch),
+        new("apply that changes nothing", 59_000, () => ManagedFields.Apply(Live, Sent, Manager, force: false, Schema)),
+        new("JSON patch, and a copy", 9000, () => JsonPatch.Apply(Copy(Live), ChangeSteps)),
+        new("merge patch, and a copy", 9000, () => MergePatch.Apply(Copy(Live), Change)),
+        new("strategic merge patch, and a copy", 23_500, () => StrategicMergePatch.Apply(Copy(Live), Change, Schema)),
         new("parse a selector", 4200, () => LabelSelector.Parse("app in (web, api),tier!=back")),
         new("match a selector", 0, () => Selector.Matches(Labels)),
         new("encode", 1500, () => Documents.Encode(Live)),
@@ -61,6 +62,14 @@ internal static class Operations
         new("change of a snapshot of 3,000", 1350, () => Many.With(new StoredObject("ns/01500", 3001, Pod))),
         new("list from a snapshot of 3,000", 24_200, () => Many.Under("ns/").Take(3000)),
     ];
+
+    private static void TrackPatch()
+    {
+        var old = new StoredObject(Key, 1, Stored).ToDocument();
+        var patched = Copy(old);
+        patched["metadata"]!["labels"]!["app"] = "other";
+        ManagedFields.TrackUpdate(old, patched, Manager, Schema);
+    }
 
     private static JsonObject Document(string json) => JsonNode.Parse(json)!.AsObject();
 

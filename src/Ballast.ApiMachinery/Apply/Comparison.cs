@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
 
 namespace Ballast.ApiMachinery.Apply;
@@ -10,9 +11,10 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
 {
     public bool IsSame => Changed.IsEmpty && Removed.IsEmpty;
 
-    public static Comparison Of(JsonObject old, JsonObject document, Schema schema)
+    /// <param name="unwanted">Fields whose changes the caller will drop. They need not be looked into.</param>
+    public static Comparison Of(JsonObject old, JsonObject document, Schema schema, FieldSet? unwanted = null)
     {
-        var (changed, removed) = Compare(old, document, schema);
+        var (changed, removed) = Compare(old, document, schema, unwanted);
         return new(changed ?? FieldSet.Empty, removed ?? FieldSet.Empty);
     }
 
@@ -23,33 +25,39 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
     public Comparison Without(FieldSet ignored) => new(Changed.RecursiveDifference(ignored), Removed.RecursiveDifference(ignored));
 
     // Null is the empty set, so the unchanged bulk of a document allocates nothing.
-    private static (FieldSet? Changed, FieldSet? Removed) Compare(JsonNode? old, JsonNode? value, Schema schema) =>
+    private static (FieldSet? Changed, FieldSet? Removed) Compare(JsonNode? old, JsonNode? value, Schema schema, FieldSet? unwanted) =>
         (old, value) switch
         {
-            (JsonObject o, JsonObject n) when !schema.IsAtomic || schema.IsList => CompareMaps(o, n, schema),
+            _ when unwanted is { IsMember: true } || JsonEquality.HaveSameText(old, value) => (null, null),
+            (JsonObject o, JsonObject n) when !schema.IsAtomic || schema.IsList => CompareMaps(o, n, schema, unwanted),
+            _ when JsonEquality.Equal(old, value) => (null, null),
             (JsonArray o, JsonArray n) when schema.IsList && !schema.IsAtomic => CompareLists(o, n, schema),
-            _ => JsonNode.DeepEquals(old, value) ? (null, null)
-            : value is JsonObject or JsonArray && old is null ? (All(value, schema, isMember: false), null)
-            : (FieldSet.Leaf, null),
+            (null, JsonObject or JsonArray) => (All(value, schema, isMember: false), null),
+            _ => (FieldSet.Leaf, null),
         };
 
-    private static (FieldSet?, FieldSet?) CompareMaps(JsonObject old, JsonObject value, Schema schema)
+    private static (FieldSet?, FieldSet?) CompareMaps(JsonObject old, JsonObject value, Schema schema, FieldSet? unwanted)
     {
-        var (changed, removed) = (new Branch(), new Branch());
-        foreach (var (name, after) in value)
+        var (changed, removed, kept) = (new Branch(), new Branch(), 0);
+        for (var i = 0; i < value.Count; i++)
         {
+            var (name, after) = value.GetAt(i);
             var field = schema.Field(name) ?? Schema.Any;
             if (!old.TryGetPropertyValue(name, out var before))
             {
                 changed.Add(FieldStep.Field(name), All(after, field, isMember: true));
                 continue;
             }
-            var (c, r) = Compare(before, after, field);
+            kept++;
+            var (c, r) = Compare(before, after, field, after is JsonValue ? null : unwanted?.Child(FieldStep.Field(name)));
+            if (c is null && r is null)
+                continue;
             changed.Add(FieldStep.Field(name), c);
             removed.Add(FieldStep.Field(name), r);
         }
-        foreach (var (name, before) in old)
+        for (var i = 0; kept < old.Count && i < old.Count; i++)
         {
+            var (name, before) = old.GetAt(i);
             if (!value.ContainsKey(name))
                 removed.Add(FieldStep.Field(name), All(before, schema.Field(name) ?? Schema.Any, isMember: true));
         }
@@ -69,7 +77,7 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
                 changed.Add(step, All(item, items, isMember: true));
                 continue;
             }
-            var (c, r) = Compare(was, item, items);
+            var (c, r) = Compare(was, item, items, null);
             changed.Add(step, c);
             removed.Add(step, r);
         }

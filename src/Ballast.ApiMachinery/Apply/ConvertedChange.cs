@@ -30,10 +30,10 @@ public sealed class ConvertedChange
     /// <summary>False for almost all objects: their managers all speak <paramref name="apiVersion"/>.</summary>
     public static bool IsNeeded(JsonObject? document, string apiVersion)
     {
-        if (document?.MetadataOrNull?["managedFields"] is not JsonArray entries)
+        if (ManagedEntries.TextOf(document) is not { } entries)
             return false;
-        foreach (var entry in entries)
-            if ((entry as JsonObject)?.StringAt("apiVersion") != apiVersion)
+        foreach (var entry in entries.EnumerateArray())
+            if (!ManagedEntries.Has(entry, "apiVersion"u8, apiVersion))
                 return true;
         return false;
     }

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 
@@ -12,25 +14,30 @@ public sealed class FieldSet
 {
     private const string Self = ".";
 
-    private readonly Dictionary<string, FieldSet> _children;
+    /// <summary>What a stored set is read from, level by level as far as an operation goes, and is written as again.</summary>
+    private readonly JsonElement? _text;
 
     internal FieldSet(bool isMember, Dictionary<string, FieldSet> children)
     {
-        (IsMember, _children) = (isMember, children);
+        (IsMember, Steps) = (isMember, children);
         CancellationScope.ThrowIfCanceled(); // every set operation passes through here
     }
+
+    private FieldSet(JsonElement text) => (_text, IsMember) = (text, text.TryGetProperty("."u8, out _));
 
     public static FieldSet Empty { get; } = new(false, []);
 
     /// <summary>The node itself and nothing below it.</summary>
     public static FieldSet Leaf { get; } = new(true, []);
 
-    public bool IsEmpty => !IsMember && _children.Count == 0;
+    public bool IsEmpty => !IsMember && _text is null && Steps.Count == 0;
 
     /// <summary>Whether this node itself is a member of the set.</summary>
     public bool IsMember { get; }
 
-    internal IReadOnlyDictionary<string, FieldSet> Children => _children;
+    internal IReadOnlyDictionary<string, FieldSet> Children => Steps;
+
+    private Dictionary<string, FieldSet> Steps => field ??= ReadSteps(_text!.Value);
 
     /// <summary>The set with one field in it: <c>FieldSet.Of("status")</c>, <c>FieldSet.Of("metadata", "name")</c>.</summary>
     public static FieldSet Of(params ReadOnlySpan<string> fields)
@@ -44,33 +51,55 @@ public sealed class FieldSet
     /// <summary>Reads <c>fieldsV1</c>.</summary>
     public static FieldSet FromJson(JsonObject? fields) => fields is null ? Empty : Read(fields, isRoot: true);
 
+    /// <summary>Reads a <c>fieldsV1</c> that a server has written, and that therefore needs no tidying.</summary>
+    internal static FieldSet FromStored(JsonElement fields) => HasSteps(fields) ? new(fields) : Empty;
+
     /// <summary>Writes <c>fieldsV1</c>, its keys in order.</summary>
-    public JsonObject ToJson()
+    public JsonObject ToJson() => JsonObject.Create(JsonEncoding.ToText(this, static (set, json) => set.WriteTo(json)))!;
+
+    internal void WriteTo(Utf8JsonWriter json)
     {
-        var json = new JsonObject();
-        if (_children.Count == 0)
-            return json;
-        if (IsMember)
-            json.Add(Self, new JsonObject());
-        IEnumerable<KeyValuePair<string, FieldSet>> children =
-            _children.Count == 1 ? _children : _children.OrderBy(c => c.Key, StringComparer.Ordinal);
-        foreach (var (step, child) in children)
-            json.Add(step, child.ToJson());
-        return json;
+        if (_text is { } text)
+        {
+            json.WriteRawValue(JsonMarshal.GetRawUtf8Value(text), skipInputValidation: true);
+            return;
+        }
+        json.WriteStartObject();
+        if (Steps.Count > 0)
+        {
+            if (IsMember)
+            {
+                json.WriteStartObject(Self);
+                json.WriteEndObject();
+            }
+            var steps = new string[Steps.Count];
+            Steps.Keys.CopyTo(steps, 0);
+            steps.AsSpan().Sort(string.CompareOrdinal);
+            foreach (var step in steps)
+            {
+                json.WritePropertyName(step);
+                Steps[step].WriteTo(json);
+            }
+        }
+        json.WriteEndObject();
     }
 
-    internal FieldSet? Child(string step) => _children.GetValueOrDefault(step);
+    internal FieldSet? Child(string step) => Steps.TryGetValue(step, out var child) ? child : null;
 
     public FieldSet Union(FieldSet other)
     {
-        if (other.IsEmpty || ReferenceEquals(this, other))
+        if (other.IsEmpty || IsSameAs(other))
             return this;
         if (IsEmpty)
             return other;
-        var children = new Dictionary<string, FieldSet>(_children);
-        foreach (var (step, child) in other._children)
-            children[step] = children.TryGetValue(step, out var mine) ? mine.Union(child) : child;
-        return new(IsMember || other.IsMember, children);
+        Dictionary<string, FieldSet>? changed = null;
+        foreach (var (step, theirs) in other.Steps)
+        {
+            var mine = Child(step);
+            if ((mine?.Union(theirs) ?? theirs) is var both && both != mine)
+                (changed ??= new(Steps))[step] = both;
+        }
+        return With(IsMember || other.IsMember, changed);
     }
 
     /// <summary>The union of many, each looked at once.</summary>
@@ -79,7 +108,7 @@ public sealed class FieldSet
         if (sets.Count < 2)
             return sets.Count == 0 ? Empty : sets[0];
         Dictionary<string, List<FieldSet>> children = [];
-        foreach (var (step, child) in sets.SelectMany(s => s._children))
+        foreach (var (step, child) in sets.SelectMany(s => s.Steps))
         {
             if (!children.TryGetValue(step, out var same))
                 children[step] = same = [];
@@ -90,11 +119,14 @@ public sealed class FieldSet
 
     public FieldSet Intersection(FieldSet other)
     {
-        Dictionary<string, FieldSet> children = [];
-        foreach (var (step, child) in _children)
+        if (other.IsEmpty)
+            return Empty;
+        var (fewer, more) = Steps.Count <= other.Steps.Count ? (this, other) : (other, this);
+        Dictionary<string, FieldSet>? children = null;
+        foreach (var (step, child) in fewer.Steps)
         {
-            if (other._children.TryGetValue(step, out var theirs) && child.Intersection(theirs) is { IsEmpty: false } both)
-                children.Add(step, both);
+            if (more.Child(step)?.Intersection(child) is { IsEmpty: false } both)
+                (children ??= []).Add(step, both);
         }
         return Make(IsMember && other.IsMember, children);
     }
@@ -106,9 +138,12 @@ public sealed class FieldSet
     public FieldSet RecursiveDifference(FieldSet other) => Without(other, recursive: true);
 
     public bool SetEquals(FieldSet other) =>
-        IsMember == other.IsMember
-        && _children.Count == other._children.Count
-        && _children.All(c => other._children.TryGetValue(c.Key, out var theirs) && c.Value.SetEquals(theirs));
+        IsSameAs(other)
+        || (
+            IsMember == other.IsMember
+            && Steps.Count == other.Steps.Count
+            && Steps.All(c => other.Child(c.Key) is { } theirs && c.Value.SetEquals(theirs))
+        );
 
     /// <summary>The fields as printed in messages: <c>.spec.template.spec.containers[name="a"].image</c>; in order.</summary>
     public IEnumerable<string> Paths() => Paths("");
@@ -121,21 +156,36 @@ public sealed class FieldSet
             return this;
         if (recursive && other.IsMember)
             return Empty;
-        Dictionary<string, FieldSet> children = new(_children.Count);
-        foreach (var (step, child) in _children)
+        Dictionary<string, FieldSet>? changed = null;
+        foreach (var (step, _) in Steps.Count <= other.Steps.Count ? Steps : other.Steps)
         {
-            var left = other._children.TryGetValue(step, out var theirs) ? child.Without(theirs, recursive) : child;
-            if (!left.IsEmpty)
-                children.Add(step, left);
+            if (
+                Child(step) is not { } mine
+                || other.Child(step) is not { } theirs
+                || (mine.Without(theirs, recursive) is var left && left == mine)
+            )
+                continue;
+            changed ??= new(Steps);
+            if (left.IsEmpty)
+                _ = changed.Remove(step);
+            else
+                changed[step] = left;
         }
-        return Make(IsMember && !other.IsMember, children);
+        return With(IsMember && !other.IsMember, changed);
     }
+
+    /// <param name="changed">Null if the children stay as they are.</param>
+    private FieldSet With(bool isMember, Dictionary<string, FieldSet>? changed) =>
+        changed is null && isMember == IsMember ? this : Make(isMember, changed ?? Steps);
+
+    private bool IsSameAs(FieldSet other) =>
+        this == other || (_text is { } mine && other._text is { } theirs && Unopened.SameBytes(mine, theirs));
 
     private IEnumerable<string> Paths(string before)
     {
         if (IsMember)
             yield return before;
-        foreach (var (step, child) in _children.OrderBy(c => c.Key, StringComparer.Ordinal))
+        foreach (var (step, child) in Steps.OrderBy(c => c.Key, StringComparer.Ordinal))
         {
             foreach (var path in child.Paths(before + FieldStep.Display(step)))
                 yield return path;
@@ -149,15 +199,31 @@ public sealed class FieldSet
         Dictionary<string, FieldSet> children = new(json.Count);
         foreach (var (step, child) in json)
         {
-            // Kinds of steps that are not known yet are skipped, as upstream does.
-            if (step.Length > 2 && step[1] == ':' && step[0] is 'f' or 'k' or 'v' or 'i')
+            if (IsKnown(step))
                 children[step] = child is JsonObject inner ? Read(inner, isRoot: false) : Leaf;
         }
         return new(json.ContainsKey(Self), children);
     }
 
-    private static FieldSet Make(bool isMember, Dictionary<string, FieldSet> children) =>
-        children.Count > 0 ? new(isMember, children)
+    private static Dictionary<string, FieldSet> ReadSteps(JsonElement text)
+    {
+        Dictionary<string, FieldSet> children = new(text.GetPropertyCount());
+        foreach (var child in text.EnumerateObject())
+        {
+            CancellationScope.ThrowIfCanceled();
+            if (child.Name is var step && IsKnown(step))
+                children[step] = HasSteps(child.Value) ? new(child.Value) : Leaf;
+        }
+        return children;
+    }
+
+    private static bool HasSteps(JsonElement text) => text.ValueKind == JsonValueKind.Object && text.GetPropertyCount() > 0;
+
+    // Kinds of steps that are not known yet are skipped, as upstream does.
+    private static bool IsKnown(string step) => step is ['f' or 'k' or 'v' or 'i', ':', _, ..];
+
+    private static FieldSet Make(bool isMember, Dictionary<string, FieldSet>? children) =>
+        children is { Count: > 0 } ? new(isMember, children)
         : isMember ? Leaf
         : Empty;
 }

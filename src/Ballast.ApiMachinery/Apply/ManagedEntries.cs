@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 
@@ -15,46 +16,54 @@ internal sealed class ManagedEntries : Dictionary<ManagerId, ManagedEntry>
     public ManagedEntries(ManagedEntries other)
         : base(other) { }
 
-    public static ManagedEntries Read(JsonObject? document)
+    /// <summary>The list as text, which leaves it unopened; null if the document has none.</summary>
+    public static JsonElement? TextOf(JsonObject? document) =>
+        document?.MetadataOrNull?["managedFields"] is JsonArray list ? JsonEncoding.ToText(list) : null;
+
+    /// <summary>Reads entries that a server has written.</summary>
+    public static ManagedEntries Read(JsonObject? document) => Read(TextOf(document), isStored: true);
+
+    public static ManagedEntries Read(JsonElement? list, bool isStored)
     {
         var entries = new ManagedEntries();
-        foreach (var entry in (document?.MetadataOrNull?["managedFields"] as JsonArray ?? []).OfType<JsonObject>())
+        if (list is null)
+            return entries;
+        foreach (var entry in list.Value.EnumerateArray())
         {
-            var (operation, version) = (entry.StringAt("operation") ?? "", entry.StringAt("apiVersion") ?? "");
-            if (operation is not (ManagerId.Apply or ManagerId.Update) || entry.StringAt("fieldsType") != "FieldsV1")
+            var operation = Has(entry, "operation"u8, ManagerId.Update) ? ManagerId.Update : ManagerId.Apply;
+            if (!Has(entry, "operation"u8, operation) || !Has(entry, "fieldsType"u8, "FieldsV1"))
                 continue;
+            var version = StringAt(entry, "apiVersion"u8) ?? "";
             var id = new ManagerId(
-                entry.StringAt("manager") ?? "",
+                StringAt(entry, "manager"u8) ?? "",
                 operation,
                 operation == ManagerId.Apply ? "" : version,
-                entry.StringAt("subresource") ?? ""
+                StringAt(entry, "subresource"u8) ?? ""
             );
-            entries[id] = new(FieldSet.FromJson(entry["fieldsV1"] as JsonObject), version, entry.StringAt("time"));
+            var fields =
+                !entry.TryGetProperty("fieldsV1"u8, out var text) || text.ValueKind != JsonValueKind.Object ? FieldSet.Empty
+                : isStored ? FieldSet.FromStored(text)
+                : FieldSet.FromJson(JsonObject.Create(text));
+            entries[id] = new(fields, version, StringAt(entry, "time"u8));
         }
         return entries;
     }
 
-    /// <summary>Into <c>metadata.managedFields</c>: appliers first, then by time and name.</summary>
+    public static bool Has(JsonElement entry, ReadOnlySpan<byte> field, string value) =>
+        entry.ValueKind == JsonValueKind.Object
+        && entry.TryGetProperty(field, out var found)
+        && found.ValueKind == JsonValueKind.String
+        && found.ValueEquals(value);
+
+    /// <summary>Into <c>metadata.managedFields</c>, unopened and in the typed form: appliers first, then by time and name.</summary>
     public void Write(JsonObject document)
     {
-        Cap();
+        if (Count > MaxUpdateManagers)
+            Cap();
         if (Count == 0)
-        {
             _ = document.MetadataOrNull?.Remove("managedFields");
-            return;
-        }
-        var list = new JsonArray();
-        foreach (
-            var (id, entry) in this.OrderBy(e => e.Key.Operation, StringComparer.Ordinal)
-                .ThenBy(e => e.Value.Time, StringComparer.Ordinal)
-                .ThenBy(e => e.Key.Name, StringComparer.Ordinal)
-                .ThenBy(e => e.Value.ApiVersion, StringComparer.Ordinal)
-                .ThenBy(e => e.Key.Subresource, StringComparer.Ordinal)
-        )
-        {
-            list.Add((JsonNode)ToJson(id, entry));
-        }
-        document.Metadata["managedFields"] = list;
+        else
+            document.Metadata["managedFields"] = JsonArray.Create(JsonEncoding.ToText(this, static (all, json) => all.WriteTo(json)));
     }
 
     /// <summary>The union of all managers' fields.</summary>
@@ -92,20 +101,43 @@ internal sealed class ManagedEntries : Dictionary<ManagerId, ManagedEntry>
         }
     }
 
-    private static JsonObject ToJson(ManagerId id, ManagedEntry entry)
+    private static string? StringAt(JsonElement entry, ReadOnlySpan<byte> field) =>
+        entry.TryGetProperty(field, out var found) && found.ValueKind == JsonValueKind.String ? found.GetString() : null;
+
+    private void WriteTo(Utf8JsonWriter json)
     {
-        var json = new JsonObject
+        var sorted = this.ToArray();
+        sorted.AsSpan().Sort(Compare);
+        json.WriteStartArray();
+        foreach (var (id, entry) in sorted)
         {
-            ["manager"] = id.Name,
-            ["operation"] = id.Operation,
-            ["apiVersion"] = entry.ApiVersion,
-        };
-        if (entry.Time is not null)
-            json["time"] = entry.Time;
-        json["fieldsType"] = "FieldsV1";
-        json["fieldsV1"] = entry.Fields.ToJson();
-        if (id.Subresource.Length > 0)
-            json["subresource"] = id.Subresource;
-        return json;
+            json.WriteStartObject();
+            WriteUnlessEmpty(json, "manager"u8, id.Name);
+            json.WriteString("operation"u8, id.Operation);
+            WriteUnlessEmpty(json, "apiVersion"u8, entry.ApiVersion);
+            WriteUnlessEmpty(json, "time"u8, entry.Time);
+            json.WriteString("fieldsType"u8, "FieldsV1"u8);
+            json.WritePropertyName("fieldsV1"u8);
+            entry.Fields.WriteTo(json);
+            WriteUnlessEmpty(json, "subresource"u8, id.Subresource);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
     }
+
+    private static void WriteUnlessEmpty(Utf8JsonWriter json, ReadOnlySpan<byte> field, string? value)
+    {
+        if (value is { Length: > 0 })
+            json.WriteString(field, value);
+    }
+
+    private static int Compare(KeyValuePair<ManagerId, ManagedEntry> a, KeyValuePair<ManagerId, ManagedEntry> b) =>
+        Order(a.Key.Operation, b.Key.Operation)
+        ?? Order(a.Value.Time, b.Value.Time)
+        ?? Order(a.Key.Name, b.Key.Name)
+        ?? Order(a.Value.ApiVersion, b.Value.ApiVersion)
+        ?? Order(a.Key.Subresource, b.Key.Subresource)
+        ?? 0;
+
+    private static int? Order(string? a, string? b) => string.CompareOrdinal(a, b) is not 0 and var order ? order : null;
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Protobuf;
@@ -11,6 +12,8 @@ namespace Ballast.ApiMachinery.Apply;
 public static class ManagedFields
 {
     private const string BeforeFirstApply = "before-first-apply";
+
+    private static readonly FieldSet Record = FieldSet.Of("metadata", "managedFields");
 
     // Fields that every object has, or that the server sets, have no owner.
     private static readonly FieldSet Unowned = (
@@ -51,7 +54,7 @@ public static class ManagedFields
             return Written(applied.DeepClone().AsObject(), entries, id, manager);
 
         var result = converted?.Result ?? TypedMerge.Merge(live, applied, schema);
-        if (last is not null && converted is null)
+        if (last is not null && converted is null && !last.Fields.Difference(set).IsEmpty)
             TypedRemoval.Remove(result, schema, last.Fields, entries.AllFields());
         var comparison = Compare(live, result, manager, schema);
         var conflicts = ApplyConflicts.Of(entries, id, comparison, converted);
@@ -83,11 +86,13 @@ public static class ManagedFields
         ConvertedChange? converted = null
     )
     {
-        var sent = document.MetadataOrNull?["managedFields"] as JsonArray;
-        var isReset = sent is [JsonObject { Count: 0 }];
-        var entries = isReset ? [] : ManagedEntries.Read(document);
+        var (sent, stored) = (ManagedEntries.TextOf(document), ManagedEntries.TextOf(old));
+        var isReset =
+            sent?.GetArrayLength() == 1 && sent.Value[0] is { ValueKind: JsonValueKind.Object } only && only.GetPropertyCount() == 0;
+        var isEchoed = sent is { } a && stored is { } b && Unopened.SameBytes(a, b);
+        var entries = isReset || isEchoed ? [] : ManagedEntries.Read(sent, isStored: false);
         if (entries.Count == 0 && !isReset)
-            entries = ManagedEntries.Read(old);
+            entries = ManagedEntries.Read(stored, isStored: true);
         if (isReset || (entries.Count == 0 && old is not null))
         {
             _ = document.MetadataOrNull?.Remove("managedFields");
@@ -111,11 +116,11 @@ public static class ManagedFields
 
         static bool SameExcept(string field, JsonObject a, JsonObject b) =>
             a.Count == b.Count
-            && a.All(f => b.TryGetPropertyValue(f.Key, out var other) && (f.Key == field || JsonNode.DeepEquals(f.Value, other)));
+            && a.All(f => b.TryGetPropertyValue(f.Key, out var other) && (f.Key == field || JsonEquality.Equal(f.Value, other)));
     }
 
     internal static Comparison Compare(JsonObject? old, JsonObject document, FieldManager manager, Schema schema) =>
-        Comparison.Of(old ?? Fresh(document), document, schema).Except(Unowned).Without(manager.Ignored);
+        Comparison.Of(old ?? Fresh(document), document, schema, manager.Ignored.Union(Record)).Except(Unowned).Without(manager.Ignored);
 
     private static void Take(ManagedEntries entries, ManagerId id, Comparison comparison, ConvertedChange? converted, FieldManager manager)
     {

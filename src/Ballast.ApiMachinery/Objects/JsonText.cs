@@ -36,6 +36,9 @@ public static class JsonText
             MaxDepth = StoredDepth,
         };
 
+    /// <summary>The defaults. A node without options of its own looks for them in all its ancestors whenever it is opened.</summary>
+    public static JsonNodeOptions Nodes => default;
+
     /// <summary>For what clients send.</summary>
     public static JsonDocumentOptions Sent { get; } = new() { MaxDepth = MaxDepth, AllowDuplicateProperties = false };
 

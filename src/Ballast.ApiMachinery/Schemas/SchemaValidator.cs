@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.RegularExpressions;
 using Ballast.ApiMachinery.Validation;
 
@@ -34,7 +35,7 @@ public static class SchemaValidator
 
     private static void Check(JsonNode? value, Before before, Schema schema, FieldPath path, FieldErrors errors)
     {
-        if (before.IsThere && JsonNode.DeepEquals(value, before.Value))
+        if (before.IsThere && JsonEquality.Equal(value, before.Value))
             return;
         if (value is null)
         {
@@ -89,7 +90,7 @@ public static class SchemaValidator
 
     private static void CheckRules(JsonNode value, Before before, ValueRules rules, FieldPath path, FieldErrors errors)
     {
-        if (rules.Enum.Count > 0 && !rules.Enum.Any(e => JsonNode.DeepEquals(e, value)))
+        if (rules.Enum.Count > 0 && !rules.Enum.Any(e => JsonEquality.Equal(e, value)))
             errors.Add(FieldError.NotSupported(path, value, rules.Enum.Select(e => e?.ToString() ?? "null")));
         if (value.GetValueKind() == JsonValueKind.Number)
             CheckNumber(value, rules, path, errors);

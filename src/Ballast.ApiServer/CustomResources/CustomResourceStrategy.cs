@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Groups.ApiExtensions.Rules;
@@ -29,7 +30,7 @@ internal sealed class CustomResourceStrategy(
             .Select(f => f.Key)
             .Union(old.Select(f => f.Key))
             .Where(field => field is not ("metadata" or "apiVersion" or "kind") && !(hasStatus && field == "status"))
-            .Any(field => !JsonNode.DeepEquals(document[field], old[field]));
+            .Any(field => !JsonEquality.Equal(document[field], old[field]));
 
     public void BringUpToDate(JsonObject stored) => StoredForm.BringUpToDate(stored, schema);
 

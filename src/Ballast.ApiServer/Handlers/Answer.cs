@@ -57,11 +57,14 @@ internal static class Answer
             await compressed.WriteAsync(body, request.Cancel);
             return;
         }
-        var end = contentType == MediaTypes.Json ? "\n"u8 : [];
-        response.ContentLength = body.Length + end.Length;
+        var endsLine = contentType == MediaTypes.Json;
+        response.ContentLength = body.Length + (endsLine ? 1 : 0);
+        await response.StartAsync(request.Cancel);
         response.BodyWriter.Write(body.Span);
-        response.BodyWriter.Write(end);
-        await response.BodyWriter.FlushAsync(request.Cancel);
+        response.BodyWriter.Write(endsLine ? "\n"u8 : []);
+        // Kestrel sends what is left when the request ends, with the end of the stream. A flush would make that a second write.
+        if (body.Length > FlushEvery)
+            await response.BodyWriter.FlushAsync(request.Cancel);
     }
 
     /// <summary>Sends a body of about <paramref name="size"/> bytes in pieces, as <paramref name="write"/> flushes them.</summary>

@@ -13,7 +13,16 @@ internal static class ObjectBody
     /// <exception cref="StatusException">
     /// In upstream's wording: not readable, not this kind, or not what <c>fieldValidation</c> asks for.
     /// </exception>
-    public static async Task<JsonObject> ReadAsync(ApiRequest request, BodyKind expected, FieldValidation validation)
+    public static async Task<JsonObject> ReadAsync(ApiRequest request, BodyKind expected, FieldValidation validation) =>
+        (await ReadRepeatableAsync(request, expected, validation)).Document;
+
+    /// <summary>Also returns a way to decode it again, for the rare write that has to start over.</summary>
+    /// <inheritdoc cref="ReadAsync"/>
+    public static async Task<(JsonObject Document, Func<JsonObject> Again)> ReadRepeatableAsync(
+        ApiRequest request,
+        BodyKind expected,
+        FieldValidation validation
+    )
     {
         var kind = expected.Kind;
         var format = MediaTypes.FormatOf(request.Http.Request);
@@ -40,7 +49,15 @@ internal static class ObjectBody
         CheckKind(document, kind);
         request.AuditedBodies?.Received(document);
         FieldChecks.Apply(document, expected, validation, body.Duplicates, request.Warnings);
-        return document;
+        return (document, Again);
+
+        JsonObject Again()
+        {
+            var copy = RequestBody.Decode(bytes, format).Document!.AsObject();
+            CheckKind(copy, kind);
+            FieldChecks.Apply(copy, expected, FieldValidation.Ignore, [], []);
+            return copy;
+        }
     }
 
     /// <summary>Fills in kind and apiVersion, or refuses those of another kind.</summary>

@@ -19,22 +19,31 @@ internal static class PatchChecks
     /// <param name="patch">The patch.</param>
     /// <param name="validation">How to report fields that are dropped or appear twice.</param>
     /// <param name="warnings">Receives the messages that do not fail the request.</param>
+    /// <param name="stored">What the document had before the patch, if that is known.</param>
     /// <exception cref="StatusException">Invalid, naming the field <c>patch</c>.</exception>
     public static void Patched(
         JsonObject document,
         BodyKind kind,
         PatchBody patch,
         FieldValidation validation,
-        ICollection<string> warnings
+        ICollection<string> warnings,
+        StoredParts stored
     )
     {
-        if (DocumentTypes.Decode(document, kind.Schema, kind.IsCustom) is { } wrong)
+        string? wrong;
+        IReadOnlyList<string> unknown;
+        using (stored.UntouchedManagedFields(document))
+        using (stored.UntouchedSpec(document))
+        {
+            wrong = DocumentTypes.Decode(document, kind.Schema, kind.IsCustom);
+            unknown = wrong is null ? UnknownFields.Find(document, kind.Schema) : [];
+        }
+        if (wrong is not null)
             throw Refused(
                 document,
                 patch,
                 patch.Type == MediaTypes.StrategicMergePatch ? ConversionErrors.FindFirst(document, kind.Schema) ?? wrong : wrong
             );
-        var unknown = UnknownFields.Find(document, kind.Schema);
         string[] problems = [.. patch.Problems, .. unknown.Count > 1 ? UnknownFields.Find(Sorted(document), kind.Schema) : unknown];
         if (problems.Length > 0 && validation == FieldValidation.Strict)
             throw Refused(document, patch, "strict decoding error: " + string.Join(", ", problems));

@@ -91,7 +91,7 @@ public static class RequestBody
         try
         {
             JsonText.CheckUnicode(body.Span);
-            return new(JsonNode.Parse(body.Span, null, JsonText.Sent), []);
+            return new(JsonNode.Parse(body.Span, JsonText.Nodes, JsonText.Sent), []);
         }
         catch (JsonException failure)
         {

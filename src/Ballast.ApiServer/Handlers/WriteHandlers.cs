@@ -22,15 +22,20 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
     {
         var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var options = WriteOptions.Parse(request.Http.Request, "UpdateOptions");
-        var document = await ObjectBody.ReadAsync(request, scope.Body, options.FieldValidation);
+        var (document, again) = await ObjectBody.ReadRepeatableAsync(request, scope.Body, options.FieldValidation);
         CheckName(document, request.Info);
         PlaceInNamespace(document, scope, request.Info.Namespace);
-        var (stored, created) = await scope.Store.UpdateAsync(
-            RequestOf(request, scope, options),
-            _ => scope.ToStorage(document.DeepClone().AsObject()),
-            request.Cancel
-        );
+        JsonObject? unused = document;
+        var (stored, created) = await scope.Store.UpdateAsync(RequestOf(request, scope, options), _ => Sent(), request.Cancel);
         await responder.ObjectAsync(request, scope, media, created ? 201 : 200, stored);
+
+        // Each attempt changes its document, which is not kept while the write waits for etcd.
+        JsonObject Sent()
+        {
+            (var sent, unused) = (unused ?? again(), null);
+            PlaceInNamespace(sent, scope, request.Info.Namespace);
+            return scope.ToStorage(sent);
+        }
     }
 
     public async Task PatchAsync(ApiRequest request, ResourceScope scope)
@@ -53,8 +58,10 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
         {
             if (current is null)
                 throw StatusException.NotFound(scope.Definition.GroupResource, request.Info.Name);
-            var patched = patch.Apply(scope.IsStoredForm ? current : scope.FromStorage(current), scope.Body.Schema);
-            Check(request, scope, scope.Body, options, patch, patched);
+            var live = scope.IsStoredForm ? current : scope.FromStorage(current);
+            var before = StoredParts.Of(live);
+            var patched = patch.Apply(live, scope.Body.Schema);
+            Check(request, scope, scope.Body, options, patch, patched, before);
             return new(patched);
         }
     }
@@ -107,12 +114,13 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
         BodyKind kind,
         WriteOptions options,
         PatchBody patch,
-        JsonObject document
+        JsonObject document,
+        StoredParts stored = default
     )
     {
         ObjectBody.CheckKind(document, kind.Kind);
         if (patch.Configuration is null)
-            PatchChecks.Patched(document, kind, patch, options.FieldValidation, request.Warnings);
+            PatchChecks.Patched(document, kind, patch, options.FieldValidation, request.Warnings, stored);
         else
             PatchChecks.Applied(document, kind, patch, options.FieldValidation, request.Warnings);
         CheckName(document, request.Info);

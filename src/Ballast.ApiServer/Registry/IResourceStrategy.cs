@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
 
 namespace Ballast.ApiServer.Registry;
@@ -71,6 +72,9 @@ public interface IResourceStrategy
     /// </summary>
     bool HasGeneration => false;
 
+    /// <summary>An update puts the stored <c>spec</c> back, and no other default depends on it. It then stays as it is.</summary>
+    bool IgnoresSpec => false;
+
     /// <summary>
     /// Does a change from <paramref name="old"/> to <paramref name="document"/> count? By default: when anything but
     /// metadata and status differs.
@@ -80,7 +84,7 @@ public interface IResourceStrategy
             .Select(f => f.Key)
             .Union(old.Select(f => f.Key))
             .Where(field => field is not ("metadata" or "status" or "apiVersion" or "kind"))
-            .Any(field => !JsonNode.DeepEquals(document[field], old[field]));
+            .Any(field => !JsonEquality.Equal(document[field], old[field]));
 
     /// <summary>
     /// The seconds of grace a deletion of <paramref name="document"/> gets, or null if the kind is deleted at once. Pods: what was asked,

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Registry;
 
@@ -29,7 +30,7 @@ internal static class ObjectMetadata
     {
         Wipe(document);
         var metadata = document.Metadata;
-        metadata["uid"] = Guid.NewGuid().ToString();
+        metadata["uid"] = RandomBytes.Uuid();
         metadata["creationTimestamp"] = KubernetesTime.Format(time.GetUtcNow());
         if (hasGeneration)
             metadata["generation"] = 1;
@@ -112,7 +113,7 @@ internal static class ObjectMetadata
         {
             null => true,
             JsonObject map => map.Count == 0,
-            JsonArray list => list.Count == 0,
+            JsonArray list => (Unopened.TryGet(list, out var text) ? text.GetArrayLength() : list.Count) == 0,
             _ => value.GetValueKind() == System.Text.Json.JsonValueKind.String && value.GetValue<string>().Length == 0,
         };
 }

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Apply;
 using Ballast.ApiMachinery.Objects;
-using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiServer.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -50,20 +49,22 @@ public sealed partial class ResourceStore(
             if (prefix.Length > 0)
                 document.Name = NameGenerator.Generate(prefix);
             _preparation.ValidateCreate(request, document, gated);
-            var write = new AdmissionAttributes(AdmissionOperation.Create, definition, request, document, null);
-            await admission.ValidateAsync(write, cancel);
+            var (commit, again) = await BeginCreateAsync(request, document, sameNamespace, cancel);
+            document = null!; // garbage while the write waits, as in BeginUpdateAsync
             try
             {
-                return await CommitCreateAsync(write, sameNamespace, cancel);
+                return await commit;
             }
             catch (StorageException taken)
                 when (taken.Error == StorageError.KeyExists && prefix.Length > 0 && attempt < NameGenerator.MaxTries)
             {
+                document = again();
                 attempt++;
             }
             catch (StorageException moved) when (moved.Error == StorageError.ConditionFailed)
             {
                 // The namespace changed since admission saw it, so rerun admission. Webhooks and policies must not mutate twice.
+                document = again();
                 _ = await Namespaces.GetAsync(request.Namespace, ReadConsistency.Linearizable, cancel);
                 sameNamespace = await NamespaceConditionAsync(request, cancel);
                 await admission.MutateAsync(
@@ -73,7 +74,7 @@ public sealed partial class ResourceStore(
             }
             catch (StorageException failure)
             {
-                throw failure.ToStatus(definition.GroupResource, document.Name);
+                throw failure.ToStatus(definition.GroupResource, again().Name);
             }
         }
     }
@@ -107,7 +108,7 @@ public sealed partial class ResourceStore(
             }
             try
             {
-                if (current is not null && await TryUpdateAsync(request, strategy, current, isNewest, change, cancel) is { } done)
+                if (current is not null && await await BeginUpdateAsync(request, strategy, current, isNewest, change, cancel) is { } done)
                     return (done, false);
             }
             catch (StorageException lost) when (lost is { Error: StorageError.Conflict, Current: { } newer })
@@ -182,8 +183,11 @@ public sealed partial class ResourceStore(
         return await CreateAsync(request, made, cancel);
     }
 
-    /// <summary>Null if the change leaves the object as the cache has it, which may not be the newest.</summary>
-    private async Task<StoredObject?> TryUpdateAsync(
+    /// <summary>
+    /// Ends when the write has been sent, so that its trees are garbage while it waits: the collector would copy those of all writes in
+    /// flight. The inner result is null if the change leaves the object as the cache has it, which may not be the newest.
+    /// </summary>
+    private async ValueTask<Task<StoredObject?>> BeginUpdateAsync(
         ResourceRequest request,
         IResourceStrategy strategy,
         StoredObject current,
@@ -192,8 +196,9 @@ public sealed partial class ResourceStore(
         CancellationToken cancel
     )
     {
-        var old = TypedForm.Apply(current.ToDocument());
-        var document = await change(current.ToDocument());
+        var stored = current.ToDocument();
+        var old = WritePreparation.Typed(stored.DeepClone().AsObject(), strategy); // the copy shares the parsed text
+        var document = await change(stored);
         _preparation.DefaultUpdate(request, strategy, document, old);
         await _ownership.TrackAsync(request, old, document, cancel);
         await admission.MutateAsync(new(AdmissionOperation.Update, definition, request, document, old), cancel);
@@ -204,20 +209,20 @@ public sealed partial class ResourceStore(
         ObjectMetadata.Tidy(document);
         ObjectMetadata.Tidy(old);
         if (Deletion.IsComplete(document, definition.Strategy))
-            return await RemoveAsync(request, current, document, cancel);
+            return RemoveAsync(request, current, document, cancel)!;
         var json = Documents.Encode(document);
         var isUnchanged = request.IsApply
             ? ManagedFields.DifferOnlyInTimes(old, document)
             : json.AsSpan().SequenceEqual(Documents.Encode(old));
         if (isUnchanged && !objects.IsStale(current))
-            return isNewest || await IsNewestAsync(request, current, cancel) ? current : null;
+            return Task.FromResult(isNewest || await IsNewestAsync(request, current, cancel) ? current : null);
         if (request.DryRun)
-            return current with { Json = Documents.Encode(WithVersion(document, current)) };
-        return await (
+            return Task.FromResult<StoredObject?>(current with { Json = Documents.Encode(WithVersion(document, current)) });
+        return (
             definition.Effects is { } effects
                 ? CommitUpdateWithEffectsAsync(write, effects, current, strategy, cancel)
                 : CommitUpdateAsync(write, current, json, strategy, cancel)
-        );
+        )!;
     }
 
     private async Task<StoredObject> CommitUpdateWithEffectsAsync(
@@ -318,31 +323,53 @@ public sealed partial class ResourceStore(
         return found is null ? [] : [new($"namespaces/{name}", found.Version)];
     }
 
-    private async Task<StoredObject> CommitCreateAsync(
-        AdmissionAttributes write,
+    /// <summary>Returns the write that is under way, and a way to get its document back if it fails.</summary>
+    private async ValueTask<(Task<StoredObject> Commit, Func<JsonObject> Again)> BeginCreateAsync(
+        ResourceRequest request,
+        JsonObject document,
         IReadOnlyList<WriteCondition> conditions,
         CancellationToken cancel
     )
     {
-        var (request, document) = (write.Request, write.Document!);
+        var write = new AdmissionAttributes(AdmissionOperation.Create, definition, request, document, null);
+        await admission.ValidateAsync(write, cancel);
         ObjectMetadata.Tidy(document);
+        var transaction = new WriteTransaction(objects, request) { Conditions = conditions, Charge = write.Charge };
         var key = KeyOf(document.Namespace, document.Name);
-        var undo = definition.Effects is { } effects ? await effects.BeforeCreateAsync(document, request.DryRun, cancel) : null;
+        if (definition.Effects is { } effects)
+            return (CommitCreateWithEffectsAsync(transaction, key, document, effects, cancel), () => document);
+        var created = new StoredObject(key, 0, Documents.Encode(document));
+        return (CommitCreateAsync(transaction, created, cancel), created.ToDocument);
+    }
+
+    private async Task<StoredObject> CommitCreateWithEffectsAsync(
+        WriteTransaction transaction,
+        string key,
+        JsonObject document,
+        IWriteEffects effects,
+        CancellationToken cancel
+    )
+    {
+        var undo = await effects.BeforeCreateAsync(document, transaction.Request.DryRun, cancel);
         try
         {
-            var json = definition.Effects is null ? Documents.Encode(document) : StoredUpdates.Encode(document);
-            if (request.DryRun)
-                return await objects.GetAsync(key, ReadConsistency.Any, cancel) is null
-                    ? new StoredObject(key, 0, json)
-                    : throw new StorageException(StorageError.KeyExists, key);
-            var transaction = new WriteTransaction(objects, request) { Conditions = conditions, Charge = write.Charge };
-            return await transaction.CommitAsync(writer => writer.CreateAsync(key, json, definition.Strategy.TimeToLive, cancel), cancel);
+            return await CommitCreateAsync(transaction, new(key, 0, StoredUpdates.Encode(document)), cancel);
         }
         catch (Exception failure) when (undo is not null && WroteNothing(failure))
         {
             await ReleaseAsync(undo);
             throw;
         }
+    }
+
+    private async Task<StoredObject> CommitCreateAsync(WriteTransaction transaction, StoredObject created, CancellationToken cancel)
+    {
+        var (key, ttl) = (created.Key, definition.Strategy.TimeToLive);
+        if (!transaction.Request.DryRun)
+            return await transaction.CommitAsync(writer => writer.CreateAsync(key, created.Json, ttl, cancel), cancel);
+        return await objects.GetAsync(key, ReadConsistency.Any, cancel) is null
+            ? created
+            : throw new StorageException(StorageError.KeyExists, key);
     }
 
     private static bool WroteNothing(Exception failure) =>

@@ -18,6 +18,8 @@ internal class ResourceStrategy : IResourceStrategy
 
     public bool HasGeneration { get; init; }
 
+    public virtual bool IgnoresSpec => false;
+
     public bool AllowCreateOnUpdate { get; init; }
 
     public bool AllowUnconditionalUpdate { get; init; } = true;

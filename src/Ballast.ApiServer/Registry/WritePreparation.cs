@@ -20,7 +20,7 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
             document.Namespace = request.Namespace;
         else
             document.Metadata.Remove("namespace");
-        definition.Strategy.Default(TypedForm.Apply(document));
+        definition.Strategy.Default(Typed(document));
         ObjectMetadata.Wipe(document);
         Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: false));
     }
@@ -43,7 +43,7 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
     {
         var strategy = definition.Strategy;
         strategy.PrepareForName(document);
-        TypedForm.Apply(document);
+        Typed(document);
         Refuse(request, document, MetadataValidation.Validate(document, definition).Concat(gated).Concat(strategy.Validate(document)));
         Warn(request, strategy.Warnings(document, null));
     }
@@ -54,7 +54,9 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
         CheckPreconditions(request, strategy, document, old);
         // Differences caused only by a change to the kind itself are not the client's.
         strategy.BringUpToDate(old);
-        strategy.Default(TypedForm.Apply(document));
+        // A spec that a client has sent was opened by its checks. Admission sees that one with its defaults.
+        using (strategy.IgnoresSpec && Unopened.TryGet(document["spec"], out _) ? Aside.Object(document, "spec") : default)
+            strategy.Default(Typed(document));
         Warn(request, ObjectMetadata.MergeOwners(document, isAfterAdmission: false));
     }
 
@@ -65,7 +67,7 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
         ObjectMetadata.PrepareForUpdate(document, old);
         var gated = definition.DisabledFeatures.Enforce(request, document, old);
         strategy.PrepareForUpdate(document, old);
-        TypedForm.Apply(document);
+        Typed(document, strategy);
         if (strategy.HasGeneration && strategy.IsNewGeneration(document, old))
             document.Generation = old.Generation + 1;
         Refuse(
@@ -74,6 +76,19 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
             MetadataValidation.ValidateUpdate(document, old, definition).Concat(gated).Concat(strategy.ValidateUpdate(document, old))
         );
         Warn(request, strategy.Warnings(document, old));
+    }
+
+    /// <summary>The typed form of the old object of an update, or of the new one once it is prepared.</summary>
+    public static JsonObject Typed(JsonObject document, IResourceStrategy strategy)
+    {
+        using var spec = strategy.IgnoresSpec ? Aside.Object(document, "spec") : default;
+        return Typed(document);
+    }
+
+    private static JsonObject Typed(JsonObject document)
+    {
+        using var managedFields = Aside.UnopenedManagedFields(document);
+        return TypedForm.Apply(document);
     }
 
     private void CheckPreconditions(ResourceRequest request, IResourceStrategy strategy, JsonObject document, JsonObject old)
@@ -116,6 +131,8 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
     private void Refuse(ResourceRequest request, JsonObject document, IEnumerable<FieldError> errors)
     {
         var all = errors.ToArray();
+        if (all.Length == 0)
+            return;
         Warn(request, all.Where(e => e.IsTolerated).Select(e => e.ToString()));
         var found = all.Where(e => !e.IsTolerated).ToArray();
         if (found.Length > 0)

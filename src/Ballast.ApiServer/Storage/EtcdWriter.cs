@@ -55,7 +55,7 @@ internal sealed class EtcdWriter(
                 cancel
             )
             .ConfigureAwait(false);
-        return StoredObject.FromStored(key, revision, asRead.Span);
+        return codec.Recent.Share(StoredObject.FromStored(key, revision, asRead.Span));
     }
 
     /// <summary>Removes the key if it still is at <paramref name="expected"/>.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Etcd;
 using Prometheus;
@@ -18,6 +19,9 @@ public sealed class StorageMetrics
     private readonly Counter _fetched;
     private readonly Counter _evaluated;
     private readonly Counter _returned;
+
+    // Looking up a series by its labels costs more than counting.
+    private readonly ConcurrentDictionary<(string Operation, GroupResource Resource), (Histogram.Child, Counter.Child)> _calls = new();
 
     public StorageMetrics(CollectorRegistry registry)
     {
@@ -131,9 +135,14 @@ public sealed class StorageMetrics
     /// <summary>Makes a call to etcd, measured, with its failures in storage's terms.</summary>
     internal async Task<T> MeasureAsync<T>(string operation, GroupResource resource, Func<Task<T>> call)
     {
-        using (_requestDuration.WithLabels(operation, resource.Group, resource.Resource).NewTimer())
+        var (duration, count) = _calls.GetOrAdd(
+            (operation, resource),
+            static (key, own) => own.SeriesOf(key.Operation, key.Resource),
+            this
+        );
+        using (duration.NewTimer())
         {
-            _requests.WithLabels(operation, resource.Group, resource.Resource).Inc();
+            count.Inc();
             try
             {
                 return await call().ConfigureAwait(false);
@@ -145,6 +154,12 @@ public sealed class StorageMetrics
             }
         }
     }
+
+    private (Histogram.Child, Counter.Child) SeriesOf(string operation, GroupResource resource) =>
+        (
+            _requestDuration.WithLabels(operation, resource.Group, resource.Resource),
+            _requests.WithLabels(operation, resource.Group, resource.Resource)
+        );
 }
 
 /// <summary>What the lists of one resource cost in one storage.</summary>

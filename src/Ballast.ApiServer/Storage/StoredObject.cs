@@ -45,7 +45,7 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
 
     /// <summary>A new document that the caller owns.</summary>
     public JsonObject ToDocument() =>
-        JsonNode.Parse(Json.Span, null, JsonText.Stored)?.AsObject()
+        JsonNode.Parse(Json.Span, JsonText.Nodes, JsonText.Stored)?.AsObject()
         ?? throw new JsonException($"the object stored at {Key} is not a JSON object");
 
     private sealed record Form(object Version, ReadOnlyMemory<byte> Json);

@@ -19,6 +19,8 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
 {
     public string Root => root;
 
+    public RecentObjects Recent { get; } = new();
+
     private ProviderChain Providers => format.Encryption().For(resource);
 
     /// <summary>The codec of another resource in the same storage.</summary>

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Ballast.ApiMachinery.Protobuf;
 
 namespace Ballast.ApiServer.Storage;
@@ -21,7 +20,7 @@ internal static class WriteMark
     public static byte[] Append(ReadOnlySpan<byte> encoded)
     {
         Span<byte> random = stackalloc byte[sizeof(ulong)];
-        RandomNumberGenerator.Fill(random);
+        RandomBytes.Fill(random);
         if (encoded.StartsWith(ProtobufObject.Magic))
             return [.. encoded, .. ProtobufTag, .. random];
         var bits = BinaryPrimitives.ReadUInt64LittleEndian(random);

@@ -53,6 +53,7 @@ internal sealed class BareChain : IAuthenticator, IAuthorizer, IResourceCatalog
             NullLogger<HandlerChain>.Instance
         );
         await chain.HandleAsync(http);
+        await http.Response.CompleteAsync(); // as Kestrel does
         return http.Response;
     }
 

@@ -119,7 +119,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         var key = e.KeyValue.Key[Root.Length..];
         var previous = objects.Find(key);
         if (!e.IsDelete) // one string for all of an object's versions that are held
-            return new Change(codec.Decode(previous?.Key ?? key, e.KeyValue), previous, IsDelete: false);
+            return new Change(codec.Recent.Share(codec.Decode(previous?.Key ?? key, e.KeyValue)), previous, IsDelete: false);
         return previous is null ? null : new Change(previous.AtVersion(e.KeyValue.ModRevision), previous, IsDelete: true);
     }
 

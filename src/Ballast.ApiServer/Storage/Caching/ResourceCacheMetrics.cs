@@ -37,7 +37,8 @@ internal sealed class ResourceCacheMetrics(StorageMetrics metrics, GroupResource
     public void ReadWaited(TimeSpan wait) => _readWait.Observe(wait.TotalSeconds);
 
     public void ConsistentRead(bool fromCache) =>
-        metrics
-            .ConsistentReads.WithLabels(resource.Group, resource.Resource, fromCache ? "true" : "false", fromCache ? "false" : "true")
-            .Inc();
+        (fromCache ? ReadsFromCache : metrics.ConsistentReads.WithLabels(resource.Group, resource.Resource, "false", "true")).Inc();
+
+    private Counter.Child ReadsFromCache =>
+        field ??= metrics.ConsistentReads.WithLabels(resource.Group, resource.Resource, "true", "false");
 }

@@ -16,7 +16,7 @@ internal static partial class ContainerDefaults
 
     public static void Apply(JsonObject container)
     {
-        container.SetDefault("imagePullPolicy", PullPolicyOf(container.Text("image")));
+        container["imagePullPolicy"] ??= PullPolicyOf(container.Text("image"));
         container.SetDefault("resources", new JsonObject());
         container.SetDefault("terminationMessagePath", "/dev/termination-log");
         container.SetDefault("terminationMessagePolicy", "File");

@@ -1,0 +1,17 @@
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Registry;
+
+namespace Ballast.ApiServer.Handlers;
+
+/// <summary>The large parts of a stored object before a patch. Those that the patch neither opens nor replaces need no check.</summary>
+internal readonly record struct StoredParts(JsonNode? ManagedFields, JsonNode? Spec)
+{
+    public static StoredParts Of(JsonObject stored) => new(Aside.ManagedFieldsOf(stored), stored["spec"]);
+
+    public Aside UntouchedManagedFields(JsonObject patched) =>
+        Aside.ManagedFieldsOf(patched) == ManagedFields ? Aside.UnopenedManagedFields(patched) : default;
+
+    public Aside UntouchedSpec(JsonObject patched) =>
+        patched["spec"] == Spec && Unopened.TryGet(Spec, out _) ? Aside.Object(patched, "spec") : default;
+}
