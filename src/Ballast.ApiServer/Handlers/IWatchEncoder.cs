@@ -19,13 +19,18 @@ internal interface IWatchEncoder
 /// <summary>One line of JSON for each event.</summary>
 internal sealed class JsonWatchEncoder(IObjectView view) : IWatchEncoder
 {
+    // In one piece, because each write to a connection takes its locks.
+    private static readonly byte[][] Starts =
+    [
+        .. Enum.GetValues<WatchEventType>()
+            .Select(type => (byte[])[.. "{\"type\":\""u8, .. new WatchEvent(type, null, 0).TypeName, .. "\",\"object\":"u8]),
+    ];
+
     public string MediaType => MediaTypes.Json;
 
     public void Write(IBufferWriter<byte> output, in WatchEvent change)
     {
-        output.Write("{\"type\":\""u8);
-        output.Write(change.TypeName);
-        output.Write("\",\"object\":"u8);
+        output.Write(Starts[(int)change.Type]);
         if (change.Object is { } stored)
             view.WriteWatched(output, stored);
         else

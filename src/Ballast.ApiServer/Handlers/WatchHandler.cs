@@ -20,8 +20,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
     // As upstream, so that the client can resume from a recent version.
     private static readonly TimeSpan BookmarkBeforeEnd = TimeSpan.FromSeconds(2);
 
-    // Encrypting and writing costs more than the event itself. Well below what a person or a controller would notice.
-    private static readonly TimeSpan Together = TimeSpan.FromMilliseconds(20);
+    private readonly WatchPace _pace = new(time);
 
     public async Task WatchAsync(ApiRequest request, ResourceScope scope)
     {
@@ -95,8 +94,8 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
                 return;
             // Before it is written, not before it is flushed: Kestrel's HTTP/2 writer spins for as long as a stream holds bytes that are
             // not flushed.
-            if (unsent == 0 && Together - time.GetElapsedTime(flushed) is { Ticks: > 0 } rest)
-                await Task.Delay(rest, time, cancel);
+            if (unsent == 0)
+                await _pace.WaitAsync(flushed, cancel);
             encoder.Write(output, events.Current);
             unsent++;
             if (output.CanGetUnflushedBytes && output.UnflushedBytes > 64 * 1024)
