@@ -4,7 +4,6 @@ using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Rollouts;
-using Ballast.Admin.SelfRepair;
 using Ballast.Client;
 using k8s.Autorest;
 
@@ -66,7 +65,10 @@ public sealed class HostAdoption(string program, IComponentChecks checks, ISteps
             {
                 var member = await change.Peers.CheckAsync(notes, cancel);
                 if (change.Cluster.ExternalEtcd is null)
-                    CheckEtcdGoesBack(record, member?.Version ?? (await InstalledEtcd.FindAsync("etcd", cancel))?.Version, notes);
+                {
+                    var version = member?.Version ?? (await InstalledEtcd.FindAsync("etcd", cancel))?.Version;
+                    MemberChecks.ToKubeadm(_paths, record, version, notes);
+                }
                 CheckWayBack(record, change, notes);
             }
             Judge(notes);
@@ -140,34 +142,8 @@ public sealed class HostAdoption(string program, IComponentChecks checks, ISteps
             return record;
         var member = await change.Peers.CheckAsync(notes, cancel);
         if (change.Cluster.ExternalEtcd is null)
-            CheckEtcd(member?.Version, (await InstalledEtcd.FindAsync("etcd", cancel))?.Version, notes);
+            MemberChecks.ToBallast(member?.Version, (await InstalledEtcd.FindAsync("etcd", cancel))?.Version, notes);
         return member is null ? record : record with { EtcdVersion = member.Version, Members = await change.Peers.MemberUrlsAsync(cancel) };
-    }
-
-    /// <summary>Another minor version would change the data's format, and with it the way back.</summary>
-    internal static void CheckEtcd(string? running, string? installed, AdoptionNotes notes)
-    {
-        if (running is null)
-            notes.Refuse("Etcd", "this host's etcd member is not healthy");
-        else if (MinorOf(installed) != MinorOf(running))
-            notes.Refuse(
-                "EtcdVersion",
-                $"the member runs etcd {running} and becomes a process of this machine, which has {installed ?? "none"}. Install etcd "
-                    + $"{MinorOf(running)}: ballast install-packages --archives DIR {string.Join(' ', MachinePackages.ForEtcd)}"
-            );
-        else if (installed != running)
-            notes.Note("etcd", $"version {running}", SettingOutcome.Changed, installed!);
-    }
-
-    private static Version? MinorOf(string? etcd) => EtcdVersions.Parse(etcd ?? "") is { } version ? EtcdVersions.MinorOf(version) : null;
-
-    /// <summary>Without data, kubeadm's manifest of the first control plane would found an empty cluster.</summary>
-    private void CheckEtcdGoesBack(AdoptionRecord record, string? version, AdoptionNotes notes)
-    {
-        if (!MemberManifest.HasLogIn(_paths.EtcdData, null))
-            notes.Refuse("Etcd", "this host's member has no data. First: ballast etcd replace");
-        if (version is not null && MinorOf(version) != MinorOf(record.EtcdVersion))
-            notes.Refuse("EtcdVersion", $"etcd has been upgraded to {version}, and kubeadm's manifest has {record.EtcdVersion}");
     }
 
     private void CheckWayBack(AdoptionRecord record, HostSwitch change, AdoptionNotes notes)

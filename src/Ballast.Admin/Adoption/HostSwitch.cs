@@ -162,6 +162,7 @@ internal sealed class HostSwitch(HostPaths paths, AdoptionRecord record, TimeSpa
         AtomicFile.SyncAll();
         SystemdUnit.RemoveAll();
         EtcdPurgeGuard.Remove(paths);
+        MemberRecord.Forget(paths);
         // The records of processes that have ended.
         if (Path.Combine(paths.KubeletData, "process") is var processes && Directory.Exists(processes))
             Directory.Delete(processes, recursive: true);

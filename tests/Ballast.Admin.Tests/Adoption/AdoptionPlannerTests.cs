@@ -207,21 +207,6 @@ public sealed class AdoptionPlannerTests : IDisposable
         Assert.DoesNotContain("tls-server-name", back, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("3.6.5", "3.6.13", null)]
-    [InlineData("3.6.5", "3.5.16", "EtcdVersion")]
-    [InlineData("3.5.26", "3.6.5", "EtcdVersion")]
-    [InlineData("3.6.5", null, "EtcdVersion")]
-    [InlineData(null, "3.6.5", "Etcd")]
-    public void The_machine_must_have_the_members_minor_version_of_etcd(string? running, string? installed, string? check)
-    {
-        var notes = new AdoptionNotes(["all"]);
-
-        HostAdoption.CheckEtcd(running, installed, notes);
-
-        Assert.Equal(check, notes.Findings.SingleOrDefault(finding => finding.IsError)?.Check);
-    }
-
     private static ILookup<string, string> FlagsOf(AdoptionRecord record, string component) =>
         CommandFlags.Of(
             ManifestDifference.CommandOf(

@@ -11,12 +11,16 @@ public sealed class AdoptTests
     /// <summary>The programs at hand may be of another version than Ballast.</summary>
     private const string Adopt = "ballast adopt --ignore-preflight-errors KubernetesVersion";
 
+    private const string Undo = "ballast adopt --undo";
+    private const string Manifests = "sha256sum /etc/kubernetes/manifests/*.yaml";
+
     private const string Files = """
         find /etc/kubernetes /etc/systemd/system /etc/dpkg /var/lib/kubelet/config.yaml /var/lib/kubelet/kubeadm-flags.env -type f \
             ! -name .ballast.lock \
             -printf '%m ' -exec sha256sum {} ';' | sort -k 3
         """;
 
+    private const string Words = "create configmap words --from-literal word=first";
     private const string Containers = "get pods -o 'jsonpath={.items[*].status.containerStatuses[?(@.ready==true)].containerID}'";
     private const string Configuration = "-n kube-system get configmap kubeadm-config -o 'jsonpath={.data}'";
 
@@ -29,8 +33,8 @@ public sealed class AdoptTests
         await using var datacenter = await SshDatacenter.CreateAsync(hasBallast: true);
         var site = datacenter.Site;
         var (plane, worker) = await KubeadmMachines.CreateAsync(datacenter);
-        await site.KubectlAsync("create configmap words --from-literal word=first");
-        var containers = await RunOnBothAsync(site, "theirs", 2);
+        await site.KubectlAsync(Words);
+        var containers = await RunOnAllAsync(site, "theirs", 2);
         var (files, configuration) = (await plane.MustAsync(Files) + await worker.MustAsync(Files), await site.KubectlAsync(Configuration));
 
         await IsRefusedAsync(site, plane, worker);
@@ -42,29 +46,68 @@ public sealed class AdoptTests
         Assert.Contains("nothing to do", await worker.MustAsync(Adopt), StringComparison.Ordinal);
         await HasItsSettingsAsync(site, plane);
         Assert.Equal(containers, await site.KubectlAsync(Containers));
-        containers = await RunOnBothAsync(site, "ours", 4);
-        await TestCluster.EventuallyAsync(() => plane.MustAsync("ballast status")!, Timeout, "nothing is wrong");
+        containers = await RunOnAllAsync(site, "ours", 4);
+        await NothingIsWrongAsync(plane);
 
-        await RunAsync(site, worker, "ballast adopt --undo");
-        await plane.MustAsync(KilledAfter("Stop Ballast's components", "ballast adopt --undo"));
-        await RunAsync(site, plane, "ballast adopt --undo");
+        await RunAsync(site, worker, Undo);
+        await plane.MustAsync(KilledAfter("Stop Ballast's components", Undo));
+        await RunAsync(site, plane, Undo);
         Assert.Equal(files, await plane.MustAsync(Files) + await worker.MustAsync(Files));
         Assert.Equal(configuration, await site.KubectlAsync(Configuration));
-        await TestCluster.EventuallyAsync(
-            async () => await site.KubectlAsync(Containers) == containers,
-            Timeout,
-            "the same containers run"
-        );
+        await StillRunAsync(site, containers);
 
         await RunAsync(site, plane, Adopt);
         await RunAsync(site, worker, Adopt);
         await IsManagedAsync(datacenter, plane);
-        await TestCluster.EventuallyAsync(
-            async () => await site.KubectlAsync(Containers) == containers,
-            Timeout,
-            "the same containers run"
-        );
+        await StillRunAsync(site, containers);
         site.HasPassed = true;
+    }
+
+    [Fact]
+    public async Task Three_control_planes_are_adopted_one_by_one_while_the_others_serve()
+    {
+        KubeadmMachines.SkipWithoutPrograms();
+        await using var datacenter = await SshDatacenter.CreateAsync(hasBallast: true);
+        var site = datacenter.Site;
+        var planes = await KubeadmMachines.CreateControlPlanesAsync(datacenter);
+        await site.KubectlAsync(Words);
+        var containers = await RunOnAllAsync(site, "theirs", 3);
+        var manifests = await planes[0].MustAsync(Manifests);
+
+        await RunAsync(site, planes[0], Adopt);
+        await planes[1].MustAsync(KilledAfter("Stop kubeadm's control plane", Adopt));
+        await TestCluster.EventuallyAsync(() => site.KubectlAsync("label configmap words away=cp2 --overwrite")!, Timeout, "two serve");
+        Assert.Contains("[Quorum]", (await planes[2].RunAsync(Adopt)).Error, StringComparison.Ordinal);
+        await RunAsync(site, planes[1], Adopt);
+        await RunAsync(site, planes[2], Adopt);
+        await NothingIsWrongAsync(planes[2]);
+        await StillRunAsync(site, containers);
+
+        await RunAsync(site, planes[1], "ballast upgrade apply --yes --extra-arg kube-scheduler:v=2");
+        await RunAsync(site, planes[2], "ballast upgrade node");
+        await RunAsync(site, planes[0], "ballast upgrade node");
+        await IsManagedAsync(datacenter, planes[2]);
+
+        await GoesBackOnlyWithItsDataAsync(site, planes[0]);
+        Assert.Equal(manifests, await planes[0].MustAsync(Manifests));
+        Assert.Contains("ClusterConfiguration.kubeadm", await site.KubectlAsync(Configuration), StringComparison.Ordinal);
+        Assert.Contains("The checks have passed", await RunAsync(site, planes[1], $"{Undo} --dry-run"), StringComparison.Ordinal);
+        await StillRunAsync(site, containers);
+        site.HasPassed = true;
+    }
+
+    /// <summary>kubeadm's manifest of the first control plane names only itself, so without data it would found a second cluster.</summary>
+    private static async Task GoesBackOnlyWithItsDataAsync(Datacenter site, DebianMachine first)
+    {
+        await first.MustAsync("systemctl stop kubelet; rm -r /var/lib/etcd/member");
+        var refused = await first.RunAsync(Undo);
+        Assert.Contains("[Etcd] this host's member has no data", refused.Error, StringComparison.Ordinal);
+
+        await first.MustAsync("systemctl start kubelet");
+        await TestCluster.EventuallyAsync(() => first.MustAsync($"{Undo} --dry-run")!, Timeout, "the host has repaired its member");
+        await NothingIsWrongAsync(first);
+        var said = await RunAsync(site, first, $"{Undo} 2>&1");
+        Assert.Contains("kube-scheduler.yaml lacks a change since the adoption: --v", said, StringComparison.Ordinal);
     }
 
     private static async Task IsRefusedAsync(Datacenter site, DebianMachine plane, DebianMachine worker)
@@ -92,7 +135,7 @@ public sealed class AdoptTests
         Assert.Equal("started", await site.KubectlAsync("logs daemonset/theirs"));
     }
 
-    /// <summary><c>apply</c> installs its own copy of the program, and so upgrades both hosts.</summary>
+    /// <summary><c>apply</c> installs its own copy of the program, and so upgrades all hosts.</summary>
     private static async Task IsManagedAsync(SshDatacenter datacenter, DebianMachine plane)
     {
         var site = datacenter.Site;
@@ -110,12 +153,19 @@ public sealed class AdoptTests
             Timeout,
             "a backup is proven"
         );
-        await TestCluster.EventuallyAsync(() => plane.MustAsync("ballast status")!, Timeout, "nothing is wrong");
+        site.Tell("a backup is proven");
+        await NothingIsWrongAsync(plane);
         Assert.Empty(await site.KubectlAsync("get storageclasses -o name"));
     }
 
+    private static Task NothingIsWrongAsync(DebianMachine plane) =>
+        TestCluster.EventuallyAsync(() => plane.MustAsync("ballast status")!, Timeout, "nothing is wrong");
+
+    private static Task StillRunAsync(Datacenter site, string containers) =>
+        TestCluster.EventuallyAsync(async () => await site.KubectlAsync(Containers) == containers, Timeout, "the same containers run");
+
     /// <returns>The ids of all containers.</returns>
-    private static async Task<string> RunOnBothAsync(Datacenter site, string name, int inAll)
+    private static async Task<string> RunOnAllAsync(Datacenter site, string name, int inAll)
     {
         await site.KubectlAsync(
             "apply --validate=false -f -",
@@ -141,9 +191,9 @@ public sealed class AdoptTests
         await TestCluster.EventuallyAsync(
             async () => (ids = await site.KubectlAsync(Containers)).Split(' ').Length == inAll,
             Timeout,
-            $"{name} runs on both"
+            $"{name} runs on all"
         );
-        site.Tell($"{name} runs on both");
+        site.Tell($"{name} runs on all");
         return ids;
     }
 

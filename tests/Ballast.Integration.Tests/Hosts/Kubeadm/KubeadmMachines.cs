@@ -11,6 +11,7 @@ namespace Ballast.Integration.Tests.Hosts.Kubeadm;
 internal static class KubeadmMachines
 {
     private const string Variable = "KUBERNETES_BIN";
+    private const string JoinCommand = "kubeadm token create --print-join-command";
 
     private const string MakeLayer = """
         mkdir -p "$1/usr/bin"; cd "$2"
@@ -73,11 +74,14 @@ internal static class KubeadmMachines
         }
         """;
 
-    private const string Init = """
+    private const string ForControlPlane = """
         version=$(kubeadm version -o short) etcd=$(etcd --version | sed -n 's/^etcd Version: //p')-0
         for name in kube-apiserver kube-controller-manager kube-scheduler; do image $name:$version /usr/bin/$name; done
         image etcd:$etcd /usr/bin/etcd
         printf '%s\n' 'apiVersion: audit.k8s.io/v1' 'kind: Policy' 'rules: [{level: Metadata, verbs: [delete]}]' >/srv/audit.yaml
+        """;
+
+    private const string Init = """
         cat >/srv/kubeadm.yaml <<END
         apiVersion: kubeadm.k8s.io/v1beta4
         kind: InitConfiguration
@@ -86,6 +90,7 @@ internal static class KubeadmMachines
         apiVersion: kubeadm.k8s.io/v1beta4
         kind: ClusterConfiguration
         kubernetesVersion: $version
+        controlPlaneEndpoint: "$endpoint"
         imageRepository: localhost
         etcd: {local: {imageTag: $etcd}}
         apiServer:
@@ -99,24 +104,33 @@ internal static class KubeadmMachines
         failSwapOn: false
         failCgroupV1: false
         END
-        kubeadm init --config /srv/kubeadm.yaml --skip-phases preflight,addon
+        kubeadm init --config /srv/kubeadm.yaml --skip-phases preflight,addon ${endpoint:+--upload-certs}
         """;
 
     /// <returns>A control plane and a worker, which have <c>ballast</c> too. <see cref="Datacenter.KubectlAsync"/> reaches them.</returns>
     public static async Task<(DebianMachine Plane, DebianMachine Worker)> CreateAsync(SshDatacenter datacenter)
     {
-        var (site, layer) = (datacenter.Site, Path.Combine(datacenter.Folder, "kubernetes"));
-        (await Shell.RunAsync("sh", ["-ec", MakeLayer, "sh", layer, Environment.GetEnvironmentVariable(Variable)!])).MustSucceed();
-        await ContainerCluster.WriteBusyboxAsync($"{Directory.CreateDirectory($"{layer}/srv")}/busybox.tar", ContainerCluster.Image);
-        site.Root = $"{layer}:{site.Root}";
-        var machines = await datacenter.AddAsync(("cp1", 1), ("worker-1", 1));
-        await Task.WhenAll(machines.Select(m => m.MustAsync($"address={m.Address}\n{Prepare}\n{Image}\nimage pause:1 /usr/bin/sleep")));
-        await machines[0].MustAsync($"{Image}\n{Init}");
-        File.Copy(machines[0].PathOf("/etc/kubernetes/admin.conf"), $"{site.Folder}/admin.conf");
-        site.Tell("kubeadm init has ended");
-        await machines[1]
-            .MustAsync($"{await machines[0].MustAsync("kubeadm token create --print-join-command")} --ignore-preflight-errors all");
-        return (machines[0], machines[1]);
+        var machines = await AddAsync(datacenter, "cp1", "worker-1");
+        var (plane, worker) = (machines[0], machines[1]);
+        await InitAsync(datacenter.Site, plane, endpoint: "");
+        await worker.MustAsync($"{await plane.MustAsync(JoinCommand)} --ignore-preflight-errors all");
+        return (plane, worker);
+    }
+
+    /// <returns>Three control planes behind HAProxy, each with its etcd member.</returns>
+    public static async Task<DebianMachine[]> CreateControlPlanesAsync(SshDatacenter datacenter)
+    {
+        var planes = await AddAsync(datacenter, "cp1", "cp2", "cp3");
+        await datacenter.Site.StartHAProxyAsync(planes);
+        var said = await InitAsync(datacenter.Site, planes[0], Datacenter.Endpoint);
+        var key = said.Split("--certificate-key ")[1][..64];
+        var join = $"{await planes[0].MustAsync(JoinCommand)} --control-plane --certificate-key {key} --skip-phases preflight";
+        foreach (var plane in planes[1..])
+        {
+            await plane.MustAsync($"{Image}\n{ForControlPlane}\n{join}");
+            datacenter.Site.Tell($"{plane.Name} has joined");
+        }
+        return planes;
     }
 
     public static void SkipWithoutPrograms() =>
@@ -124,4 +138,24 @@ internal static class KubeadmMachines
             Environment.GetEnvironmentVariable(Variable) is not { Length: > 0 },
             $"set {Variable} to a folder with upstream's kubeadm, kubelet, kube-apiserver, kube-controller-manager and kube-scheduler"
         );
+
+    private static async Task<DebianMachine[]> AddAsync(SshDatacenter datacenter, params string[] names)
+    {
+        var (site, layer) = (datacenter.Site, Path.Combine(datacenter.Folder, "kubernetes"));
+        (await Shell.RunAsync("sh", ["-ec", MakeLayer, "sh", layer, Environment.GetEnvironmentVariable(Variable)!])).MustSucceed();
+        await ContainerCluster.WriteBusyboxAsync($"{Directory.CreateDirectory($"{layer}/srv")}/busybox.tar", ContainerCluster.Image);
+        site.Root = $"{layer}:{site.Root}";
+        var machines = await datacenter.AddAsync([.. names.Select(name => (name, 1))]);
+        await Task.WhenAll(machines.Select(m => m.MustAsync($"address={m.Address}\n{Prepare}\n{Image}\nimage pause:1 /usr/bin/sleep")));
+        return machines;
+    }
+
+    /// <returns>What kubeadm says.</returns>
+    private static async Task<string> InitAsync(Datacenter site, DebianMachine plane, string endpoint)
+    {
+        var output = await plane.MustAsync($"endpoint={endpoint}\n{Image}\n{ForControlPlane}\n{Init}");
+        File.Copy(plane.PathOf("/etc/kubernetes/admin.conf"), $"{site.Folder}/admin.conf");
+        site.Tell("kubeadm init has ended");
+        return output;
+    }
 }

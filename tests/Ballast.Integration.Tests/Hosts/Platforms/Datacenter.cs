@@ -5,6 +5,8 @@ namespace Ballast.Integration.Tests.Hosts.Platforms;
 /// <summary>Machines of one Debian behind a router, each with Ballast's package. If the test fails, disposing prints their logs.</summary>
 internal sealed class Datacenter(string root, RoutedNetwork network) : IAsyncDisposable
 {
+    public const string Endpoint = $"{RoutedNetwork.Router}:6443";
+
     private readonly List<DebianMachine> _machines = [];
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private string? _package;
@@ -37,6 +39,29 @@ internal sealed class Datacenter(string root, RoutedNetwork network) : IAsyncDis
     {
         _machines.Add(new(name, Root, network, zone, 11 + _machines.Count));
         return _machines[^1];
+    }
+
+    /// <summary>On the router, at <see cref="Endpoint"/>.</summary>
+    public async Task StartHAProxyAsync(IEnumerable<DebianMachine> planes)
+    {
+        var file = Path.Combine(Folder, "haproxy.cfg");
+        await File.WriteAllTextAsync(
+            file,
+            $"""
+            listen api
+              bind {Endpoint}
+              maxconn 500
+              timeout connect 2s
+              timeout client 1h
+              timeout server 1h
+              option redispatch 1
+              option httpchk GET /readyz
+              default-server check check-ssl verify none inter 2s fall 2 rise 1 on-marked-down shutdown-sessions
+              {string.Join("\n  ", planes.Select(plane => $"server {plane.Name} {plane.Address}:6443"))}
+
+            """
+        );
+        network.Start("haproxy", "-n", "500", "-f", file);
     }
 
     /// <summary>kubectl on the router, through the endpoint.</summary>

@@ -11,7 +11,7 @@ namespace Ballast.Integration.Tests.Hosts.Remote;
 /// </summary>
 internal sealed class FileCluster(SshDatacenter laptop, DebianMachine[] machines) : IAsyncDisposable
 {
-    private const string Endpoint = $"{RoutedNetwork.Router}:6443";
+    private const string Endpoint = Datacenter.Endpoint;
 
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
@@ -108,23 +108,7 @@ internal sealed class FileCluster(SshDatacenter laptop, DebianMachine[] machines
             - {address: {{Worker.Address}}}
             """
         );
-        await File.WriteAllTextAsync(
-            Path.Combine(laptop.Folder, "haproxy.cfg"),
-            $"""
-            listen api
-              bind {Endpoint}
-              maxconn 500
-              timeout connect 2s
-              timeout client 1h
-              timeout server 1h
-              option redispatch 1
-              option httpchk GET /readyz
-              default-server check check-ssl verify none inter 2s fall 2 rise 1 on-marked-down shutdown-sessions
-              {string.Join("\n  ", Planes.Select(plane => $"server {plane.Name} {plane.Address}:6443"))}
-
-            """
-        );
-        laptop.Site.Network.Start("haproxy", "-n", "500", "-f", Path.Combine(laptop.Folder, "haproxy.cfg"));
+        await laptop.Site.StartHAProxyAsync(Planes);
         var init = await Planes[0].MustAsync($"ballast init --control-plane-endpoint {Endpoint} --upload-certs");
         string[] joins =
         [
