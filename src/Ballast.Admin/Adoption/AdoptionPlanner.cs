@@ -222,11 +222,14 @@ internal sealed class AdoptionPlanner(
         }
     }
 
-    /// <summary>It starts with the server that the kubelet has used, and discovers the others.</summary>
+    /// <summary>
+    /// It starts with the server that the kubelet has used, and discovers the others. On a control plane that is its own, which is about
+    /// to restart, so it has the endpoint too.
+    /// </summary>
     private AdoptedFile Balancer(ClusterConfiguration cluster, Host host)
     {
         var used = new Uri(HostKubeconfigs.ServerOf(paths.Kubeconfig("kubelet.conf")));
-        string[] beside = _isControlPlane ? [host.Address.WithPort(cluster.ApiPort)] : [];
+        string[] beside = _isControlPlane ? [host.Address.WithPort(cluster.ApiPort), cluster.ControlPlaneEndpoint] : [];
         var pod = new HostFiles(cluster, host, time).LoadBalancerPod([.. beside.Union([$"{used.Host}:{used.Port}"])], _isControlPlane);
         return new(paths.Manifest(HostBalancer.Component), pod.Render());
     }

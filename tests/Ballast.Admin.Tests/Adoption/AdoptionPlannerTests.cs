@@ -147,6 +147,19 @@ public sealed class AdoptionPlannerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_control_plane_reaches_the_others_while_its_own_server_starts()
+    {
+        _host.Configuration.Data["ClusterConfiguration"] += "\ncontrolPlaneEndpoint: front.example.com:443";
+        var kubeconfig = _host.Paths.Kubeconfig("kubelet.conf");
+        var text = await File.ReadAllTextAsync(kubeconfig, TestContext.Current.CancellationToken);
+        KubeadmFolder.Write(kubeconfig, text.Replace("api.example.com", KubeadmFolder.Address, StringComparison.Ordinal));
+
+        var record = await _host.PlanAsync();
+
+        Assert.Equal($"{KubeadmFolder.Address}:6443,front.example.com:443", FlagsOf(record, "load-balancer")["backends"].Single());
+    }
+
+    [Fact]
     public async Task A_worker_waits_for_a_control_plane_and_then_keeps_its_own_settings()
     {
         using var worker = new KubeadmFolder();
