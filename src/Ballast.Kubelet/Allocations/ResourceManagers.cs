@@ -7,6 +7,7 @@ using Ballast.Kubelet.DynamicResources;
 using Ballast.Kubelet.Plugins;
 using Ballast.Kubelet.PodResourcesApi;
 using Ballast.Kubelet.Pods;
+using Ballast.Kubelet.PodsApi;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Cri;
 using k8s.Models;
@@ -94,6 +95,7 @@ internal sealed class ResourceManagers
                 ("DRA drivers", Claims.Drivers.RunAsync),
                 ("CPU manager", token => Cpus?.RunAsync(token) ?? Task.CompletedTask),
                 ("pod resources API", new PodResourcesServer(this, statuses, _environment).RunAsync),
+                ("pods API", new PodsServer(workers, statuses, podsKnown, _environment).RunAsync),
                 ("resource releases", RunReleasesAsync),
             ],
             logger,

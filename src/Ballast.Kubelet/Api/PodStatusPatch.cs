@@ -10,6 +10,8 @@ internal static class PodStatusPatch
 {
     private static readonly string[] Addresses = ["podIPs", "hostIPs"];
 
+    private static readonly string[] Amounts = ["resources", "allocatedResources"];
+
     private static readonly string[] Owned =
     [
         "phase",
@@ -25,6 +27,7 @@ internal static class PodStatusPatch
         "containerStatuses",
         "ephemeralContainerStatuses",
         "qosClass",
+        .. Amounts,
     ];
 
     /// <summary>A strategic merge patch for <c>pods/status</c>, or null if nothing changed.</summary>
@@ -41,6 +44,9 @@ internal static class PodStatusPatch
         // Addresses are merged by default, which would keep those of an earlier sandbox.
         foreach (var field in Addresses.Where(field => before[field] is not null))
             status[field]?.AsArray().Add(new JsonObject { ["$patch"] = "replace" });
+        // Upstream's kubelet reports more of them.
+        foreach (var field in Amounts.Where(field => before[field] is not null))
+            status[field]?.AsObject().Add("$patch", "replace");
         var over = PodConditions
             .Transient.Intersect((seen.Status?.Conditions ?? []).Select(c => c.Type))
             .Except((known.Conditions ?? []).Select(c => c.Type))

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Runtime.InteropServices;
+using Ballast.ComponentBase;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Nodes;
@@ -47,7 +48,7 @@ internal static class Machine
             var other => other.ToString().ToLowerInvariant(),
         };
 
-    public static V1NodeSystemInfo Info(string runtimeVersion, string kubeletVersion) =>
+    public static V1NodeSystemInfo Info(string runtimeVersion, KubernetesVersion version) =>
         new()
         {
             Architecture = Architecture,
@@ -55,10 +56,11 @@ internal static class Machine
             ContainerRuntimeVersion = runtimeVersion,
             KernelVersion = ReadLine("/proc/sys/kernel/osrelease"),
             KubeProxyVersion = "",
-            KubeletVersion = kubeletVersion,
+            KubeletVersion = version.GitVersion,
             MachineID = ReadLine("/etc/machine-id"),
             OperatingSystem = "linux",
             OsImage = OsRelease("PRETTY_NAME") ?? "Linux",
+            RunningInUserNamespace = version.DefaultGates.Contains("KubeletInUserNamespace") ? IsInUserNamespace : null,
             SystemUUID = ReadLine("/sys/class/dmi/id/product_uuid"),
             Swap = Memory("SwapTotal") is > 0 and var swap ? new() { Capacity = swap } : null,
         };
@@ -74,6 +76,10 @@ internal static class Machine
         var line = File.ReadLines("/proc/meminfo").First(l => l.StartsWith(field + ":", StringComparison.Ordinal));
         return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * KiB;
     }
+
+    /// <summary>Only the first user namespace maps every id to itself. A kernel without user namespaces has no map.</summary>
+    private static bool IsInUserNamespace =>
+        ReadLine("/proc/self/uid_map").Split(' ', StringSplitOptions.RemoveEmptyEntries) is not ([] or ["0", "0", "4294967295"]);
 
     private static string? OsRelease(string field) =>
         File.Exists("/etc/os-release")

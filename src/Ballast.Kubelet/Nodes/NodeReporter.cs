@@ -163,6 +163,8 @@ internal sealed class NodeReporter(
         patch["status"]!["features"] ??= null;
         patch["status"]!["images"] ??= null;
         patch["status"]!["nodeInfo"]!["swap"] ??= null;
+        if (_node.Status?.NodeInfo?.RunningInUserNamespace is not null)
+            patch["status"]!["nodeInfo"]!["runningInUserNamespace"] ??= null;
         foreach (var gone in _node.Status?.Allocatable?.Keys.Except(status.Allocatable.Keys) ?? [])
             patch["status"]!["allocatable"]![gone] = null;
         _node = await _nodes.StrategicMergePatchAsync(null, options.NodeName, patch.ToJsonString(), cancel, subresource: "status");

@@ -81,12 +81,17 @@ internal sealed class NodeStatusBuilder(
             Addresses = Addresses(previous),
             RuntimeHandlers = runtime.Features?.Handlers is { Count: > 0 } handlers ? [.. handlers.Select(Published)] : null,
             Features = runtime.Features is { } features ? new() { SupplementalGroupsPolicy = features.SupplementalGroupsPolicy } : null,
-            DeclaredFeatures = ["RestartAllContainersOnContainerExits"],
+            DeclaredFeatures =
+            [
+                "InPlacePodLevelResourcesVerticalScaling",
+                "InPlacePodVerticalScalingInitContainers",
+                "RestartAllContainersOnContainerExits",
+            ],
             Capacity = resources.Capacity,
             Allocatable = allocatable,
             Conditions = Conditions(previous),
             DaemonEndpoints = new V1NodeDaemonEndpoints { KubeletEndpoint = new V1DaemonEndpoint { Port = options.Port } },
-            NodeInfo = options.Node.ClaimedInfo ?? Machine.Info($"{runtime.Name}://{runtime.Version}", Version.GitVersion),
+            NodeInfo = options.Node.ClaimedInfo ?? Machine.Info($"{runtime.Name}://{runtime.Version}", Version),
         };
     }
 

@@ -20,11 +20,14 @@ namespace Ballast.Kubelet.Plugins;
 /// <exception cref="RpcException">The call is refused.</exception>
 internal delegate Task<IMessage?> GrpcHandler(string method, byte[] request, CancellationToken cancel);
 
-/// <summary>Serves unary gRPC calls on a Unix socket, with Kestrel alone (decision 57). Only root can reach the socket.</summary>
+/// <summary>Serves gRPC calls on a Unix socket, with Kestrel alone (decision 57). Only root can reach the socket.</summary>
 internal sealed class GrpcServer(string socket, GrpcHandler handle, ILoggerFactory logs) : IHttpApplication<HttpContext>
 {
     // A message comes behind a byte that says whether it is compressed, and four with its length.
     private const int HeaderSize = 5;
+
+    /// <summary>The methods that answer with a stream, whatever the request says.</summary>
+    public Dictionary<string, Func<CancellationToken, IAsyncEnumerable<IMessage>>> Streams { get; } = [];
 
     /// <summary>Listens until cancelled. If it cannot, the kubelet goes on without.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -75,11 +78,13 @@ internal sealed class GrpcServer(string socket, GrpcHandler handle, ILoggerFacto
         var status = Status.DefaultSuccess;
         try
         {
-            var answer = await AnswerAsync(context.Request, context.RequestAborted);
-            var frame = new byte[HeaderSize + answer.CalculateSize()];
-            BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), frame.Length - HeaderSize);
-            answer.WriteTo(frame.AsSpan(HeaderSize));
-            await context.Response.Body.WriteAsync(frame, context.RequestAborted);
+            if (Streams.TryGetValue(context.Request.Path.Value ?? "", out var stream))
+            {
+                await foreach (var message in stream(context.RequestAborted))
+                    await SendAsync(context, message);
+            }
+            else
+                await SendAsync(context, await AnswerAsync(context.Request, context.RequestAborted));
         }
         catch (Exception e) when (e is RpcException or InvalidProtocolBufferException)
         {
@@ -87,6 +92,14 @@ internal sealed class GrpcServer(string socket, GrpcHandler handle, ILoggerFacto
             context.Response.AppendTrailer("grpc-message", Uri.EscapeDataString(status.Detail));
         }
         context.Response.AppendTrailer("grpc-status", $"{(int)status.StatusCode}");
+    }
+
+    private static async Task SendAsync(HttpContext context, IMessage message)
+    {
+        var frame = new byte[HeaderSize + message.CalculateSize()];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), frame.Length - HeaderSize);
+        message.WriteTo(frame.AsSpan(HeaderSize));
+        await context.Response.Body.WriteAsync(frame, context.RequestAborted);
     }
 
     private async Task<IMessage> AnswerAsync(HttpRequest request, CancellationToken cancel)

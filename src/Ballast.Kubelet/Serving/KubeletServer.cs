@@ -104,7 +104,7 @@ internal sealed class KubeletServer(
             }
             var route = Find(http, path);
             await access.AuthorizeNodeAsync(http, options.NodeName, route.Verb, route.Subresources);
-            await route.Serve();
+            await (route.Takes(http.Request.Method) ? route.Serve() : MethodNotAllowedAsync(http));
         }
         catch (RequestRefusedException refused)
         {
@@ -117,7 +117,20 @@ internal sealed class KubeletServer(
     }
 
     /// <summary>The permission on the Node that a path needs, and what serves it.</summary>
-    private sealed record Route(string Verb, string[] Subresources, Func<Task> Serve);
+    private sealed record Route(string Verb, string[] Subresources, Func<Task> Serve)
+    {
+        /// <summary>It only refuses, in words of its own.</summary>
+        public bool IsForAnyMethod { get; init; }
+
+        public bool Takes(string method) =>
+            IsForAnyMethod || Verb != "get" || method is "GET" or "HEAD" || (method == "POST" && Subresources is ["log"]);
+    }
+
+    private static Task MethodNotAllowedAsync(HttpContext http)
+    {
+        http.Response.Headers.Allow = "GET, HEAD";
+        return AnswerAsync(http, StatusCodes.Status405MethodNotAllowed, "405: Method Not Allowed");
+    }
 
     private Route Find(HttpContext http, string path) =>
         path.Trim('/').Split('/') switch
@@ -133,7 +146,10 @@ internal sealed class KubeletServer(
             ["runningpods" or "logs" or "containerLogs" or "exec" or "attach" or "portForward", ..]
                 when !options.Server.HasDebuggingHandlers => new("get", ["proxy"], () =>
                 AnswerAsync(http, StatusCodes.Status405MethodNotAllowed, "Debug endpoints are disabled.")
-            ),
+            )
+            {
+                IsForAnyMethod = true,
+            },
             ["runningpods"] => new("get", ["pods", "proxy"], () => WritePodsAsync(http, RunningPods)),
             ["logs", .. var file] when options.SystemLogsFolder is { } logs => new("get", ["log"], () =>
                 SystemLogs.ServeAsync(http, logs, file)
@@ -143,7 +159,7 @@ internal sealed class KubeletServer(
             ["exec", var ns, var pod, var name] => new("create", ["proxy"], () => _streams.ExecAsync(http, ns, pod, name)),
             ["attach", var ns, var pod, var name] => new("create", ["proxy"], () => _streams.AttachAsync(http, ns, pod, name)),
             ["portForward", var ns, var pod] => new("create", ["proxy"], () => _streams.PortForwardAsync(http, ns, pod)),
-            _ => new("get", ["proxy"], () => NotFoundAsync(http)),
+            _ => new("get", ["proxy"], () => NotFoundAsync(http)) { IsForAnyMethod = true },
         };
 
     private async Task WriteMetricsAsync(HttpContext http)

@@ -210,6 +210,70 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task An_init_container_is_resized_while_it_runs()
+    {
+        Run(Runtime);
+        await CreateAsync("pod", "{initContainers: [{name: init, image: image}], containers: [{name: app, image: image}]}");
+        var id = await RunningAsync("pod", "init");
+
+        await PatchSpecAsync("""{"initContainers": [{"name": "init", "resources": {"requests": {"cpu": "2"}}}]}""");
+
+        await UntilAsync(p => p.Status.InitContainerStatuses is [{ Resources.Requests.Count: 1, RestartCount: 0 }]);
+        Assert.Equal(2048, Fake.Containers[id].Config.Linux.Resources.CpuShares);
+        await UntilNodeAsync(node => node.DeclaredFeatures.Contains("InPlacePodVerticalScalingInitContainers"));
+    }
+
+    [Theory]
+    [InlineData("NotRequired", 0)]
+    [InlineData("RestartContainer", 1)]
+    public async Task A_pods_own_limit_reaches_the_containers_without_one_even_across_a_restart_of_the_kubelet(string policy, int restarts)
+    {
+        Run(Runtime);
+        await StartAsync(
+            "pod",
+            $$"""
+            resources: {requests: {cpu: 1}, limits: {cpu: 1} }
+            containers:
+            - {name: app, image: image, resizePolicy: [{resourceName: cpu, restartPolicy: {{policy}} }]}
+            - {name: own, image: image, resizePolicy: [{resourceName: cpu, restartPolicy: {{policy}} }], resources: {limits: {cpu: 1} } }
+            """
+        );
+        await PatchSpecAsync("""{"resources": {"requests": {"cpu": "100"}, "limits": {"cpu": "100"}}}""");
+        var waiting = await UntilAsync(p => p.Status.Conditions.Any(c => c.Type == "PodResizePending"));
+        Assert.Equal("1 1", Reported(waiting));
+        await StopAsync();
+
+        await PatchSpecAsync("""{"resources": {"requests": {"cpu": "2"}, "limits": {"cpu": "3"}}}""");
+        Run(Runtime);
+
+        var resized = await UntilAsync(p => Reported(p) == "2 3" && IsReady(p) && p.Status.ContainerStatuses[0].RestartCount == restarts);
+        Assert.Equal((300_000, 0), (Running.Config.Linux.Resources.CpuQuota, resized.Status.ContainerStatuses[1].RestartCount));
+
+        static string Reported(V1Pod pod) => $"{pod.Status.AllocatedResources["cpu"]} {pod.Status.Resources.Limits["cpu"]}";
+    }
+
+    [Fact]
+    public async Task A_pod_without_a_sandbox_says_so()
+    {
+        Run(Runtime);
+        await CreateAsync(
+            "pod",
+            $$"""
+            containers: [{name: app, image: image, volumeMounts: [{name: v, mountPath: /v}]}]
+            volumes: [{name: v, hostPath: {path: {{Folder["missing"]}}, type: Directory} }]
+            """
+        );
+        await UntilAsync(p => Sandbox(p) == "False PodSandboxNotReady no pod sandbox exists");
+
+        Assert.Equal("True  ", Sandbox(await StartAsync("other", "containers: [{name: other, image: image}]")));
+
+        static string? Sandbox(V1Pod pod) =>
+            pod.Status.Conditions?.FirstOrDefault(c => c.Type == "PodReadyToStartContainers") is { } c
+                ? $"{c.Status} {c.Reason} {c.Message}"
+                : null;
+    }
+
+    [Fact]
     public async Task A_pod_stays_ready_when_its_kubelet_restarts()
     {
         Run(Runtime);
@@ -316,8 +380,9 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
     private Task<V1Pod> ResizeAsync(string resource, string amount) =>
         PatchAsync($$"""{"name": "app", "resources": {"requests": {"{{resource}}": "{{amount}}"} } }""");
 
-    private Task<V1Pod> PatchAsync(string container) =>
-        Pods.StrategicMergePatchAsync("default", "pod", $$"""{"spec": {"containers": [{{container}}]} }""", Cancel);
+    private Task<V1Pod> PatchAsync(string container) => PatchSpecAsync($$"""{"containers": [{{container}}]}""");
+
+    private Task<V1Pod> PatchSpecAsync(string spec) => Pods.StrategicMergePatchAsync("default", "pod", $$"""{"spec": {{spec}} }""", Cancel);
 
     private async Task<V1Pod> UntilAsync(Func<V1Pod, bool> holds, string name = "pod") =>
         (await Until("default", name, p => p?.Status is not null && holds(p), name, Timeout))!;

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -41,6 +42,45 @@ public sealed class ServerOptionsTests : WholeKubelet
 
         Assert.Equal(requiresTls13 ? null : Chosen, await ShakeHandsAsync(port, SslProtocols.Tls12));
         Assert.NotNull(await ShakeHandsAsync(port, SslProtocols.Tls13));
+    }
+
+    [Fact]
+    public async Task What_is_only_read_refuses_other_methods()
+    {
+        var port = TestApiServer.FreePort();
+        var review = new
+        {
+            status = new
+            {
+                allowed = true,
+                authenticated = true,
+                user = new { username = "admin" },
+            },
+        };
+        Server.Intercept = (request, _) =>
+            Task.FromResult(
+                request.RequestUri!.AbsolutePath.EndsWith("reviews", StringComparison.Ordinal)
+                    ? new HttpResponseMessage(HttpStatusCode.Created) { RequestMessage = request, Content = JsonContent.Create(review) }
+                    : null
+            );
+        Run(change: o => o with { Port = port });
+        await UntilListeningAsync(port);
+        using var http = new HttpClient(
+            new SocketsHttpHandler
+            {
+                UseProxy = false,
+                SslOptions = { RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null },
+            }
+        )
+        {
+            BaseAddress = new($"https://127.0.0.1:{port}"),
+            DefaultRequestHeaders = { Authorization = new("Bearer", "token") },
+        };
+
+        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/pods", Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, (await http.DeleteAsync("/pods", Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, (await http.PostAsync("/containerLogs/a/b/c", null, Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, (await http.PostAsync("/checkpoint/a/b/c", null, Cancel)).StatusCode);
     }
 
     private static async Task<TlsCipherSuite?> ShakeHandsAsync(int port, SslProtocols version)

@@ -95,6 +95,25 @@ public sealed class VolumeFileTests : IDisposable
         Assert.Equal(message, StorageLimits.Exceeded(pod, stats));
     }
 
+    [Fact]
+    public void A_sidecar_is_held_to_its_own_limit_on_storage()
+    {
+        var pod = KubernetesYaml.Deserialize<V1Pod>(
+            """
+            spec:
+              initContainers: [{name: side, restartPolicy: Always, resources: {limits: {ephemeral-storage: 1Ki}}}]
+              containers: [{name: app, resources: {limits: {ephemeral-storage: 1Gi}}}]
+            """
+        );
+        var used = new FsStats(default, 1000, 0, 0, 0, 0);
+        var container = new ContainerStats("side", default, new(default, 0), new(default, 0, 0, 0)) { Rootfs = used, Logs = used };
+
+        Assert.Equal(
+            "Container side exceeded its local ephemeral storage limit \"1Ki\". ",
+            StorageLimits.Exceeded(pod, new(new("", "", ""), default, [container]))
+        );
+    }
+
     [Theory]
     [InlineData("/", "/var/lib/kubelet", "/var/lib/kubelet")]
     [InlineData("/host/", "/var/lib", "/host/var/lib")]
