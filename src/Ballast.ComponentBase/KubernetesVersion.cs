@@ -35,6 +35,7 @@ public sealed class KubernetesVersion
                 "PersistentVolumeClaimUnusedSinceTime",
                 "PodCertificateRequest",
                 "SELinuxMount",
+                "StorageCapacityScoring",
                 "StorageVersionMigrator",
                 "VolumeLimitScaling",
                 "WatchListCompression",
@@ -45,8 +46,10 @@ public sealed class KubernetesVersion
                 VersionedBehavior.CrdColumns,
                 VersionedBehavior.EffectiveDefaultClass,
                 VersionedBehavior.EvictionCauses,
+                VersionedBehavior.PodLevelDefaults,
                 VersionedBehavior.PodStatusKeepsClaims,
                 VersionedBehavior.PoolNameSelector,
+                VersionedBehavior.StaticNamesAreReserved,
                 VersionedBehavior.TemplatesNeedImageReference,
                 VersionedBehavior.UpdatesOutliveNamespace,
                 VersionedBehavior.WebhooksSkipReviews,
@@ -133,11 +136,17 @@ public enum VersionedBehavior
     /// <summary>An eviction that a broken budget forbids has the cause <c>DisruptionBudget</c>.</summary>
     EvictionCauses,
 
+    /// <summary>A pod's <c>spec.resources</c> is completed from its containers, and kept when an update omits it.</summary>
+    PodLevelDefaults,
+
     /// <summary>An update of a pod's status that omits the fields on resource claims keeps them.</summary>
     PodStatusKeepsClaims,
 
     /// <summary>ResourceSlices can be selected by <c>spec.pool.name</c>.</summary>
     PoolNameSelector,
+
+    /// <summary>Only webhooks and policies from files may have a name that ends in <c>.static.k8s.io</c>.</summary>
+    StaticNamesAreReserved,
 
     /// <summary>An image volume needs its <c>reference</c> in a pod template too.</summary>
     TemplatesNeedImageReference,

@@ -35,7 +35,8 @@ public static class KubeSchedulerCommand
             var gates = flags.StringSlice(
                 "feature-gates",
                 [],
-                "Features to switch on or off. Only DRADeviceTaintRules and VolumeLimitScaling have an effect; both are on by default in 1.37."
+                "Features to switch on or off. Only DRADeviceTaintRules, StorageCapacityScoring and VolumeLimitScaling have an effect; "
+                    + "they are on by default in 1.37."
             );
             var version = new EmulatedVersionFlag(flags);
             var election = new LeaderElectionFlags(flags, Component);
@@ -57,15 +58,17 @@ public static class KubeSchedulerCommand
                     securePort.Value,
                     SecureServing.CertificateFrom(certificate.Value, key.Value, Component, address, context)
                 );
+                var features = FeatureGates.Parse(
+                    gates.Value,
+                    [FeatureGates.DeviceTaintRules, FeatureGates.StorageCapacityScoring, FeatureGates.VolumeLimitScaling],
+                    [],
+                    version.Version,
+                    context.Logs.CreateLogger(Component)
+                );
+                configuration.RequireGates(features);
                 return await RunAsync(
                     configuration,
-                    FeatureGates.Parse(
-                        gates.Value,
-                        [FeatureGates.DeviceTaintRules, FeatureGates.VolumeLimitScaling],
-                        [],
-                        version.Version,
-                        context.Logs.CreateLogger(Component)
-                    ),
+                    features,
                     path,
                     configuration.LeaderElection?.ToConfiguration() ?? election.Configuration,
                     EarlyTakeoverAt(configuration, earlyTakeover, serving.Address, serving.Port),

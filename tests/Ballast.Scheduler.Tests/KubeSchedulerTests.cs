@@ -101,6 +101,10 @@ public sealed class KubeSchedulerTests : IAsyncDisposable
         Start();
         await CreateAsync(Make.Pod("urgent", "800m", priority: 100));
         await Eventually.TrueAsync(async () => (await PodAsync("urgent"))!.Status.NominatedNodeName == "b", "urgent is nominated");
+        await EventAsync(
+            "FailedScheduling",
+            "0/2 nodes are available: 2 Insufficient cpu. preemption: found a potential placement for pod on node b, preempting 1 victims"
+        );
         await ConfirmPreemptionAsync("on-b");
         await Eventually.TrueAsync(async () => (await PodAsync("urgent"))!.Spec.NodeName == "b", "urgent is bound");
         Assert.Null((await PodAsync("on-a"))!.Metadata.DeletionTimestamp);

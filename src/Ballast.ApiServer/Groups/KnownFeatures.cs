@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiMachinery.Validation;
+using Ballast.ApiServer.Groups.AdmissionRegistration;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
 using Ballast.ComponentBase;
@@ -112,6 +113,7 @@ internal static class KnownFeatures
                     .Where(feature => !gates.IsEnabled(feature.Gate))
                     .Select(feature => feature with { IsNeverKept = NeverOn.Contains(feature.Gate) }),
                 .. gates.Version.Has(VersionedBehavior.TemplatesNeedImageReference) ? EmptyImageReferences(resource.Resource) : [],
+                .. gates.Version.Has(VersionedBehavior.StaticNamesAreReserved) ? StaticNames.Refusal(resource) : [],
             ]),
             // A server of the next version stores new fields in these, which must survive a write through this one. Their gates keep
             // them out of other objects.

@@ -12,6 +12,7 @@ public sealed class FeatureGates(params IReadOnlyCollection<string> enabled)
     public const string HpaScaleToZero = "HPAScaleToZero";
     public const string LeaseCircuitBreaker = "NodeControllerLeaseCircuitBreaker";
     public const string PodCertificateRequest = "PodCertificateRequest";
+    public const string StorageCapacityScoring = "StorageCapacityScoring";
     public const string StorageVersionApi = "StorageVersionAPI";
     public const string StorageVersionMigrator = "StorageVersionMigrator";
     public const string UnusedClaims = "PersistentVolumeClaimUnusedSinceTime";

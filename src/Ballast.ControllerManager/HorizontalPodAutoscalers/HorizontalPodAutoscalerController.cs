@@ -34,7 +34,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
 
     /// <remarks>Metrics are polled on a timer, not on every status update.</remarks>
     private protected override bool Concerns(V2HorizontalPodAutoscaler? old, V2HorizontalPodAutoscaler now) =>
-        old is null || !Json.Same(old.Spec, now.Spec);
+        old is null || !Json.Same(old.Spec, now.Spec) || (ScaledToZero.IsSet(now) && !ScaledToZero.IsSet(old));
 
     private protected override void Forget(ObjectKey key)
     {
@@ -91,6 +91,13 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         var current = scale.Spec?.Replicas ?? 0;
         var history = _histories.GetOrAdd(ObjectKey.Of(scaler), _ => new ScalingHistory(Context.Time, current));
         var (desired, reason, metrics) = await DecideAsync(scaler, scale, history, report, cancel);
+        if (ReportsZero && current > 0 && (desired == 0) != ScaledToZero.IsSet(scaler))
+        {
+            // The condition is stored first, and the next sync scales: a target at zero without it would stay there.
+            ScaledToZero.Set(report, desired == 0);
+            if (desired == 0)
+                return report.Status(current, null, metrics);
+        }
         if (desired is not { } next || next == current)
             return report.Status(current, desired, metrics);
         try
@@ -110,10 +117,8 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         }
         history.Scaled(current, next, scaler.Spec.Behavior);
         report.Set("AbleToScale", true, "SucceededRescale", $"the HPA controller was able to update the target scale to {next}");
-        if (ReportsZero && next == 0)
-            report.Set("ScaledToZero", true, "ScaledToZero", "the HPA controller scaled the workload to zero");
-        else if (ReportsZero)
-            report.Set("ScaledToZero", false, "NotScaledToZero", "the HPA controller did not scale the workload to zero");
+        if (ReportsZero)
+            ScaledToZero.Set(report, next == 0);
         Tell(scaler, EventType.Normal, "SuccessfulRescale", $"New size: {next}; reason: {reason}");
         return report.Status(current, next, metrics);
     }
@@ -128,8 +133,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
     )
     {
         var (current, min, max) = (scale.Spec?.Replicas ?? 0, scaler.Spec.MinReplicas ?? 1, scaler.Spec.MaxReplicas);
-        var isOwnZero = ReportsZero && scaler.Status?.Conditions?.Any(c => c is { Type: "ScaledToZero", Status: "True" }) == true;
-        if (current == 0 && min != 0 && !isOwnZero)
+        if (current == 0 && !(ReportsZero ? ScaledToZero.IsOwnDoing(scaler) : min == 0))
         {
             // Somebody else's scaling to zero disables autoscaling.
             report.Set("ScalingActive", false, "ScalingDisabled", "scaling is disabled since the replica count of the target is zero");

@@ -16,6 +16,8 @@ public sealed class StorageVersionMigrator(ControllerContext context)
     /// <summary>A new custom resource takes a moment to appear in discovery.</summary>
     private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(10);
+
     private protected override async Task SyncAsync(V1StorageVersionMigration migration, CancellationToken cancel)
     {
         if (migration.Status?.Conditions?.Any(c => c is { Type: "Succeeded" or "Failed", Status: "True" }) == true)
@@ -53,10 +55,14 @@ public sealed class StorageVersionMigrator(ControllerContext context)
                 cancel
             );
         var start = ResourceVersions.Parse(migration.Status.ResourceVersion);
-        foreach (var item in list.Items.Where(i => ResourceVersions.Parse(i.Metadata.ResourceVersion) <= start))
+        var (done, reported) = (list.Items.Count(IsDone), Context.Time.GetTimestamp());
+        foreach (var item in list.Items.Where(item => !IsDone(item)))
         {
             if (Items.Get(ObjectKey.Of(migration))?.Metadata.Uid != migration.Metadata.Uid)
                 return; // deleting a migration stops it
+            if (Context.Time.GetElapsedTime(reported) >= ReportEvery)
+                (migration, reported) = (await ReportProgressAsync(migration, done, list.Items.Count, cancel), Context.Time.GetTimestamp());
+            done++;
             if (await RewriteAsync(objects, item.Metadata, cancel) is { } refusal)
             {
                 await EndAsync(migration, "Failed", $"{ObjectKey.Of(item)} could not be migrated: {refusal}", cancel);
@@ -64,6 +70,20 @@ public sealed class StorageVersionMigrator(ControllerContext context)
             }
         }
         await EndAsync(migration, "Succeeded", "", cancel);
+
+        bool IsDone(PartialObjectMetadata item) => ResourceVersions.Parse(item.Metadata.ResourceVersion) > start;
+    }
+
+    private Task<V1StorageVersionMigration> ReportProgressAsync(
+        V1StorageVersionMigration migration,
+        int done,
+        int all,
+        CancellationToken cancel
+    )
+    {
+        var running = migration.Status.Conditions?.FirstOrDefault(c => c.Type == "Running") ?? Condition("Running", "True", "InProgress");
+        V1Condition[] conditions = [running with { Message = $"{done} of {all} objects have been processed" }];
+        return Client.UpdateStatusAsync(migration with { Status = migration.Status with { Conditions = conditions } }, cancel);
     }
 
     /// <returns>Why the server refuses the object; null if it is done. Transient failures are thrown.</returns>

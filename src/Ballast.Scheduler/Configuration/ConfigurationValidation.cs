@@ -359,11 +359,8 @@ internal static class ConfigurationValidation
                 args.BindTimeoutSeconds,
                 "invalid BindTimeoutSeconds, should not be a negative value"
             );
-        if (args.Shape is not null)
-            yield return FieldError.Invalid(
-                path.Child("shape"),
-                "unexpected field `shape`, remove it or turn on the feature gate StorageCapacityScoring"
-            );
+        foreach (var error in args.Shape is [_, ..] ? Shape(args.Shape, path.Child("shape")) : [])
+            yield return error;
     }
 
     private static IEnumerable<FieldError> Devices(DynamicResourcesArgs args, FieldPath path)

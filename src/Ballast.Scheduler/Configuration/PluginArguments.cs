@@ -113,7 +113,7 @@ internal sealed record VolumeBindingArgs : PluginArgs
     /// <summary>How long a pod's volumes may take; 0 for no waiting at all.</summary>
     public long BindTimeoutSeconds { get; init; } = 600;
 
-    /// <summary>Belongs to a feature that is off.</summary>
+    /// <summary>How the use of storage is scored, with the gate <c>StorageCapacityScoring</c>.</summary>
     public IReadOnlyList<UtilizationShapePoint>? Shape { get; init; }
 }
 

@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
 using Ballast.Client.LeaderElection;
+using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Flags;
 
 namespace Ballast.Scheduler.Configuration;
 
@@ -48,6 +50,15 @@ internal sealed record SchedulerConfiguration
 
     /// <summary>A standby does not watch the cluster before it leads: it needs less memory, and longer to take over.</summary>
     public bool DelayCacheUntilActive { get; init; }
+
+    /// <exception cref="UsageException">A setting belongs to a feature that is off.</exception>
+    public void RequireGates(FeatureGates gates)
+    {
+        if (!gates.IsEnabled(FeatureGates.StorageCapacityScoring) && Profiles.Any(p => p.Arguments.VolumeBinding.Shape is not null))
+            throw new UsageException(
+                "VolumeBinding: unexpected field `shape`, remove it or turn on the feature gate StorageCapacityScoring"
+            );
+    }
 }
 
 /// <summary>Which Lease the scheduler competes for, and how.</summary>

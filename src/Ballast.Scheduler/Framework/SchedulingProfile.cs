@@ -157,7 +157,7 @@ internal sealed class SchedulingProfile
             nominated = result.NominatedNode ?? nominated;
             if (nominated is not { Length: > 0 })
                 continue;
-            messages.Clear();
+            messages = [result.Message];
             break;
         }
         Observe("PostFilter", started, null);

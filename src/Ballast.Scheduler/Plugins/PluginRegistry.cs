@@ -44,12 +44,15 @@ internal static class PluginRegistry
         )),
         Plugin("VolumeRestrictions", 0, c => new VolumeRestrictionsPlugin(c.Informers.For<V1PersistentVolumeClaim>().Store)),
         Plugin("NodeVolumeLimits", 0, c => new NodeVolumeLimitsPlugin(c.Informers, c.Gates.IsEnabled(FeatureGates.VolumeLimitScaling))),
-        Plugin("VolumeBinding", 0, c => new VolumeBindingPlugin(
+        Plugin("VolumeBinding", 1, c => new VolumeBindingPlugin(
             c.Client,
             c.Informers,
             TimeSpan.FromSeconds(c.Arguments.VolumeBinding.BindTimeoutSeconds),
             c.Time
-        )),
+        )
+        {
+            Scoring = c.Gates.IsEnabled(FeatureGates.StorageCapacityScoring) ? new(c.Arguments.VolumeBinding.Shape) : null,
+        }),
         Plugin("VolumeZone", 0, c => new VolumeZonePlugin(c.Informers)),
         Plugin("PodTopologySpread", 2, c => new PodTopologySpreadPlugin(
             new DefaultSpread(

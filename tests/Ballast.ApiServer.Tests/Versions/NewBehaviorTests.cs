@@ -3,12 +3,13 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Tests.Compatibility;
+using Ballast.ApiServer.Tests.Groups;
 using Ballast.Testing;
 using Ballast.Testing.ApiServer;
 
 namespace Ballast.ApiServer.Tests.Versions;
 
-/// <summary>What 1.37 does differently when it lists, watches and deletes.</summary>
+/// <summary>What 1.37 does differently when it writes, lists, watches and deletes.</summary>
 public sealed class NewBehaviorTests(TwoVersions servers) : IClassFixture<TwoVersions>
 {
     private const string Unsafe = "ignoreStoreReadErrorWithClusterBreakingPotential=true";
@@ -41,6 +42,93 @@ public sealed class NewBehaviorTests(TwoVersions servers) : IClassFixture<TwoVer
         Assert.Equal(($"422 {at}.spec.volumes[0].image.reference", 201), (refused.Verdict, stored.Code));
         Assert.Empty(refused.Warnings);
         Assert.Equal(200, (await servers.New.PatchAsync(path, "metadata: {labels: {c: d}}")).Code);
+    }
+
+    [Theory]
+    [InlineData("mutatingwebhookconfigurations", "webhooks: []")]
+    [InlineData("validatingadmissionpolicybindings", "spec: {policyName: p, validationActions: [Deny]}")]
+    public async Task The_names_of_manifests_are_reserved_unless_one_is_stored_already(string resource, string yaml)
+    {
+        yaml += "\nmetadata: {name: a.static.k8s.io}";
+
+        var (refused, _) = await servers.New.CreateAsync(resource, yaml);
+        var (stored, path) = await servers.Old.CreateAsync(resource, yaml);
+
+        Assert.Equal(("422 metadata.name", 201), (refused.Verdict, stored.Code));
+        Assert.Equal(200, (await servers.New.PatchAsync(path, "metadata: {labels: {c: d}}")).Code);
+        Assert.Equal(201, (await servers.New.CreateAsync("configmaps", "metadata: {name: a.static.k8s.io}")).Answer.Code);
+    }
+
+    [Theory]
+    [InlineData(
+        37,
+        "{requests: {cpu: 1}}",
+        "{cpu: 2, memory: 1Gi}",
+        "{requests: {cpu: '1', memory: 1Gi}, limits: {cpu: '2', memory: 1Gi}}"
+    )]
+    [InlineData(37, "{requests: {cpu: 3}}", "{cpu: 2}", "{requests: {cpu: '3'}, limits: {cpu: '3'}}")]
+    [InlineData(37, "{requests: {cpu: 1}}", "{}", "{requests: {cpu: '1'}}")]
+    [InlineData(
+        37,
+        "{limits: {cpu: 2}}",
+        "{cpu: 1, hugepages-2Mi: 4Mi}",
+        "{requests: {cpu: '1', hugepages-2Mi: 4Mi}, limits: {cpu: '2', hugepages-2Mi: 4Mi}}"
+    )]
+    [InlineData(36, "{requests: {cpu: 1}}", "{cpu: 2, memory: 1Gi}", "{requests: {cpu: '1'}}")]
+    public async Task A_pods_own_resources_are_completed_from_its_containers(int minor, string own, string limits, string expected)
+    {
+        var server = minor == 36 ? servers.Old : servers.New;
+        var container = $"{{name: c, image: i, resources: {{requests: {{cpu: 1}}, limits: {limits}}}}}";
+
+        var (created, path) = await server.CreateAsync("pods", $"spec: {{resources: {own}, containers: [{container}]}}");
+        var omitted = await server.PatchAsync(path, "spec: {resources: null}");
+
+        Assert.True(JsonNode.DeepEquals(BuiltIns.Yaml(expected), created.Body.Node("spec", "resources")), $"{created.Body}");
+        Assert.Equal(minor == 36 ? 422 : 200, omitted.Code);
+        Assert.True((await server.Admin.ReadAsync(path)).Body.Has("spec", "resources", "requests"));
+    }
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("{requests: {}, limits: {}}")]
+    public async Task Empty_resources_of_a_pod_leave_its_class_to_its_containers(string own)
+    {
+        const string Container = "{name: c, image: i, resources: {limits: {cpu: 1, memory: 1Gi}}}";
+
+        var (created, _) = await servers.New.CreateAsync("pods", $"spec: {{resources: {own}, containers: [{Container}]}}");
+
+        Assert.Equal("Guaranteed", created.Body.Text("status", "qosClass"));
+    }
+
+    [Theory]
+    [InlineData("NotRequired", "200")]
+    [InlineData("RestartContainer", "422 spec.initContainers[0]")]
+    public async Task An_init_container_is_resized_unless_that_would_restart_it(string policy, string verdict)
+    {
+        var spec = $$"""
+            spec:
+              containers: [{name: c, image: i}]
+              initContainers:
+              - {name: i, image: i, resources: {requests: {cpu: SIZE} }, resizePolicy: [{resourceName: cpu, restartPolicy: {{policy}} }]}
+            """;
+        var (_, path) = await servers.New.CreateAsync("pods", spec.Replace("SIZE", "1"));
+
+        Assert.Equal(verdict, (await servers.New.PatchAsync($"{path}/resize", spec.Replace("SIZE", "2"))).Verdict);
+    }
+
+    [Theory]
+    [InlineData("{}", 200)]
+    [InlineData("{startTime: '2026-01-01T00:00:00Z', conditions: [{type: Suspended, status: 'True'}]}", 200)]
+    [InlineData("{startTime: '2026-01-01T00:00:00Z'}", 422)]
+    public async Task A_suspended_job_can_be_placed_anew_if_it_never_started_or_has_been_stopped(string status, int code)
+    {
+        var (_, path) = await servers.New.CreateAsync(
+            "jobs",
+            "spec: {suspend: true, template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}"
+        );
+        Assert.Equal(200, (await servers.New.PatchAsync($"{path}/status", $"status: {status}")).Code);
+
+        Assert.Equal(code, (await servers.New.PatchAsync(path, "spec: {template: {spec: {nodeSelector: {a: b}}}}")).Code);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Ballast.ControllerManager.HorizontalPodAutoscalers;
 using k8s;
@@ -12,6 +13,16 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
     {
         Name = "requests",
         Selector = new() { MatchLabels = new Dictionary<string, string> { ["verb"] = "GET" } },
+    };
+
+    private static readonly V2MetricSpec Queue = new()
+    {
+        Type = "External",
+        External = new()
+        {
+            Metric = new() { Name = "queue" },
+            Target = new() { Type = "AverageValue", AverageValue = new("10") },
+        },
     };
 
     private readonly FakeTimeProvider _time = new(new DateTimeOffset(2030, 1, 1, 12, 0, 0, TimeSpan.Zero));
@@ -58,16 +69,7 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
     {
         await AddPodsAsync(2);
         var scaler = Cpu(target: 50);
-        var external = new V2MetricSpec
-        {
-            Type = "External",
-            External = new()
-            {
-                Metric = new() { Name = "queue" },
-                Target = new() { Type = "AverageValue", AverageValue = new("10") },
-            },
-        };
-        await CreateAsync(scaler with { Spec = scaler.Spec with { Metrics = [.. scaler.Spec.Metrics, external] } });
+        await CreateAsync(scaler with { Spec = scaler.Spec with { Metrics = [.. scaler.Spec.Metrics, Queue] } });
         await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
         await _cluster.UntilAsync(() => Task.FromResult(_replicas == 3), "three replicas"); // 30 in the queue, 10 for each
 
@@ -92,11 +94,13 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         Assert.Equal(0, _replicas);
     }
 
-    [Fact]
-    public async Task A_target_that_somebody_set_to_zero_stays_there()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_target_that_somebody_set_to_zero_stays_there(int min)
     {
         _replicas = 0;
-        await CreateAsync(Cpu(target: 25));
+        await CreateAsync(OnQueue(min));
         await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
 
         await _cluster.UntilAsync(
@@ -106,6 +110,53 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
             "the condition"
         );
         Assert.Equal(0, _replicas);
+    }
+
+    [Fact]
+    public async Task A_target_goes_to_zero_only_after_the_condition_is_stored_and_comes_back()
+    {
+        _external = "0";
+        var (answer, conditions) = (_cluster.Server.Intercept!, new ConcurrentQueue<string>());
+        _cluster.Server.Intercept = async (request, cancel) =>
+        {
+            if (request.Method == HttpMethod.Put && request.RequestUri!.AbsolutePath.EndsWith("/scale", StringComparison.Ordinal))
+                conditions.Enqueue(Condition((await StatusAsync())!, "ScaledToZero"));
+            return await answer(request, cancel);
+        };
+        await CreateAsync(OnQueue(min: 0));
+        await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
+
+        await PassAsync(TimeSpan.FromMinutes(6));
+        await _cluster.UntilAsync(() => Task.FromResult(_replicas == 0), "no replica");
+        Assert.Equal(["True ScaledToZero"], conditions);
+
+        _external = "30";
+        await PassAsync(TimeSpan.FromMinutes(1));
+        await _cluster.UntilAsync(async () => Condition((await StatusAsync())!, "ScaledToZero") == "False NotScaledToZero", "it is back");
+        Assert.Equal(3, _replicas);
+    }
+
+    [Fact]
+    public async Task A_target_that_a_controller_without_the_gate_set_to_zero_comes_back()
+    {
+        _replicas = 0;
+        await CreateAsync(OnQueue(min: 0) with { Status = new() { LastScaleTime = _time.GetUtcNow().UtcDateTime } });
+        await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
+
+        await _cluster.UntilAsync(() => Task.FromResult(_replicas == 3), "three replicas");
+    }
+
+    [Fact]
+    public async Task A_target_that_somebody_scaled_up_is_no_longer_the_autoscalers_zero()
+    {
+        _replicas = 3;
+        await CreateAsync(OnQueue(min: 0) with { Status = new() { Conditions = [new() { Type = "ScaledToZero", Status = "True" }] } });
+        await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
+
+        await _cluster.UntilAsync(
+            async () => Condition((await StatusAsync())!, "ScaledToZero") == "False NotScaledToZero",
+            "the condition"
+        );
     }
 
     [Fact]
@@ -275,6 +326,12 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    private static V2HorizontalPodAutoscaler OnQueue(int min)
+    {
+        var scaler = Cpu(target: 25);
+        return scaler with { Spec = scaler.Spec with { MinReplicas = min, Metrics = [Queue] } };
+    }
 
     /// <summary>A Deployment's scale, and the adapters of the metrics APIs.</summary>
     private async Task<HttpResponseMessage?> AnswerAsync(HttpRequestMessage request, CancellationToken cancel)

@@ -90,6 +90,22 @@ public sealed class StatefulSetTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task With_OnDelete_the_new_revision_is_current_once_every_pod_was_deleted()
+    {
+        await StartAsync();
+        var set = Make.StatefulSet("web", 1);
+        set.Spec.UpdateStrategy = new() { Type = "OnDelete" };
+        await CreateAsync(set);
+        var first = (await StatusAsync(s => s.AvailableReplicas == 1)).UpdateRevision;
+        await SetImageAsync("app:2");
+        Assert.Equal(first, (await StatusAsync(s => s.ObservedGeneration == 2)).CurrentRevision);
+
+        await _cluster.Client.Resources<V1Pod>().DeleteAsync("default", "web-0", null, Cluster.Cancel);
+
+        await StatusAsync(s => s.CurrentRevision != first && s.CurrentRevision == s.UpdateRevision);
+    }
+
+    [Fact]
     public async Task Below_the_partition_a_lost_pod_comes_back_as_it_was()
     {
         await StartAsync();

@@ -1,5 +1,7 @@
+using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.Flags;
 using Ballast.Scheduler.Configuration;
 using Ballast.Scheduler.Plugins;
 using Ballast.Testing.Files;
@@ -220,6 +222,17 @@ public class ConfigurationFileTests
                 """,
             text => Parse(text)
         );
+
+    [Fact]
+    public void A_shape_for_volumes_needs_its_gate()
+    {
+        const string Profile = "profiles: [{pluginConfig: [{name: VolumeBinding, args: {shape: [{utilization: 0, score: 1}]}}]}]";
+        var configuration = Parse(Header + Profile);
+
+        configuration.RequireGates(FeatureGates.DefaultsOf(KubernetesVersion.Latest));
+        Assert.Throws<UsageException>(() => configuration.RequireGates(FeatureGates.DefaultsOf(KubernetesVersion.Unstated)));
+        Assert.Throws<UsageException>(() => Parse(Header + Profile.Replace("score: 1", "score: 11", StringComparison.Ordinal)));
+    }
 
     internal static SchedulerConfiguration Parse(string text) => SchedulerFile.Read(ConfigurationFile.Parse(text, "config.yaml"));
 }

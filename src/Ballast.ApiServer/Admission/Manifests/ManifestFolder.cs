@@ -4,6 +4,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ApiServer.Authentication;
+using Ballast.ApiServer.Groups.AdmissionRegistration;
 using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase.Configuration;
 
@@ -16,8 +17,6 @@ namespace Ballast.ApiServer.Admission.Manifests;
 /// <param name="kinds">Those that the plugin takes.</param>
 internal sealed class ManifestFolder(string path, IReadOnlyList<ResourceDefinition> kinds, TimeProvider time)
 {
-    private const string Suffix = ".static.k8s.io";
-
     private static readonly string[] Extensions = [".yaml", ".yml", ".json"];
 
     /// <summary>The files' names and contents, as one text that <see cref="Parse"/> takes.</summary>
@@ -98,7 +97,7 @@ internal sealed class ManifestFolder(string path, IReadOnlyList<ResourceDefiniti
     }
 
     private static string? ProblemOf(JsonObject document, List<JsonObject> before) =>
-        !document.Name.EndsWith(Suffix, StringComparison.Ordinal) ? $"its name must end with {Suffix}"
+        !document.Name.EndsWith(StaticNames.Suffix, StringComparison.Ordinal) ? $"its name must end with {StaticNames.Suffix}"
         : before.Exists(other => other.Kind == document.Kind && other.Name == document.Name) ? "there is another of this name"
         : document.Objects("webhooks").Any(webhook => webhook.Has("clientConfig", "service")) ? "use clientConfig.url, not a Service"
         : document.Has("spec", "paramKind") || document.Has("spec", "paramRef") ? "a manifest can have no parameters"

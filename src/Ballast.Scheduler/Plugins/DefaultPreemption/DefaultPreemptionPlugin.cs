@@ -56,7 +56,10 @@ internal sealed class DefaultPreemptionPlugin(
             return new(null, "preemption: no candidate node for preemption");
         var best = Candidate.Best(candidates);
         await evictions.StartAsync(pod, best, cancel);
-        return new(best.Node, "");
+        return new(
+            best.Node,
+            $"preemption: found a potential placement for pod on node {best.Node}, preempting {best.Victims.Count} victims"
+        );
     }
 
     private static string? Ineligible(PodInfo pod, Snapshot snapshot, IReadOnlyDictionary<string, Status> nodeStatuses)

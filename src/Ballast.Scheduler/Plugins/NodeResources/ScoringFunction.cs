@@ -18,7 +18,7 @@ internal sealed record ScoringFunction(Func<long, long, long> Score, bool Leaves
             _ => new((requested, capacity) => requested > capacity ? 0 : (capacity - requested) * Scores.Max / capacity, false),
         };
 
-    private static Func<long, long, long> Shaped(IReadOnlyList<UtilizationShapePoint> shape)
+    public static Func<long, long, long> Shaped(IReadOnlyList<UtilizationShapePoint> shape)
     {
         var points = shape.Select(p => (X: (long)p.Utilization, Y: p.Score * Scores.Max / MaxPoints)).ToArray();
         return (requested, capacity) =>

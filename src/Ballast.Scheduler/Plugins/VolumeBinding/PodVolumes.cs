@@ -56,15 +56,18 @@ internal sealed record WaitingClaim(
     V1PersistentVolumeClaim Claim,
     CandidateVolumes Candidates,
     V1StorageClass Class,
-    IReadOnlyList<LabelSelector>? Room
+    IReadOnlyList<(LabelSelector Nodes, double Bytes)>? Room
 )
 {
     private const string NoProvisioner = "kubernetes.io/no-provisioner";
 
     public Obstacles ObstacleToNewOne(IDictionary<string, string> labels) =>
         Class.Provisioner is null or "" or NoProvisioner || !IsAllowedOn(labels) ? Obstacles.NoVolume
-        : Room?.Any(r => r.Matches(labels)) == false ? Obstacles.NoRoom
+        : Room?.Any(r => r.Nodes.Matches(labels)) == false ? Obstacles.NoRoom
         : Obstacles.None;
+
+    /// <summary>The free bytes of the largest storage that can take it there; null if that is not known.</summary>
+    public double? RoomOn(IDictionary<string, string> labels) => Room?.Where(r => r.Nodes.Matches(labels)).Max(r => (double?)r.Bytes);
 
     private bool IsAllowedOn(IDictionary<string, string> labels) =>
         Class.AllowedTopologies is null or { Count: 0 }

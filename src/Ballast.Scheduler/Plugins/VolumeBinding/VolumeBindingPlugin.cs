@@ -13,7 +13,14 @@ namespace Ballast.Scheduler.Plugins.VolumeBinding;
 /// A pod's node must reach its volumes. Claims that wait for a pod get their volumes with the node: one that exists, or one
 /// that is provisioned there.
 /// </summary>
-internal sealed class VolumeBindingPlugin : IPreFilterPlugin, IFilterPlugin, IReservePlugin, IPreBindPlugin, IEnqueueExtensions
+internal sealed class VolumeBindingPlugin
+    : IPreFilterPlugin,
+        IFilterPlugin,
+        IPreScorePlugin,
+        IScorePlugin,
+        IReservePlugin,
+        IPreBindPlugin,
+        IEnqueueExtensions
 {
     private const string PluginName = "VolumeBinding";
 
@@ -53,6 +60,9 @@ internal sealed class VolumeBindingPlugin : IPreFilterPlugin, IFilterPlugin, IRe
     }
 
     public string Name => PluginName;
+
+    /// <summary>Null without the gate <c>StorageCapacityScoring</c>.</summary>
+    public CapacityScore? Scoring { get; init; }
 
     public IReadOnlyList<QueueingHint> Events { get; } =
     [
@@ -106,6 +116,12 @@ internal sealed class VolumeBindingPlugin : IPreFilterPlugin, IFilterPlugin, IRe
         var (obstacles, _) = state.Read<PodVolumes>().On(node.Name, node.Labels);
         return obstacles == Obstacles.None ? null : Refusals[(int)obstacles];
     }
+
+    public Status? PreScore(CycleState state, PodInfo pod, Snapshot snapshot, IReadOnlyList<NodeInfo> nodes) =>
+        Scoring is not null && state.Find<PodVolumes>() is { Waiting.Count: > 0 } ? null : Status.Skip;
+
+    public long Score(CycleState state, PodInfo pod, NodeInfo node) =>
+        state.Find<PodVolumes>() is { } volumes ? Scoring?.Of(volumes, node) ?? 0 : 0;
 
     public Status? Reserve(CycleState state, PodInfo pod, string nodeName)
     {

@@ -69,7 +69,7 @@ internal sealed class VolumeCatalog
         (volume.Spec.VolumeMode ?? "Filesystem") == (claim.Spec.VolumeMode ?? "Filesystem")
         && (volume.Spec.VolumeAttributesClassName ?? "") == (claim.Spec.VolumeAttributesClassName ?? "");
 
-    private List<LabelSelector>? RoomFor(V1PersistentVolumeClaim claim, V1StorageClass storageClass)
+    private List<(LabelSelector, double)>? RoomFor(V1PersistentVolumeClaim claim, V1StorageClass storageClass)
     {
         if (claim.Size.IsZero || _drivers.Get("", storageClass.Provisioner ?? "")?.Spec.StorageCapacity != true)
             return null;
@@ -77,7 +77,7 @@ internal sealed class VolumeCatalog
         [
             .. _capacities[storageClass.Metadata.Name]
                 .Where(c => c.NodeTopology is not null && LargestVolume(c) >= claim.Size)
-                .Select(c => LabelSelector.From(c.NodeTopology)),
+                .Select(c => (LabelSelector.From(c.NodeTopology), (c.Capacity ?? c.MaximumVolumeSize).ToDouble())),
         ];
     }
 

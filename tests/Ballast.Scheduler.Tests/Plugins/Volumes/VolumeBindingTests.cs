@@ -17,7 +17,8 @@ public sealed class VolumeBindingTests : IAsyncDisposable
     private readonly Cluster _cluster = new();
     private readonly VolumeBindingPlugin _plugin;
 
-    public VolumeBindingTests() => _plugin = new(_cluster.Client, _cluster.Informers, TimeSpan.FromMinutes(10), _time);
+    public VolumeBindingTests() =>
+        _plugin = new(_cluster.Client, _cluster.Informers, TimeSpan.FromMinutes(10), _time) { Scoring = new(null) };
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -146,6 +147,46 @@ public sealed class VolumeBindingTests : IAsyncDisposable
         const string NoRoom = "node(s) did not have enough free storage !";
         Assert.Equal($" | {NoRoom} | {NoRoom}", Filter(Pod("p", "d")));
         Assert.Equal($"{NoVolume} | {NoVolume} | ", Filter(Pod("p", "begun")));
+    }
+
+    [Fact]
+    public async Task The_node_that_has_most_storage_left_is_best_unless_the_shape_says_otherwise()
+    {
+        await _cluster.CreateAsync(Class("local"));
+        await _cluster.CreateAsync(Class("counted", "counted.example.com"));
+        await _cluster.CreateAsync(
+            new V1CSIDriver
+            {
+                Metadata = new() { Name = "counted.example.com" },
+                Spec = new() { StorageCapacity = true },
+            }
+        );
+        foreach (var (node, size) in new[] { ("a", "4Gi"), ("b", "10Gi"), ("c", "4Ei") })
+        {
+            await _cluster.CreateAsync(Capacity(node, node, size));
+            await _cluster.CreateAsync(Volume(node, size, node: node));
+        }
+        await _cluster.CreateAsync(Claim("new-1", "2Gi", "counted"));
+        await _cluster.CreateAsync(Claim("new-2", "2Gi", "counted"));
+        await _cluster.CreateAsync(Claim("existing"));
+        await _cluster.StartAsync();
+
+        Assert.Equal("0 60 100", Score(Pod("p", "new-1", "new-2"), new(null)));
+        Assert.Equal("100 40 0", Score(Pod("p", "new-1", "new-2"), new([new(0, 0), new(100, 10)])));
+        Assert.Equal("75 90 100", Score(Pod("p", "new-1", "existing"), new(null)));
+
+        string Score(V1Pod pod, CapacityScore scoring)
+        {
+            var (state, info, snapshot) = (
+                new CycleState(),
+                new PodInfo(pod),
+                Make.Snapshot([Make.Node("a"), Make.Node("b"), Make.Node("c")])
+            );
+            var nodes = snapshot.Nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ToList();
+            Assert.Null(_plugin.PreFilter(state, info, snapshot) ?? _plugin.PreScore(state, info, snapshot, nodes));
+            Assert.All(nodes, node => Assert.Equal(_plugin.Scoring!.Of(state.Read<PodVolumes>(), node), _plugin.Score(state, info, node)));
+            return string.Join(' ', nodes.Select(node => scoring.Of(state.Read<PodVolumes>(), node)));
+        }
     }
 
     [Fact]

@@ -12,8 +12,8 @@ internal static class PodQos
 
     public static string Of(JsonObject pod)
     {
-        List<JsonObject?> demands = pod.Object("spec", "resources") is { Count: > 0 } ofPod
-            ? [ofPod]
+        List<JsonObject?> demands = PodLevelResources.AreSet(pod.Object("spec"))
+            ? [pod.Object("spec", "resources")]
             : [.. pod.Objects("spec", "containers").Concat(pod.Objects("spec", "initContainers")).Select(c => c.Object("resources"))];
         if (!demands.Any(d => Counted.Any(r => Amount(d, "requests", r) is not null || Amount(d, "limits", r) is not null)))
             return "BestEffort";
