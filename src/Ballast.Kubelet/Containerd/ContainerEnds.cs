@@ -7,7 +7,7 @@ namespace Ballast.Kubelet.Containerd;
 /// <param name="heard">Also called when the subscription breaks, since containerd itself has probably ended then.</param>
 internal sealed class ContainerEnds(CriConnection connection, Action heard, ILogger logger)
 {
-    /// <summary>Not <c>/tasks/exit</c>, which also follows each exec probe. A task is deleted right after its own process has ended.</summary>
+    /// <summary>Not <c>/tasks/exit</c>, which also follows each exec probe. A task is deleted right after it has ended.</summary>
     private static readonly string[] Topics = ["/tasks/delete", "/containers/delete"];
 
     private volatile bool _isRefused;
