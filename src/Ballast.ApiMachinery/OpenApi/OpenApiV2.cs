@@ -9,7 +9,7 @@ namespace Ballast.ApiMachinery.OpenApi;
 /// </summary>
 public static class OpenApiV2
 {
-    /// <summary>The media type of <see cref="OpenApiV2Protobuf"/>'s bytes: what the response's Content-Type is.</summary>
+    /// <summary>The media type of the document in protobuf: what the response's Content-Type is.</summary>
     public const string ProtobufMediaType = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 
     /// <summary>The media type that clients request. Never returned: it is not a valid media type, and clients fail to parse it.</summary>

@@ -9,16 +9,21 @@ namespace Ballast.ApiMachinery.OpenApi;
 /// An OpenAPI v2 document in protobuf, as gnostic's <c>openapi.v2.Document</c> has it and kubectl asks for it. The numbers are that
 /// schema's field numbers.
 /// </summary>
-public static class OpenApiV2Protobuf
+internal static class OpenApiV2Protobuf
 {
-    public static byte[] Encode(JsonObject document)
+    public static byte[] Path(string name, JsonObject item) => Wrapped(2, Named(name, PathItem(item))).ToArray();
+
+    public static byte[] Definition(string name, JsonObject schema) => Wrapped(1, Named(name, Schema(schema))).ToArray();
+
+    /// <summary>The pieces of a document with the version and title of <paramref name="frame"/>.</summary>
+    public static IReadOnlyList<ReadOnlyMemory<byte>> Join(JsonObject frame, IReadOnlyList<byte[]> paths, IReadOnlyList<byte[]> definitions)
     {
-        var message = new WireWriter();
-        message.Text(1, document.StringAt("swagger"));
-        message.Message(2, Info(document["info"]!.AsObject()));
-        message.Message(8, Named(2, document["paths"]!.AsObject(), PathItem));
-        message.Message(9, Named(1, document["definitions"]!.AsObject(), Schema));
-        return message.ToArray();
+        var (head, middle) = (new WireWriter(), new WireWriter());
+        head.Text(1, frame.StringAt("swagger"));
+        head.Message(2, Info(frame["info"]!.AsObject()));
+        head.Header(8, paths.Sum(p => (long)p.Length));
+        middle.Header(9, definitions.Sum(d => (long)d.Length));
+        return [head.ToArray(), .. paths, middle.ToArray(), .. definitions];
     }
 
     private static WireWriter Info(JsonObject info)
@@ -129,12 +134,7 @@ public static class OpenApiV2Protobuf
     private static void Extensions(WireWriter message, int number, JsonObject holder)
     {
         foreach (var (name, value) in holder.Where(p => p.Key.StartsWith("x-", StringComparison.Ordinal)))
-        {
-            var named = new WireWriter();
-            named.Text(1, name);
-            named.Message(2, Any(value));
-            message.Message(number, named);
-        }
+            message.Message(number, Named(name, Any(value)));
     }
 
     // Readers take the value from its YAML text; JSON is YAML.
@@ -149,12 +149,15 @@ public static class OpenApiV2Protobuf
     {
         var message = new WireWriter();
         foreach (var (name, value) in values)
-        {
-            var named = new WireWriter();
-            named.Text(1, name);
-            named.Message(2, encode(value!.AsObject()));
-            message.Message(number, named);
-        }
+            message.Message(number, Named(name, encode(value!.AsObject())));
+        return message;
+    }
+
+    private static WireWriter Named(string name, WireWriter value)
+    {
+        var message = new WireWriter();
+        message.Text(1, name);
+        message.Message(2, value);
         return message;
     }
 

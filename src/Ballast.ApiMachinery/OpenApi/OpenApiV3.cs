@@ -46,20 +46,19 @@ public static class OpenApiV3
     }
 
     /// <summary>The <c>/openapi/v3</c> index of document URLs. The hash lets clients cache them.</summary>
-    /// <param name="documents">The encoded documents.</param>
-    public static JsonObject Index(IEnumerable<(GroupVersion Version, ReadOnlyMemory<byte> Document)> documents)
+    public static JsonObject Index(IEnumerable<(GroupVersion Version, string Hash)> documents)
     {
         var paths = new JsonObject();
-        foreach (var (version, document) in documents)
+        foreach (var (version, hash) in documents)
         {
             var path = Root(version)[1..];
-            paths[path] = new JsonObject { ["serverRelativeURL"] = $"/openapi/v3/{path}?hash={Hash(document.Span)}" };
+            paths[path] = new JsonObject { ["serverRelativeURL"] = $"/openapi/v3/{path}?hash={hash}" };
         }
         return new JsonObject { ["paths"] = paths };
     }
 
-    /// <summary>What identifies a document's content: its ETag, and the <c>hash</c> in the index.</summary>
-    public static string Hash(ReadOnlySpan<byte> document) => Convert.ToHexString(SHA512.HashData(document));
+    /// <summary>What identifies a document, from all that it is made of: its ETag, and the <c>hash</c> in the index.</summary>
+    public static string Hash(ReadOnlySpan<byte> sources) => Convert.ToHexString(SHA512.HashData(sources));
 
     internal static string Root(GroupVersion version) =>
         version.Group.Length == 0 ? "/api/" + version.Version : $"/apis/{version.Group}/{version.Version}";

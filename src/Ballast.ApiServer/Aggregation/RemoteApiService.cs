@@ -69,7 +69,7 @@ internal sealed class RemoteApiService(JsonObject apiService, ExtensionServer se
             OpenApiV2 = await ReadOpenApiAsync(
                 "/openapi/v2",
                 api.OpenApiV2,
-                part => OpenApiV2Protobuf.Encode(OpenApiV2.Merge(OpenApiV2.Document([], ""), part, api.Version)),
+                part => OpenApiV2Part.Protobuf(OpenApiV2.Merge(OpenApiV2.Document([], ""), part, api.Version)),
                 cancel
             ),
             OpenApiV3 = await ReadOpenApiAsync($"/openapi/v3/apis/{api.Version}", api.OpenApiV3, check: null, cancel),

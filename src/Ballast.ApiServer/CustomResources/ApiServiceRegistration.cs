@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
@@ -17,6 +18,7 @@ internal sealed class ApiServiceRegistration(ServedCustomResources served, IReso
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly WatchedObjects<JsonObject> _apiServices = new(ApiServices, document => document);
+    private readonly ConditionalWeakTable<IReadOnlyDictionary<string, StoredCrd>, string[]> _names = [];
     private volatile TaskCompletionSource? _crdsChanged;
 
     public async Task RunAsync(Task crdsSynced, CancellationToken cancel)
@@ -33,7 +35,7 @@ internal sealed class ApiServiceRegistration(ServedCustomResources served, IReso
             _crdsChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
             var changed = Task.WhenAny(_crdsChanged.Task, _apiServices.Changed);
             var existing = (await _apiServices.GetAsync(cancel)).ToDictionary(s => s.Name);
-            var wanted = served.Crds.SelectMany(NamesFor).ToList();
+            var wanted = served.Groups.Values.SelectMany(group => _names.GetValue(group, NamesInGroup)).ToList();
             var managed = existing.Values.Where(s => s.Labels.Text(LocalApiServices.ManagedLabel) == "true").Select(s => s.Name);
             var isDone = true;
             foreach (var name in wanted.Except(existing.Keys).Concat(managed.Except(wanted)))
@@ -57,7 +59,7 @@ internal sealed class ApiServiceRegistration(ServedCustomResources served, IReso
                 .Find(CustomResourceController.Crds)!
                 .Objects.ListAsync(new("") { Consistency = ReadConsistency.Linearizable }, cancel);
             var isWanted = crds.Objects.Any(crd =>
-                crd.Key.EndsWith(group, StringComparison.Ordinal) && NamesFor(crd.ToDocument()).Contains(name)
+                crd.Key.EndsWith(group, StringComparison.Ordinal) && NamesFor(StoredCrd.Read(crd.Json).Outline).Contains(name)
             );
             if (isWanted && existing is null)
                 await store.CreateAsync(request, LocalApiServices.Custom(group, version), cancel);
@@ -75,6 +77,9 @@ internal sealed class ApiServiceRegistration(ServedCustomResources served, IReso
             return false;
         }
     }
+
+    private static string[] NamesInGroup(IReadOnlyDictionary<string, StoredCrd> crds) =>
+        [.. crds.Values.SelectMany(crd => NamesFor(crd.Outline)).Distinct()];
 
     private static IEnumerable<string> NamesFor(JsonObject crd) =>
         crd.Objects("spec", "versions").Where(v => v.Bool("served") == true).Select(v => $"{v.Text("name")}.{crd.Text("spec", "group")}");

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
@@ -41,6 +42,8 @@ internal sealed class CustomResourceController(
         CustomResourceKind.Definitions(crd, webhooks, time)
     );
     private readonly SyncQueue _queue = new("crd_controller", RetryDelay, time);
+    private readonly HashSet<IReadOnlyDictionary<string, StoredCrd>> _settled = [];
+    private readonly ConditionalWeakTable<IReadOnlyDictionary<string, StoredCrd>, NameClaims> _claims = [];
     private Task? _synced;
     private HashSet<string> _waitedFor = []; // uids
 
@@ -67,16 +70,41 @@ internal sealed class CustomResourceController(
     private async Task<bool> SyncAllAsync(InstanceRemoval removal, CancellationToken cancel)
     {
         var isDone = true;
-        foreach (var crd in _served.Crds)
+        // CRDs affect only those of their own group, so a group is left alone until one of them changes.
+        var groups = _served.Groups;
+        _settled.IntersectWith(groups.Values);
+        foreach (var (group, crds) in groups.Where(g => !_settled.Contains(g.Value)))
+        {
+            if (await SyncGroupAsync(group, crds, removal, cancel))
+                _settled.Add(crds);
+            else
+                isDone = false;
+        }
+        return isDone;
+    }
+
+    private async Task<bool> SyncGroupAsync(
+        string group,
+        IReadOnlyDictionary<string, StoredCrd> crds,
+        InstanceRemoval removal,
+        CancellationToken cancel
+    )
+    {
+        var isDone = true;
+        foreach (
+            var crd in crds
+                .Values.OrderBy(c => c.Outline.Text("metadata", "creationTimestamp"), StringComparer.Ordinal)
+                .ThenBy(c => c.Outline.Name, StringComparer.Ordinal)
+        )
         {
             try
             {
-                isDone &= await SyncAsync(crd, removal, cancel);
+                isDone &= await SyncAsync(group, crd, removal, cancel);
             }
             catch (StatusException failure)
             {
                 // Another server got there first, or etcd does not answer: retry.
-                log.LogInformation("Retrying CustomResourceDefinition {Name}: {Reason}", crd.Name, failure.Message);
+                log.LogInformation("Retrying CustomResourceDefinition {Name}: {Reason}", crd.Outline.Name, failure.Message);
                 isDone = false;
             }
         }
@@ -84,13 +112,14 @@ internal sealed class CustomResourceController(
     }
 
     /// <summary>One step for one CRD. False if it must be requeued even if it does not change.</summary>
-    private async Task<bool> SyncAsync(JsonObject crd, InstanceRemoval removal, CancellationToken cancel)
+    private async Task<bool> SyncAsync(string group, StoredCrd stored, InstanceRemoval removal, CancellationToken cancel)
     {
+        var crd = stored.Outline;
         if (crd.IsBeingDeleted)
-            return await removal.SyncAsync(crd, cancel);
-        if (new NameClaims(builtIn, _served.Crds).WouldChange(crd, time.GetUtcNow()))
+            return await removal.SyncAsync(stored, cancel);
+        if (ClaimsIn(group).WouldChange(crd, time.GetUtcNow()))
         {
-            await WriteStatusAsync(crd, current => new NameClaims(builtIn, _served.Crds).Settle(current, time.GetUtcNow()), cancel);
+            await WriteStatusAsync(crd, current => ClaimsIn(group).Settle(current, time.GetUtcNow()), cancel);
         }
         else if (CustomResourceConditions.IsTrue(crd, "NamesAccepted") && !CustomResourceConditions.IsTrue(crd, "Established"))
         {
@@ -100,12 +129,25 @@ internal sealed class CustomResourceController(
         return true;
     }
 
+    /// <summary>As of now, which may be later than the start of this pass.</summary>
+    private NameClaims ClaimsIn(string group) =>
+        _served.Groups.TryGetValue(group, out var crds)
+            ? _claims.GetValue(crds, _ => new(builtIn, [.. crds.Values.Select(crd => crd.Outline)]))
+            : new(builtIn, []);
+
     /// <summary>One wait covers all CRDs that are accepted by now. An operator may bring hundreds at once.</summary>
     private async Task WaitForOtherServersAsync(JsonObject crd, CancellationToken cancel)
     {
         if (_waitedFor.Contains(crd.Uid))
             return;
-        _waitedFor = [.. _served.Crds.Where(CustomResourceKind.IsServed).Select(served => served.Uid)];
+        _waitedFor =
+        [
+            .. _served
+                .Groups.Values.SelectMany(crds => crds.Values)
+                .Select(c => c.Outline)
+                .Where(CustomResourceKind.IsServed)
+                .Select(served => served.Uid),
+        ];
         await Task.Delay(EstablishDelay, time, cancel);
     }
 

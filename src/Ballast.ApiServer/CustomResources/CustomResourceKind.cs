@@ -6,7 +6,6 @@ using Ballast.ApiServer.Backends;
 using Ballast.ApiServer.CustomResources.Conversion;
 using Ballast.ApiServer.Discovery;
 using Ballast.ApiServer.Groups.ApiExtensions;
-using Ballast.ApiServer.Groups.ApiExtensions.Rules;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.CustomResources;
@@ -30,46 +29,46 @@ internal static class CustomResourceKind
     public static string StoragePrefix(JsonObject crd) => $"{crd.Text("spec", "group")}/{crd.Text("spec", "names", "plural")}";
 
     /// <summary>The storage version, whether it is served or not. It converts nothing, so it needs no webhook.</summary>
-    public static ResourceDefinition Stored(JsonObject crd) => Definition(crd, StorageVersion(crd), conversion: null);
+    public static ResourceDefinition Stored(StoredCrd crd) => Definition(crd, StorageVersion(crd.Outline), conversion: null);
 
-    public static IReadOnlyList<ResourceDefinition> Definitions(JsonObject crd, BackendConnections webhooks, TimeProvider time)
+    public static IReadOnlyList<ResourceDefinition> Definitions(StoredCrd stored, BackendConnections webhooks, TimeProvider time)
     {
+        var crd = stored.Outline;
         IVersionConversion conversion =
             crd.Text("spec", "conversion", "strategy") == "Webhook"
-                ? new WebhookConversion(crd, webhooks, time)
+                ? new WebhookConversion(crd, stored.Schemas, webhooks, time)
                 : new NoConversion(crd.Text("spec", "group"), [.. crd.Objects("spec", "versions").Select(v => v.Text("name"))]);
         var versions = crd.Objects("spec", "versions")
             .Where(v => v.Bool("served") == true)
             .OrderBy(v => v.Text("name"), VersionPriority.Comparer);
-        return [.. versions.Select(v => Definition(crd, v, conversion))];
+        return [.. versions.Select(v => Definition(stored, v, conversion))];
     }
 
     /// <summary>
     /// The parts of a CRD that <see cref="Definitions"/> depends on. While it stays the same, so do the definitions, and what is cached for
     /// them.
     /// </summary>
-    public static string Fingerprint(JsonObject crd) =>
+    public static string Fingerprint(StoredCrd crd) =>
         string.Join(
             '\n',
-            crd["spec"]?.ToJsonString(),
-            crd.Node("status", "acceptedNames")?.ToJsonString(),
-            CustomResourceConditions.IsTrue(crd, "Terminating")
+            crd.Outline["spec"]?.ToJsonString(),
+            string.Concat(crd.Schemas.Values.Select(schema => schema.Hash)),
+            crd.Outline.Node("status", "acceptedNames")?.ToJsonString(),
+            CustomResourceConditions.IsTrue(crd.Outline, "Terminating")
         );
 
     private static JsonObject StorageVersion(JsonObject crd) => crd.Objects("spec", "versions").First(v => v.Bool("storage") == true);
 
-    private static ResourceDefinition Definition(JsonObject crd, JsonObject version, IVersionConversion? conversion)
+    private static ResourceDefinition Definition(StoredCrd stored, JsonObject version, IVersionConversion? conversion)
     {
+        var (crd, schema) = (stored.Outline, stored.Schemas[version.Text("name")]);
         var (group, name) = (crd.Text("spec", "group"), version.Text("name"));
         var names = crd.Object("status", "acceptedNames");
         var kind = new GroupVersionKind(group, name, names.Text("kind"));
-        var json = version.Object("schema", "openAPIV3Schema") ?? [];
-        // Validation uses the CRD's own metadata schema; everything else uses the standard one.
-        var (schema, rules) = (SchemaReader.ReadCustomResource(json), SchemaReader.Read(json));
-        var expressions = CustomResourceRules.Of(rules);
+        var validation = new CustomValidation(schema);
         var hasStatus = version.Has("subresources", "status");
         var scale = version.Object("subresources", "scale") is { } paths ? CustomScale.From(paths) : null;
-        var strategy = new CustomResourceStrategy(schema, rules, expressions, hasStatus, scale);
+        var strategy = new CustomResourceStrategy(schema, validation, hasStatus, scale);
         return new()
         {
             Group = group,
@@ -85,7 +84,7 @@ internal static class CustomResourceKind
             StoragePrefix = StoragePrefix(crd),
             Strategy = strategy,
             Conversion = conversion,
-            Subresources = Subresources(kind, hasStatus ? new CustomStatusStrategy(schema, rules, expressions) : null, scale)
+            Subresources = Subresources(kind, hasStatus ? new CustomStatusStrategy(schema, validation) : null, scale)
                 .ToDictionary(s => s.Name),
             SelectableFields = SelectableFields(version),
             Versions =
@@ -95,7 +94,7 @@ internal static class CustomResourceKind
                     SchemaName = $"{string.Join('.', group.Split('.').Reverse())}.{name}.{kind.Kind}",
                     CustomSchema = schema,
                     DeprecationWarning = Deprecation(crd, version, kind),
-                    FromStorage = document => Read(document, kind, schema),
+                    FromStorage = document => Read(document, kind, schema.Value),
                     // With a webhook, the ConvertingStore does it.
                     ToStorage = conversion is WebhookConversion ? document => document : null,
                 },

@@ -2,24 +2,17 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiMachinery.Validation;
-using Ballast.ApiServer.Groups.ApiExtensions.Rules;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>The strategy of a custom resource at one version: all it knows comes from the schema.</summary>
 /// <param name="schema">The version's schema.</param>
-/// <param name="rules">The version's schema for validation.</param>
-/// <param name="expressions">The version's rules; null if it has none.</param>
+/// <param name="validation">What objects must conform to.</param>
 /// <param name="hasStatus">Is <c>status</c> kept apart from the rest?</param>
 /// <param name="scale">Null if the version has no scale.</param>
-internal sealed class CustomResourceStrategy(
-    Schema schema,
-    Schema rules,
-    CustomResourceRules? expressions,
-    bool hasStatus,
-    CustomScale? scale
-) : IResourceStrategy
+internal sealed class CustomResourceStrategy(CustomSchema schema, CustomValidation validation, bool hasStatus, CustomScale? scale)
+    : IResourceStrategy
 {
     public bool AllowUnconditionalUpdate => false;
 
@@ -32,9 +25,9 @@ internal sealed class CustomResourceStrategy(
             .Where(field => field is not ("metadata" or "apiVersion" or "kind") && !(hasStatus && field == "status"))
             .Any(field => !JsonEquality.Equal(document[field], old[field]));
 
-    public void BringUpToDate(JsonObject stored) => StoredForm.BringUpToDate(stored, schema);
+    public void BringUpToDate(JsonObject stored) => StoredForm.BringUpToDate(stored, schema.Value);
 
-    public void Default(JsonObject document) => SchemaDefaults.Apply(document, schema);
+    public void Default(JsonObject document) => SchemaDefaults.Apply(document, schema.Value);
 
     public void PrepareForCreate(JsonObject document)
     {
@@ -42,7 +35,8 @@ internal sealed class CustomResourceStrategy(
             document.Remove("status");
     }
 
-    public IEnumerable<FieldError> Validate(JsonObject document) => Validate(SchemaValidator.Validate(document, rules), document, null);
+    public IEnumerable<FieldError> Validate(JsonObject document) =>
+        Validate(SchemaValidator.Validate(document, validation.Schema), document, null);
 
     public void PrepareForUpdate(JsonObject document, JsonObject old)
     {
@@ -51,11 +45,11 @@ internal sealed class CustomResourceStrategy(
     }
 
     public IEnumerable<FieldError> ValidateUpdate(JsonObject document, JsonObject old) =>
-        Validate(SchemaValidator.ValidateUpdate(document, old, rules), document, old);
+        Validate(SchemaValidator.ValidateUpdate(document, old, validation.Schema), document, old);
 
     private IEnumerable<FieldError> Validate(IEnumerable<FieldError> found, JsonObject document, JsonObject? old)
     {
-        var errors = found.Concat(EmbeddedResources.Validate(document, old, rules)).Concat(scale?.Validate(document) ?? []);
-        return expressions?.Validate(errors, document, old) ?? errors;
+        var errors = found.Concat(EmbeddedResources.Validate(document, old, validation.Schema)).Concat(scale?.Validate(document) ?? []);
+        return validation.Rules?.Validate(errors, document, old) ?? errors;
     }
 }

@@ -2,13 +2,12 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiMachinery.Validation;
-using Ballast.ApiServer.Groups.ApiExtensions.Rules;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>Writes of a custom resource's <c>status</c>: nothing else changes, not even metadata, except managedFields.</summary>
-internal sealed class CustomStatusStrategy(Schema schema, Schema rules, CustomResourceRules? expressions) : IResourceStrategy
+internal sealed class CustomStatusStrategy(CustomSchema schema, CustomValidation validation) : IResourceStrategy
 {
     public bool AllowUnconditionalUpdate => false;
 
@@ -16,9 +15,9 @@ internal sealed class CustomStatusStrategy(Schema schema, Schema rules, CustomRe
 
     public bool IsNewGeneration(JsonObject document, JsonObject old) => false;
 
-    public void BringUpToDate(JsonObject stored) => StoredForm.BringUpToDate(stored, schema);
+    public void BringUpToDate(JsonObject stored) => StoredForm.BringUpToDate(stored, schema.Value);
 
-    public void Default(JsonObject document) => SchemaDefaults.Apply(document, schema);
+    public void Default(JsonObject document) => SchemaDefaults.Apply(document, schema.Value);
 
     public void PrepareForUpdate(JsonObject document, JsonObject old)
     {
@@ -35,7 +34,7 @@ internal sealed class CustomStatusStrategy(Schema schema, Schema rules, CustomRe
 
     public IEnumerable<FieldError> ValidateUpdate(JsonObject document, JsonObject old)
     {
-        var errors = SchemaValidator.ValidateUpdate(document, old, rules);
-        return expressions?.Validate(errors, document, old) ?? errors;
+        var errors = SchemaValidator.ValidateUpdate(document, old, validation.Schema);
+        return validation.Rules?.Validate(errors, document, old) ?? errors;
     }
 }

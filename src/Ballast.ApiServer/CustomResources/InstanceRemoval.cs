@@ -15,9 +15,9 @@ internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<ResourceDef
     private static readonly GroupResource Crds = new("apiextensions.k8s.io", "customresourcedefinitions");
 
     /// <summary>True if there is nothing left to do.</summary>
-    public async Task<bool> SyncAsync(JsonObject crd, CancellationToken cancel)
+    public async Task<bool> SyncAsync(StoredCrd crd, CancellationToken cancel)
     {
-        if (!crd.Finalizers.Contains(CustomResourceConditions.CleanupFinalizer))
+        if (!crd.Outline.Finalizers.Contains(CustomResourceConditions.CleanupFinalizer))
             return true;
         try
         {
@@ -30,9 +30,10 @@ internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<ResourceDef
         }
     }
 
-    private async Task<bool> RemoveAsync(JsonObject crd, CancellationToken cancel)
+    private async Task<bool> RemoveAsync(StoredCrd stored, CancellationToken cancel)
     {
-        if (InstancesOf(crd) is { } instances)
+        var crd = stored.Outline;
+        if (InstancesOf(stored) is { } instances)
         {
             if (crd.Condition("Terminating").Text("reason") == "InstanceDeletionPending")
                 await SetConditionAsync(crd, "True", "InstanceDeletionInProgress", "CustomResource deletion is in progress", cancel);
@@ -66,8 +67,8 @@ internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<ResourceDef
     }
 
     /// <summary>Null if it was never served: then there are none.</summary>
-    private IResourceStore? InstancesOf(JsonObject crd) =>
-        CustomResourceKind.IsServed(crd) ? makeStore(CustomResourceKind.Stored(crd)) : null;
+    private IResourceStore? InstancesOf(StoredCrd crd) =>
+        CustomResourceKind.IsServed(crd.Outline) ? makeStore(CustomResourceKind.Stored(crd)) : null;
 
     /// <returns>How many are still there.</returns>
     private static async Task<int> DeleteAllAsync(IResourceStore instances, CancellationToken cancel)

@@ -10,10 +10,16 @@ namespace Ballast.ApiServer.CustomResources;
 /// answer; if two servers accepted the same name for two CRDs at the same moment, the CRD that came later gives it up.
 /// </summary>
 /// <param name="builtIn">The built-in resources.</param>
-/// <param name="crds">All CRDs.</param>
+/// <param name="crds">All CRDs of the group, or more.</param>
 internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IReadOnlyCollection<JsonObject> crds)
 {
-    /// <summary>Tries <see cref="Settle"/> on a copy without the schemas, which may be a megabyte.</summary>
+    private static readonly string[] ResourceFields = ["plural", "singular"];
+    private static readonly string[] KindFields = ["kind", "listKind"];
+
+    private readonly ILookup<Name, JsonObject> _holders = crds.SelectMany(crd => AcceptedNames(crd).Select(name => (name, crd)))
+        .ToLookup(held => held.name, held => held.crd);
+
+    /// <summary>Tries <see cref="Settle"/> on a copy of what it reads.</summary>
     public bool WouldChange(JsonObject crd, DateTimeOffset now) =>
         Settle(
             new()
@@ -31,15 +37,14 @@ internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IRea
     public bool Settle(JsonObject crd, DateTimeOffset now)
     {
         var (requested, accepted) = (crd.Object("spec", "names") ?? [], crd.Object("status", "acceptedNames") ?? []);
-        var (resources, kinds) = Taken(crd, accepted);
         var settled = accepted.DeepClone().AsObject();
         (string Reason, string Message)? conflict = null;
         // The last conflict found is the one reported.
-        Claim("plural", "PluralConflict", resources);
-        Claim("singular", "SingularConflict", resources);
+        Claim("plural", "PluralConflict", isKind: false);
+        Claim("singular", "SingularConflict", isKind: false);
         ClaimShortNames();
-        Claim("kind", "KindConflict", kinds);
-        Claim("listKind", "ListKindConflict", kinds);
+        Claim("kind", "KindConflict", isKind: true);
+        Claim("listKind", "ListKindConflict", isKind: true);
         Copy("categories");
 
         var changed = !JsonNode.DeepEquals(settled, accepted);
@@ -54,10 +59,10 @@ internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IRea
                 : CustomResourceConditions.Set(crd, "Established", "False", "NotAccepted", "not all names are accepted", now);
         return changed;
 
-        void Claim(string field, string conflictReason, HashSet<string> taken)
+        void Claim(string field, string conflictReason, bool isKind)
         {
             var name = requested.Text(field);
-            if (taken.Contains(name))
+            if (IsTaken(crd, name, isKind))
                 conflict = (conflictReason, $"\"{name}\" is already in use");
             else
                 settled[field] = name;
@@ -65,7 +70,11 @@ internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IRea
 
         void ClaimShortNames()
         {
-            var refused = requested.Strings("shortNames").Where(resources.Contains).Select(n => $"\"{n}\" is already in use").ToList();
+            var refused = requested
+                .Strings("shortNames")
+                .Where(n => IsTaken(crd, n, isKind: false))
+                .Select(n => $"\"{n}\" is already in use")
+                .ToList();
             if (refused.Count > 0)
                 conflict = ("ShortNamesConflict", refused.Count == 1 ? refused[0] : $"[{string.Join(", ", refused)}]");
             else
@@ -81,36 +90,25 @@ internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IRea
         }
     }
 
-    /// <summary>The names in the group that are unavailable to <paramref name="crd"/>.</summary>
-    private (HashSet<string> Resources, HashSet<string> Kinds) Taken(JsonObject crd, JsonObject accepted)
+    /// <summary>Whether a name is unavailable to <paramref name="crd"/>. One that it has is kept, unless an older CRD has it too.</summary>
+    private bool IsTaken(JsonObject crd, string text, bool isKind)
     {
-        HashSet<string> resources = [],
-            kinds = [];
-        var group = crd.Text("spec", "group");
-        foreach (var definition in builtIn.Where(d => d.Group == group))
-        {
-            resources.UnionWith([definition.Resource, definition.Singular, .. definition.ShortNames]);
-            kinds.UnionWith([definition.Kind, definition.ListKind]);
-        }
-        var (ownResources, ownKinds) = Names(accepted);
-        foreach (var other in crds.Where(o => o.Name != crd.Name && o.Text("spec", "group") == group))
-        {
-            var (otherResources, otherKinds) = Names(other.Object("status", "acceptedNames") ?? []);
-            // An accepted name is kept, unless an older CRD has it too.
-            var isFirst = Precedes(crd, other);
-            resources.UnionWith(otherResources.Where(n => !(isFirst && ownResources.Contains(n))));
-            kinds.UnionWith(otherKinds.Where(n => !(isFirst && ownKinds.Contains(n))));
-        }
-        return (resources, kinds);
+        var name = new Name(crd.Text("spec", "group"), text, isKind);
+        return builtIn.Any(d =>
+                d.Group == name.Group
+                && (isKind ? text == d.Kind || text == d.ListKind : text == d.Resource || text == d.Singular || d.ShortNames.Contains(text))
+            ) || _holders[name].Any(other => other.Name != crd.Name && !(Precedes(crd, other) && AcceptedNames(crd).Contains(name)));
     }
 
-    private static (HashSet<string> Resources, HashSet<string> Kinds) Names(JsonObject names)
+    private static IEnumerable<Name> AcceptedNames(JsonObject crd)
     {
-        HashSet<string> resources = [names.Text("plural"), names.Text("singular"), .. names.Strings("shortNames")];
-        HashSet<string> kinds = [names.Text("kind"), names.Text("listKind")];
-        _ = resources.Remove("");
-        _ = kinds.Remove("");
-        return (resources, kinds);
+        var (group, names) = (crd.Text("spec", "group"), crd.Object("status", "acceptedNames") ?? []);
+        return ResourceFields
+            .Select(field => names.Text(field))
+            .Concat(names.Strings("shortNames"))
+            .Select(text => new Name(group, text, IsKind: false))
+            .Concat(KindFields.Select(field => new Name(group, names.Text(field), IsKind: true)))
+            .Where(name => name.Text.Length > 0);
     }
 
     private static bool Precedes(JsonObject crd, JsonObject other) =>
@@ -121,4 +119,7 @@ internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IRea
                 ? order
                 : string.CompareOrdinal(crd.Uid, other.Uid)
         ) < 0;
+
+    /// <summary>Resources and kinds have separate names.</summary>
+    private sealed record Name(string Group, string Text, bool IsKind);
 }

@@ -1,8 +1,12 @@
-using System.Text.Json.Nodes;
+using System.Collections.Immutable;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using CrdsByGroup = System.Collections.Immutable.ImmutableDictionary<
+    string,
+    System.Collections.Immutable.ImmutableDictionary<string, Ballast.ApiServer.CustomResources.StoredCrd>
+>;
 
 namespace Ballast.ApiServer.CustomResources;
 
@@ -18,72 +22,75 @@ internal sealed class ServedCustomResources(
     IReadOnlyList<ResourceDefinition> builtIn,
     ResourceCatalog catalog,
     IStorage storage,
-    Func<JsonObject, IReadOnlyList<ResourceDefinition>> define
+    Func<StoredCrd, IReadOnlyList<ResourceDefinition>> define
 ) : IFeedConsumer
 {
-    private readonly Dictionary<string, Made> _made = [];
-    private Dictionary<string, JsonObject> _crds = [];
+    private readonly HashSet<GroupResource> _builtIn = [.. builtIn.Select(d => d.GroupResource)];
 
-    /// <summary>Every CRD as last seen; documents are not to be changed. Replaced as a whole.</summary>
-    public IReadOnlyCollection<JsonObject> Crds { get; private set; } = [];
+    // In the order of discovery and OpenAPI.
+    private readonly SortedDictionary<string, Made> _made = new(
+        Comparer<string>.Create(
+            (a, b) => GroupIn(a).SequenceCompareTo(GroupIn(b)) is not 0 and var order ? order : string.CompareOrdinal(a, b)
+        )
+    );
+    private volatile CrdsByGroup _groups = CrdsByGroup.Empty;
 
-    /// <summary>Fires after <see cref="Crds"/> changed and the catalog with it.</summary>
+    /// <summary>Every CRD as last seen, by group and then by name. A group in which nothing has changed stays the same instance.</summary>
+    public CrdsByGroup Groups => _groups;
+
+    /// <summary>Fires after <see cref="Groups"/> changed and the catalog with it.</summary>
     public event Action? Changed;
 
     public void Replace(IReadOnlyList<StoredObject> objects)
     {
-        _crds = objects.Select(o => o.ToDocument()).ToDictionary(d => d.Name);
-        Serve();
+        var gone = _groups.Values.SelectMany(group => group.Keys).Except(objects.Select(o => o.Key));
+        Apply([.. gone.Select(name => (name, (StoredCrd?)null)), .. objects.Select(o => (o.Key, StoredCrd.Read(o.Json)))]);
     }
 
-    public void Set(StoredObject changed)
-    {
-        var crd = changed.ToDocument();
-        _crds[crd.Name] = crd;
-        Serve();
-    }
+    public void Set(StoredObject changed) => Apply([(changed.Key, StoredCrd.Read(changed.Json))]);
 
-    public void Remove(StoredObject gone)
-    {
-        _ = _crds.Remove(gone.Attributes.Name);
-        Serve();
-    }
+    public void Remove(StoredObject gone) => Apply([(gone.Key, null)]);
 
-    private void Serve()
+    /// <summary>A CRD's name is its plural, a dot, and its group.</summary>
+    private static ReadOnlySpan<char> GroupIn(string name) => name.AsSpan(name.IndexOf('.', StringComparison.Ordinal) + 1);
+
+    /// <param name="changes">By name; null for one that is gone.</param>
+    private void Apply(IReadOnlyList<(string Name, StoredCrd? Crd)> changes)
     {
-        var own = builtIn.Select(d => d.GroupResource).ToHashSet();
-        var served = _crds
-            .Values.Where(CustomResourceKind.IsServed)
-            .OrderBy(c => c.Text("spec", "group"), StringComparer.Ordinal)
-            .ThenBy(c => c.Name, StringComparer.Ordinal)
-            .Select(Make)
-            .Where(m => m.Definitions.All(d => !own.Contains(d.GroupResource)))
-            .ToList();
-        var closed = _made.Where(m => !_crds.TryGetValue(m.Key, out var crd) || !CustomResourceKind.IsServed(crd)).ToList();
-        catalog.Serve([.. builtIn, .. served.SelectMany(m => m.Definitions)]);
-        foreach (var (name, made) in closed)
+        var (groups, isRedefined) = (_groups, false);
+        var closed = new List<string>();
+        foreach (var (name, crd) in changes)
         {
-            _ = _made.Remove(name);
-            storage.Close(made.StoragePrefix);
+            groups = With(groups, name, crd);
+            if (crd is not null && CustomResourceKind.IsServed(crd.Outline))
+                isRedefined |= Define(name, crd);
+            else if (_made.Remove(name, out var made))
+                closed.Add(made.StoragePrefix);
         }
-        Crds = [.. _crds.Values];
+        if (isRedefined || closed.Count > 0)
+            catalog.Serve([.. builtIn, .. _made.Values.SelectMany(m => m.Definitions).Where(d => !_builtIn.Contains(d.GroupResource))]);
+        closed.ForEach(storage.Close);
+        _groups = groups;
         Changed?.Invoke();
     }
 
-    private Made Make(JsonObject crd)
+    private static CrdsByGroup With(CrdsByGroup groups, string name, StoredCrd? crd)
     {
-        // The fingerprint is as long as the schemas, so it is taken only of the CRD that changed.
-        if (_made.TryGetValue(crd.Name, out var made) && made.Source == crd)
-            return made;
-        var fingerprint = CustomResourceKind.Fingerprint(crd);
-        return _made[crd.Name] =
-            made?.Fingerprint == fingerprint
-                ? made with
-                {
-                    Source = crd,
-                }
-                : new(crd, fingerprint, CustomResourceKind.StoragePrefix(crd), define(crd));
+        var group = GroupIn(name).ToString();
+        var crds = groups.GetValueOrDefault(group) ?? ImmutableDictionary<string, StoredCrd>.Empty;
+        crds = crd is null ? crds.Remove(name) : crds.SetItem(name, crd);
+        return crds.IsEmpty ? groups.Remove(group) : groups.SetItem(group, crds);
     }
 
-    private sealed record Made(JsonObject Source, string Fingerprint, string StoragePrefix, IReadOnlyList<ResourceDefinition> Definitions);
+    /// <summary>False if the definitions that it has are still right.</summary>
+    private bool Define(string name, StoredCrd crd)
+    {
+        var fingerprint = CustomResourceKind.Fingerprint(crd);
+        if (_made.GetValueOrDefault(name)?.Fingerprint == fingerprint)
+            return false;
+        _made[name] = new(fingerprint, CustomResourceKind.StoragePrefix(crd.Outline), define(crd));
+        return true;
+    }
+
+    private sealed record Made(string Fingerprint, string StoragePrefix, IReadOnlyList<ResourceDefinition> Definitions);
 }

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Groups.ApiRegistration;
@@ -10,6 +12,9 @@ internal sealed class DiscoveryDocuments
 {
     private readonly Dictionary<GroupVersion, JsonObject> _resources = [];
     private readonly Dictionary<string, JsonObject> _groups = [];
+    private readonly JsonArray _aggregatedCore = [];
+    private readonly JsonArray _aggregatedGroups = [];
+    private readonly ConcurrentDictionary<(bool IsCore, string Version), (byte[] Json, string Hash)> _aggregated = [];
 
     private DiscoveryDocuments(IReadOnlyList<ResourceDefinition> definitions, IReadOnlyList<ExtensionApi> extensions)
     {
@@ -25,7 +30,7 @@ internal sealed class DiscoveryDocuments
         {
             var versions = group.OrderByDescending(v => Priority(v).Version).ThenBy(v => v.Version, VersionPriority.Comparer).ToList();
             var entries = versions.Select(v => remote.GetValueOrDefault(v)?.Aggregated() ?? AggregatedVersion(v, local[v.Group]));
-            (group.Key.Length == 0 ? Core : Groups).Add(AggregatedGroup(group.Key, entries));
+            (group.Key.Length == 0 ? _aggregatedCore : _aggregatedGroups).Add(AggregatedGroup(group.Key, entries));
             if (group.Key.Length > 0)
                 _groups[group.Key] = Group(group.Key, [.. versions.Select(v => v.Version)]);
         }
@@ -40,14 +45,25 @@ internal sealed class DiscoveryDocuments
 
     public IReadOnlyList<ExtensionApi> Extensions { get; }
 
-    /// <summary>The aggregated form of <c>/api</c>, without its apiVersion's version.</summary>
-    public JsonArray Core { get; } = [];
-
-    /// <summary>The aggregated form of <c>/apis</c>.</summary>
-    public JsonArray Groups { get; } = [];
-
     public static DiscoveryDocuments Of(IReadOnlyList<ResourceDefinition> definitions, params IReadOnlyList<ExtensionApi> extensions) =>
         new(definitions, extensions);
+
+    /// <summary>The aggregated form of <c>/api</c> or <c>/apis</c>, encoded once: every client asks for it when it starts.</summary>
+    /// <param name="isCore">For <c>/api</c>.</param>
+    /// <param name="version">Of <c>apidiscovery.k8s.io</c>.</param>
+    public (byte[] Json, string Hash) Aggregated(bool isCore, string version) => _aggregated.GetOrAdd((isCore, version), _ =>
+        {
+            var json = Documents.Encode(
+                new JsonObject
+                {
+                    ["kind"] = "APIGroupDiscoveryList",
+                    ["apiVersion"] = $"apidiscovery.k8s.io/{version}",
+                    ["metadata"] = new JsonObject(),
+                    ["items"] = (isCore ? _aggregatedCore : _aggregatedGroups).DeepClone(),
+                }
+            );
+            return (json, Convert.ToHexString(SHA512.HashData(json)));
+        });
 
     /// <summary><c>/api/v1</c>, <c>/apis/GROUP/VERSION</c>; null if nothing is served there.</summary>
     public JsonObject? Resources(GroupVersion version) => _resources.GetValueOrDefault(version);
@@ -224,8 +240,6 @@ internal sealed class DiscoveryDocuments
     // Upstream's hash. Clients use it to decide whether objects must be migrated, so it has to be the same on both implementations.
     private static string StorageVersionHash(ResourceDefinition definition) =>
         Convert.ToBase64String(
-            System.Security.Cryptography.SHA256.HashData(
-                System.Text.Encoding.UTF8.GetBytes($"{definition.Group}/{definition.StorageVersion}/{definition.Kind}")
-            )[..8]
+            SHA256.HashData(System.Text.Encoding.UTF8.GetBytes($"{definition.Group}/{definition.StorageVersion}/{definition.Kind}"))[..8]
         );
 }

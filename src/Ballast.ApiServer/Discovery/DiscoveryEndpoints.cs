@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
@@ -37,7 +35,7 @@ public sealed class DiscoveryEndpoints(IResourceCatalog catalog, Func<IReadOnlyL
         var documents = Documents;
         var steps = request.Info.Path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         if (steps.Length == 1 && AggregatedVersion(request.Http.Request) is { } version)
-            return AggregatedAsync(request, steps[0] == "api" ? documents.Core : documents.Groups, version);
+            return AggregatedAsync(request, documents.Aggregated(isCore: steps[0] == "api", version), version);
         var document = steps switch
         {
             ["api"] => DiscoveryDocuments.CoreVersions(serverAddress),
@@ -57,18 +55,9 @@ public sealed class DiscoveryEndpoints(IResourceCatalog catalog, Func<IReadOnlyL
             );
     }
 
-    private static async Task AggregatedAsync(ApiRequest request, JsonArray items, string version)
+    private static async Task AggregatedAsync(ApiRequest request, (byte[] Json, string Hash) document, string version)
     {
-        var document = new JsonObject
-        {
-            ["kind"] = "APIGroupDiscoveryList",
-            ["apiVersion"] = $"apidiscovery.k8s.io/{version}",
-            ["metadata"] = new JsonObject(),
-            ["items"] = items.DeepClone(),
-        };
-        var json = Registry.Documents.Encode(document);
-        var response = request.Http.Response;
-        var tag = $"\"{Convert.ToHexString(SHA512.HashData(json))}\"";
+        var (response, json, tag) = (request.Http.Response, document.Json, $"\"{document.Hash}\"");
         response.Headers.ETag = tag;
         response.Headers.Vary = "Accept";
         if (request.Http.Request.Headers.IfNoneMatch == tag)

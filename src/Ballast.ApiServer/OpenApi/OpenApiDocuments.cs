@@ -1,6 +1,6 @@
+using System.Text;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.OpenApi;
-using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiServer.Discovery;
 using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase;
@@ -8,95 +8,66 @@ using Ballast.ComponentBase;
 namespace Ballast.ApiServer.OpenApi;
 
 /// <summary>An encoded document and what identifies it.</summary>
-public sealed record EncodedDocument(byte[] Bytes, string Hash)
-{
-    public static EncodedDocument Of(byte[] bytes) => new(bytes, OpenApiV3.Hash(bytes));
-}
+/// <param name="Hash">Known without making the document.</param>
+/// <param name="Pieces">The document is these, one after the other.</param>
+internal sealed record EncodedDocument(string Hash, Lazy<IReadOnlyList<ReadOnlyMemory<byte>>> Pieces);
 
-/// <summary>The OpenAPI documents of a set of definitions. Each is made when it is first asked for: most servers are never asked.</summary>
+/// <summary>The OpenAPI documents of a set of definitions. Each is made when it is first asked for: most never are.</summary>
 internal sealed class OpenApiDocuments
 {
-    private readonly Dictionary<GroupVersion, Lazy<EncodedDocument>> _documents;
-    private readonly Lazy<EncodedDocument> _index;
-    private readonly Lazy<EncodedDocument> _v2;
-    private readonly Lazy<EncodedDocument> _v2Protobuf;
+    private readonly Dictionary<GroupVersion, GroupVersionDocuments> _groupVersions;
 
+    /// <param name="server">Its version decides which fields built-in kinds have.</param>
+    /// <param name="definitions">What this server serves.</param>
+    /// <param name="extensions">What others serve in its place.</param>
+    /// <param name="before">What has been made of the group versions that are still the same is taken over from it.</param>
     public OpenApiDocuments(
         KubernetesVersion server,
         IReadOnlyList<ResourceDefinition> definitions,
-        params IReadOnlyList<ExtensionApi> extensions
+        IReadOnlyList<ExtensionApi> extensions,
+        OpenApiDocuments? before
     )
     {
         (Definitions, Extensions) = (definitions, extensions);
-        _documents = definitions
-            .SelectMany(d => d.Versions.Select(v => (Version: new GroupVersion(d.Group, v.Name), Resource: ServedOf(d, v))))
-            .Where(p => extensions.All(e => e.Version != p.Version))
-            .GroupBy(p => p.Version, p => p.Resource)
-            .ToDictionary(
-                g => g.Key,
-                g => new Lazy<EncodedDocument>(() =>
-                    EncodedDocument.Of(
-                        Documents.Encode(OpenApiV3.Document(g.Key, [.. g], server.GitVersion, SchemaCatalog.Of(server.Minor)))
-                    )
-                )
-            );
-        var local = _documents.Values.ToList();
-        foreach (var extension in extensions)
-            if (extension.OpenApiV3 is { } document)
-                _documents[extension.Version] = new(() => EncodedDocument.Of(Documents.Encode(document)));
-        _index = new(() =>
-            EncodedDocument.Of(
-                Documents.Encode(OpenApiV3.Index(_documents.Select(d => (d.Key, (ReadOnlyMemory<byte>)d.Value.Value.Bytes))))
-            )
+        var all = GroupVersions(server, definitions, extensions, before);
+        _groupVersions = all.ToDictionary(g => g.Version);
+        var hashes = string.Concat(all.Select(g => g.Hash));
+        Index = Of("index", () => [Documents.Encode(OpenApiV3.Index(all.Where(g => g.V3 is not null).Select(g => (g.Version, g.Hash))))]);
+        V2 = Of("json", () => OpenApiV2Part.JoinJson(OpenApiV2.Document([], server.GitVersion), [.. all.Select(g => g.V2Json)]));
+        V2Protobuf = Of("protobuf", () =>
+            OpenApiV2Part.JoinProtobuf(OpenApiV2.Document([], server.GitVersion), [.. all.Select(g => g.V2Protobuf)])
         );
-        var v2 = new Lazy<System.Text.Json.Nodes.JsonObject>(() =>
-            extensions.Aggregate(
-                OpenApiV2.Document(
-                    local.Select(d => System.Text.Json.Nodes.JsonNode.Parse(d.Value.Bytes, null, JsonText.Stored)!.AsObject()),
-                    server.GitVersion
-                ),
-                (all, extension) => OpenApiV2.Merge(all, extension.OpenApiV2 ?? [], extension.Version)
-            )
-        );
-        _v2 = new(() => EncodedDocument.Of(Documents.Encode(v2.Value)));
-        _v2Protobuf = new(() => EncodedDocument.Of(OpenApiV2Protobuf.Encode(v2.Value)));
+
+        EncodedDocument Of(string form, Func<IReadOnlyList<ReadOnlyMemory<byte>>> make) =>
+            new(OpenApiV3.Hash(Encoding.UTF8.GetBytes(form + hashes)), new(make));
     }
 
     public IReadOnlyList<ResourceDefinition> Definitions { get; }
 
     public IReadOnlyList<ExtensionApi> Extensions { get; }
 
-    public EncodedDocument Index => _index.Value;
+    public EncodedDocument Index { get; }
 
-    public EncodedDocument V2 => _v2.Value;
+    public EncodedDocument V2 { get; }
 
-    public EncodedDocument V2Protobuf => _v2Protobuf.Value;
+    public EncodedDocument V2Protobuf { get; }
 
     /// <summary>Null if nothing is served at that version.</summary>
-    public EncodedDocument? V3(GroupVersion version) => _documents.GetValueOrDefault(version)?.Value;
+    public EncodedDocument? V3(GroupVersion version) => _groupVersions.GetValueOrDefault(version)?.V3;
 
-    private static ServedResource ServedOf(ResourceDefinition definition, ResourceVersion version)
-    {
-        var groupVersion = new GroupVersion(definition.Group, version.Name);
-        return new()
-        {
-            Resource = definition.Resource,
-            Kind = groupVersion.WithKind(definition.Kind),
-            Namespaced = definition.Namespaced,
-            Verbs = definition.Verbs,
-            SchemaName = version.SchemaName,
-            CustomSchema = version.CustomSchema,
-            Subresources = [.. definition.Subresources.Values.Select(s => SubresourceOf(s, groupVersion, definition, version))],
-        };
-    }
-
-    private static ServedSubresource SubresourceOf(
-        Subresource subresource,
-        GroupVersion groupVersion,
-        ResourceDefinition definition,
-        ResourceVersion version
+    /// <summary>Apart from the constructor, whose closures live on and must not hold <paramref name="before"/>.</summary>
+    private static List<GroupVersionDocuments> GroupVersions(
+        KubernetesVersion server,
+        IReadOnlyList<ResourceDefinition> definitions,
+        IReadOnlyList<ExtensionApi> extensions,
+        OpenApiDocuments? before
     ) =>
-        subresource.Handler is FieldSubresource
-            ? new(subresource.Name, groupVersion.WithKind(definition.Kind), version.SchemaName, subresource.Verbs)
-            : new(subresource.Name, subresource.Kind, SchemaCatalog.BuiltIn.NameOf(subresource.Kind), subresource.Verbs);
+        definitions
+            .SelectMany(d => d.Versions.Select(v => (Definition: d, Version: v)))
+            .GroupBy(p => new GroupVersion(p.Definition.Group, p.Version.Name))
+            .Where(g => extensions.All(e => e.Version != g.Key))
+            .Select(g => GroupVersionDocuments.Local(server, g.Key, [.. g]))
+            .Concat(extensions.Select(e => GroupVersionDocuments.Remote(server, e)))
+            .Select(made => before?._groupVersions.GetValueOrDefault(made.Version) is { } known && known.Hash == made.Hash ? known : made)
+            .ToList();
 }

@@ -19,7 +19,7 @@ public sealed class OpenApiEndpoints(IResourceCatalog catalog, Func<IReadOnlyLis
             var (definitions, apis) = (catalog.Definitions, extensions());
             var current = _documents;
             if (current is null || !ReferenceEquals(current.Definitions, definitions) || !current.Extensions.SequenceEqual(apis))
-                _documents = current = new OpenApiDocuments(catalog.Version, definitions, apis);
+                _documents = current = new OpenApiDocuments(catalog.Version, definitions, apis, current);
             return current;
         }
     }
@@ -70,15 +70,23 @@ public sealed class OpenApiEndpoints(IResourceCatalog catalog, Func<IReadOnlyLis
             response.StatusCode = StatusCodes.Status304NotModified;
             return;
         }
+        var pieces = document.Pieces.Value;
+        var length = pieces.Sum(piece => piece.Length);
         Answer.Begin(request, StatusCodes.Status200OK, contentType);
         response.Headers.CacheControl = asked.Length > 0 ? "public, immutable" : "no-cache, private";
-        if (Answer.WantsGzip(http, document.Bytes.Length))
+        if (Answer.WantsGzip(http, length))
         {
             await using var compressed = Answer.Compress(response);
-            await compressed.WriteAsync(document.Bytes, request.Cancel);
+            await WriteAsync(compressed);
             return;
         }
-        response.ContentLength = document.Bytes.Length;
-        await response.Body.WriteAsync(document.Bytes, request.Cancel);
+        response.ContentLength = length;
+        await WriteAsync(response.Body);
+
+        async Task WriteAsync(Stream body)
+        {
+            foreach (var piece in pieces)
+                await body.WriteAsync(piece, request.Cancel);
+        }
     }
 }

@@ -89,13 +89,13 @@ public sealed record ResourceVersion(string Name, ITableConvertor Columns)
     public required string SchemaName { get; init; }
 
     /// <summary>A custom resource's schema; null for built-in kinds.</summary>
-    public Schema? CustomSchema { get; init; }
+    public CustomSchema? CustomSchema { get; init; }
 
     /// <summary>The built-in types as this resource's requests may have them; null for those of every version of Kubernetes.</summary>
     public SchemaCatalog? Catalog { get; init; }
 
     /// <summary>The schema of this version.</summary>
-    public Schema Schema => CustomSchema ?? (Catalog ?? SchemaCatalog.BuiltIn)[SchemaName];
+    public Schema Schema => CustomSchema?.Value ?? (Catalog ?? SchemaCatalog.BuiltIn)[SchemaName];
 
     /// <summary>The Warning header every request to a deprecated version gets; null if it is not deprecated.</summary>
     public string? DeprecationWarning { get; init; }

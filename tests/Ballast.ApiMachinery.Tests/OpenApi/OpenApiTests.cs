@@ -137,15 +137,29 @@ public sealed class OpenApiTests
             document["definitions"]!["io.k8s.api.apps.v1.DeploymentSpec"]!["properties"]!["template"]!["$ref"]!.ToString()
         );
         Assert.Equal("string", document["definitions"]!["io.k8s.apimachinery.pkg.util.intstr.IntOrString"]!["type"]!.ToString());
-        Assert.NotEmpty(OpenApiV2Protobuf.Encode(document));
+    }
+
+    [Fact]
+    public void The_older_document_is_the_same_when_it_is_joined_from_parts()
+    {
+        var whole = OpenApiV2.Document([Apps, Example], "v1.36.0");
+        JsonObject[] parts = [OpenApiV2.Document([Example], "v1.36.0"), OpenApiV2.Document([Apps], "v1.36.0")];
+        var frame = OpenApiV2.Document([], "v1.36.0");
+
+        var json = Bytes(OpenApiV2Part.JoinJson(frame, [.. parts.Select(OpenApiV2Part.Json)]));
+        var protobuf = Bytes(OpenApiV2Part.JoinProtobuf(frame, [.. parts.Select(OpenApiV2Part.Protobuf)]));
+
+        Assert.True(JsonNode.DeepEquals(whole, JsonNode.Parse(json)));
+        Assert.Equal(Bytes(OpenApiV2Part.JoinProtobuf(frame, [OpenApiV2Part.Protobuf(whole)])), protobuf);
     }
 
     [Fact]
     public void Protobuf_has_gnostics_field_numbers()
     {
-        var bytes = OpenApiV2Protobuf.Encode(
-            JsonNode.Parse("""{"swagger":"2.0","info":{"title":"K"},"paths":{},"definitions":{"A":{"type":"object"}}}""")!.AsObject()
-        );
+        var document = JsonNode
+            .Parse("""{"swagger":"2.0","info":{"title":"K"},"paths":{},"definitions":{"A":{"type":"object"}}}""")!
+            .AsObject();
+        var bytes = Bytes(OpenApiV2Part.JoinProtobuf(document, [OpenApiV2Part.Protobuf(document)]));
         // swagger = 1; info = 2 { title = 1 }; paths = 8 {}; definitions = 9 { 1 { name = 1; value = 2 { type = 22 { value = 1 } } } }
         Assert.Equal(
             "0A03322E301203" + "0A014B" + "4200" + "4A12" + "0A10" + "0A0141" + "120B" + "B20108" + "0A066F626A656374",
@@ -156,7 +170,10 @@ public sealed class OpenApiTests
     [Fact]
     public void The_index_names_each_document_with_its_hash()
     {
-        var index = OpenApiV3.Index([(new GroupVersion("", "v1"), "a"u8.ToArray()), (new GroupVersion("apps", "v1"), "b"u8.ToArray())]);
+        var index = OpenApiV3.Index([
+            (new GroupVersion("", "v1"), OpenApiV3.Hash("a"u8)),
+            (new GroupVersion("apps", "v1"), OpenApiV3.Hash("b"u8)),
+        ]);
         Assert.StartsWith(
             "/openapi/v3/api/v1?hash=1F40FC92DA241694",
             index["paths"]!["api/v1"]!["serverRelativeURL"]!.ToString(),
@@ -168,6 +185,8 @@ public sealed class OpenApiTests
             StringComparison.Ordinal
         );
     }
+
+    private static byte[] Bytes(IEnumerable<ReadOnlyMemory<byte>> pieces) => [.. pieces.SelectMany(piece => piece.ToArray())];
 
     private static IEnumerable<string> References(JsonNode? node) =>
         node switch

@@ -77,7 +77,7 @@ internal sealed class VersionedRequest
         if (mutated.Name != before.Name && Attributes.Request.Name is { Length: > 0 } name)
             throw StatusException.BadRequest($"the name of the object ({mutated.Name}) does not match the name on the URL ({name})");
 
-        if (DocumentTypes.Decode(mutated, Schema, isCustom: Schema == _served.CustomSchema) is { } wrong)
+        if (DocumentTypes.Decode(mutated, Schema, isCustom: Schema == _served.CustomSchema?.Value) is { } wrong)
             throw StatusException.Internal(wrong);
     }
 

@@ -9,7 +9,12 @@ using Prometheus;
 namespace Ballast.ApiServer.CustomResources.Conversion;
 
 /// <summary>The strategy <c>Webhook</c>. All documents of one call go into one ConversionReview.</summary>
-internal sealed class WebhookConversion(JsonObject crd, BackendConnections connections, TimeProvider time) : IVersionConversion
+internal sealed class WebhookConversion(
+    JsonObject crd,
+    IReadOnlyDictionary<string, CustomSchema> schemas,
+    BackendConnections connections,
+    TimeProvider time
+) : IVersionConversion
 {
     private static readonly Counter Requests = Metrics.CreateCounter(
         "apiserver_conversion_webhook_request_total",
@@ -35,18 +40,9 @@ internal sealed class WebhookConversion(JsonObject crd, BackendConnections conne
         "ConversionReview"
     );
 
-    private readonly Dictionary<string, Lazy<Schema>> _schemas = crd.Objects("spec", "versions")
-        .ToDictionary(
-            v => v.Text("name"),
-            v => new Lazy<Schema>(
-                () => SchemaReader.ReadCustomResource(v.Object("schema", "openAPIV3Schema") ?? []),
-                LazyThreadSafetyMode.PublicationOnly
-            )
-        );
+    public IReadOnlyCollection<string> Versions { get; } = [.. schemas.Keys];
 
-    public IReadOnlyCollection<string> Versions => _schemas.Keys;
-
-    public Schema? SchemaOf(string version) => _schemas.GetValueOrDefault(version)?.Value;
+    public Schema? SchemaOf(string version) => schemas.GetValueOrDefault(version)?.Value;
 
     public async Task<IReadOnlyList<JsonObject>> ConvertAsync(IReadOnlyList<JsonObject> documents, string version, CancellationToken cancel)
     {
@@ -56,12 +52,12 @@ internal sealed class WebhookConversion(JsonObject crd, BackendConnections conne
             return documents;
         // The webhook may rely on the defaults of the version that it gets.
         foreach (var document in others)
-            if (_schemas.TryGetValue(GroupVersion.Parse(document.ApiVersion).Version, out var schema))
+            if (schemas.TryGetValue(GroupVersion.Parse(document.ApiVersion).Version, out var schema))
                 StoredForm.BringUpToDate(document, schema.Value);
 
         var converted = new Queue<JsonObject>(await CallAsync(others, apiVersion, cancel));
         foreach (var document in converted)
-            _ = UnknownFields.Prune(document, _schemas[version].Value);
+            _ = UnknownFields.Prune(document, schemas[version].Value);
         return [.. documents.Select(d => d.ApiVersion == apiVersion ? d : converted.Dequeue())];
     }
 

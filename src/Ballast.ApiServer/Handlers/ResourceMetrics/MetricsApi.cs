@@ -1,6 +1,6 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
-using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiServer.Groups;
 using Ballast.ApiServer.Handlers.Connect;
 using Ballast.ApiServer.Registry;
@@ -64,7 +64,7 @@ internal static class MetricsApi
         var version = definition.Versions[0] with
         {
             SchemaName = $"io.k8s.metrics.pkg.apis.metrics.v1beta1.{kind}",
-            CustomSchema = SchemaReader.ReadCustomResource(JsonNode.Parse(schema)!.AsObject()),
+            CustomSchema = new(Encoding.UTF8.GetBytes(schema)),
         };
         var stable = version with { Name = "v1", SchemaName = $"io.k8s.metrics.pkg.apis.metrics.v1.{kind}" };
         return definition with

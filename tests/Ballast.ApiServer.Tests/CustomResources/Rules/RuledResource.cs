@@ -13,7 +13,7 @@ namespace Ballast.ApiServer.Tests.CustomResources.Rules;
 internal sealed class RuledResource(string schema)
 {
     private readonly ResourceDefinition _definition = CustomResourceKind
-        .Definitions(Crd(schema), webhooks: null!, TimeProvider.System)
+        .Definitions(StoredCrd.Read(Documents.Encode(Crd(schema))), webhooks: null!, TimeProvider.System)
         .Single();
 
     /// <summary>What the API server says to the definition.</summary>
