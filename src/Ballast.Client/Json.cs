@@ -16,7 +16,7 @@ public static class Json
     internal static readonly MediaTypeHeaderValue ApplyPatch = new("application/apply-patch+yaml");
     internal static readonly MediaTypeHeaderValue JsonPatch = new("application/json-patch+json");
 
-    private static readonly JsonSerializerOptions Options = OptionsOfPackage();
+    internal static readonly JsonSerializerOptions Options = OptionsOfPackage();
 
     /// <summary>
     /// How deep an object may nest: a custom one, and the fields in its <c>managedFields</c>, go deeper than the

@@ -6,7 +6,7 @@ namespace Ballast.Client;
 internal static class RawJson
 {
     /// <summary>Skipping a part uses no stack, however deeply it nests. Decoding has its own limit.</summary>
-    private static readonly JsonReaderOptions AnyDepth = new() { MaxDepth = int.MaxValue };
+    public static readonly JsonReaderOptions AnyDepth = new() { MaxDepth = int.MaxValue };
 
     /// <summary>The values of an object by name; empty for anything else.</summary>
     public static Dictionary<string, ArraySegment<byte>> Fields(ArraySegment<byte> json)
@@ -21,18 +21,6 @@ internal static class RawJson
             fields[name] = Value(json, ref reader);
         }
         return fields;
-    }
-
-    /// <summary>The elements of a list; empty for anything else.</summary>
-    public static List<ArraySegment<byte>> Elements(ArraySegment<byte> json)
-    {
-        var elements = new List<ArraySegment<byte>>();
-        var reader = new Utf8JsonReader(json, AnyDepth);
-        if (!reader.Read() || reader.TokenType != JsonTokenType.StartArray)
-            return elements;
-        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
-            elements.Add(Value(json, ref reader));
-        return elements;
     }
 
     private static ArraySegment<byte> Value(ArraySegment<byte> json, ref Utf8JsonReader reader)

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
@@ -18,11 +19,13 @@ internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Ex
     /// <exception cref="JsonException">It cannot be decoded.</exception>
     public T Value => Object ?? throw new JsonException($"{typeof(T).Name} {Key} cannot be decoded: {Fault?.Message}", Fault);
 
-    public static Received<T> From(ArraySegment<byte> json)
+    public static Received<T> From(ArraySegment<byte> json) => From(json, static bytes => Json.Read<T>(bytes));
+
+    public static Received<T> From(ArraySegment<byte> json, Func<ArraySegment<byte>, T> read)
     {
         try
         {
-            var item = Decode(json);
+            var item = read(WithoutNulls(json));
             return new(item, item.Metadata ?? throw new JsonException("it has no metadata"), null);
         }
         catch (Exception fault) // of any kind: the models' own converters throw what they like
@@ -35,13 +38,13 @@ internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Ex
     /// Nulls in lists carry no meaning and no code expects them, so they are dropped. The server writes no whitespace, so a byte scan finds
     /// them all; a false match inside a string only costs time.
     /// </remarks>
-    private static T Decode(ArraySegment<byte> json)
+    private static ArraySegment<byte> WithoutNulls(ArraySegment<byte> json)
     {
         if (json.AsSpan().IndexOf("[null"u8) < 0 && json.AsSpan().IndexOf(",null"u8) < 0)
-            return Json.Read<T>(json);
+            return json;
         var document = JsonNode.Parse(json, documentOptions: new() { MaxDepth = Json.MaxDepth });
         DropNulls(document);
-        return KubernetesJson.Deserialize<T>(document!.ToJsonString());
+        return Encoding.UTF8.GetBytes(document!.ToJsonString());
     }
 
     private static void DropNulls(JsonNode? node)

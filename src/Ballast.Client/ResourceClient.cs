@@ -56,7 +56,7 @@ public sealed class ResourceClient<T>
     /// <exception cref="JsonException">An object cannot be decoded.</exception>
     public async Task<ResourceList<T>> ListAsync(ListScope scope, CancellationToken cancel)
     {
-        var list = await ListEachAsync(scope, cancel);
+        var list = await ListEachAsync(scope, Received<T>.From, cancel);
         return new() { Metadata = list.Metadata, Items = [.. list.Items.Select(i => i.Value)] };
     }
 
@@ -66,7 +66,13 @@ public sealed class ResourceClient<T>
         (await _api.GetAsync<ResourceList<T>>(Path(scope.Namespace) + Query(scope, "resourceVersion=0"), cancel)).Items;
 
     /// <summary>Like <see cref="ListAsync"/>, for callers that can skip an object that cannot be decoded.</summary>
-    internal async Task<ResourceList<Received<T>>> ListEachAsync(ListScope scope, CancellationToken cancel, string? query = null)
+    internal async Task<ResourceList<Received<T>>> ListEachAsync(
+        ListScope scope,
+        Func<ArraySegment<byte>, Received<T>> decode,
+        CancellationToken cancel,
+        string? query = null,
+        Func<bool>? isLate = null
+    )
     {
         using var response = await _api.SendAsync(
             HttpMethod.Get,
@@ -75,18 +81,13 @@ public sealed class ResourceClient<T>
             IsMetadataOnly ? MetadataListAccept : JsonAccept,
             cancel
         );
-        await using var body = await Json.BufferAsync(response, cancel);
-        var list = RawJson.Fields(new(body.GetBuffer(), 0, (int)body.Length));
-        return new()
-        {
-            Metadata = Json.Read<V1ListMeta>(list["metadata"]),
-            Items = [.. RawJson.Elements(list.GetValueOrDefault("items")).Select(i => Identify(Received<T>.From(i)))],
-        };
+        await using var body = await response.Content.ReadAsStreamAsync(cancel);
+        return await new ListStream<Received<T>>(json => Identify(decode(json)), isLate).ReadAsync(body, cancel);
     }
 
     /// <summary>The resourceVersion that a consistent list would have now.</summary>
     internal async Task<long> CurrentVersionAsync(ListScope scope, CancellationToken cancel) =>
-        ResourceVersions.Parse((await ListEachAsync(scope, cancel, "limit=1")).Metadata.ResourceVersion);
+        ResourceVersions.Parse((await ListEachAsync(scope, Received<T>.From, cancel, "limit=1")).Metadata.ResourceVersion);
 
     /// <summary>
     /// The changes after <paramref name="resourceVersion"/>, with bookmarks. Ends when the server ends it, at
@@ -101,7 +102,7 @@ public sealed class ResourceClient<T>
         [EnumeratorCancellation] CancellationToken cancel
     )
     {
-        await foreach (var change in WatchEachAsync(scope, resourceVersion, timeout, cancel))
+        await foreach (var change in WatchEachAsync(scope, resourceVersion, timeout, Received<T>.From, cancel))
             yield return new(change.Type, change.Object.Value);
     }
 
@@ -112,7 +113,7 @@ public sealed class ResourceClient<T>
         TimeSpan timeout,
         CancellationToken cancel
     ) =>
-        WatchEachAsync(scope, resourceVersion, timeout, cancel)
+        WatchEachAsync(scope, resourceVersion, timeout, Received<T>.From, cancel)
             .Where(change => change.Object.Object is not null)
             .Select(change => new WatchEvent<T>(change.Type, change.Object.Value));
 
@@ -121,6 +122,7 @@ public sealed class ResourceClient<T>
         ListScope scope,
         string resourceVersion,
         TimeSpan timeout,
+        Func<ArraySegment<byte>, Received<T>> decode,
         [EnumeratorCancellation] CancellationToken cancel
     )
     {
@@ -140,7 +142,7 @@ public sealed class ResourceClient<T>
         using (response)
         {
             await using var body = await response.Content.ReadAsStreamAsync(cancel);
-            await foreach (var change in WatchStream.ReadAsync<T>(body, cancel))
+            await foreach (var change in WatchStream.ReadAsync(body, decode, cancel))
                 yield return change with
                 {
                     Object = Identify(change.Object),

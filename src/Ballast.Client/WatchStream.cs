@@ -12,6 +12,7 @@ internal static class WatchStream
 {
     public static async IAsyncEnumerable<WatchEvent<Received<T>>> ReadAsync<T>(
         Stream body,
+        Func<ArraySegment<byte>, Received<T>> decode,
         [EnumeratorCancellation] CancellationToken cancel
     )
         where T : class, IKubernetesObject<V1ObjectMeta>
@@ -27,7 +28,7 @@ internal static class WatchStream
                 {
                     var line = buffer.Slice(0, end);
                     if (!line.IsEmpty)
-                        yield return Decode<T>(line);
+                        yield return Decode(line, decode);
                     buffer = buffer.Slice(buffer.GetPosition(1, end));
                 }
                 reader.AdvanceTo(buffer.Start, buffer.End);
@@ -41,7 +42,7 @@ internal static class WatchStream
         }
     }
 
-    private static WatchEvent<Received<T>> Decode<T>(ReadOnlySequence<byte> line)
+    private static WatchEvent<Received<T>> Decode<T>(ReadOnlySequence<byte> line, Func<ArraySegment<byte>, Received<T>> decode)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var frame = RawJson.Fields(line.ToArray());
@@ -60,7 +61,7 @@ internal static class WatchStream
                 "BOOKMARK" => WatchEventType.Bookmark,
                 _ => throw new JsonException($"watch event of unknown type \"{type}\""),
             },
-            Received<T>.From(frame["object"])
+            decode(frame["object"])
         );
     }
 }

@@ -19,12 +19,15 @@ namespace Ballast.Client.Informers;
 /// <para>
 /// A handler must be quick and must not block: it puts a key into a queue. An object that cannot be decoded, or that an index throws for,
 /// is logged once per version and skipped. <c>managedFields</c> are dropped: nobody here reads them, and the server keeps them when they
-/// are absent from an update.
+/// are absent from an update. Objects share the parts that are equal (<see cref="SharedParts"/>), so no part may be changed in place.
 /// </para>
 /// </remarks>
 public sealed class Informer<T> : IInformer
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
+    // Sharing has a price of its own, in time at the start and in memory, which a few objects do not repay.
+    private const int ShareFrom = 500;
+
     private readonly Reflector<T> _reflector;
     private readonly GroupVersionResource _resource;
     private readonly ILogger _logger;
@@ -35,14 +38,18 @@ public sealed class Informer<T> : IInformer
     private readonly TaskCompletionSource _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _version; // written by the loop alone
     private bool _started;
+    private int _decoded; // since the last change to the store: the items of a list so far
 
     public Informer(ResourceClient<T> client, ListScope scope, TimeProvider time, ILogger logger)
     {
         (_resource, _logger) = (client.Resource, logger);
-        _reflector = new Reflector<T>(client, scope, time, Random.Shared, logger);
+        _reflector = new Reflector<T>(client, scope, Decode, time, Random.Shared, logger);
     }
 
     public Store<T> Store { get; } = new();
+
+    /// <summary>Reduces each object to what its readers need, before it is stored. What it returns must never be written back.</summary>
+    public Func<T, T>? Transform { get; init; }
 
     /// <summary>
     /// Raised after a list has replaced the store's contents and the handlers have run. Objects created and deleted before the list are
@@ -99,6 +106,16 @@ public sealed class Informer<T> : IInformer
         await _reflector.RunAsync(Replace, Apply, cancel);
     }
 
+    private Received<T> Decode(ArraySegment<byte> json)
+    {
+        var received = Store.Count + ++_decoded < ShareFrom ? Received<T>.From(json) : Received<T>.From(json, SharedParts.Read<T>);
+        if (received.Object is not { } item)
+            return received;
+        item.Metadata.ManagedFields = null;
+        item = Transform?.Invoke(item) ?? item;
+        return new(item, item.Metadata, null);
+    }
+
     private void Replace(ResourceList<Received<T>> list)
     {
         var gone = Store.List().Select(ObjectKey.Of).Concat(_leftOut.Keys).ToHashSet();
@@ -126,6 +143,7 @@ public sealed class Informer<T> : IInformer
     /// <summary>Records that the store has reached this version, so handlers called from now on can rely on it.</summary>
     private void Reach(string resourceVersion)
     {
+        _decoded = 0;
         Volatile.Write(ref _version, Math.Max(_version, ResourceVersions.Parse(resourceVersion)));
         while (_news.TryDequeue(out var news))
             Tell(news.Tell, news.Was, news.Now);
@@ -141,7 +159,6 @@ public sealed class Informer<T> : IInformer
             LeaveOut(received);
             return;
         }
-        item.Metadata.ManagedFields = null;
         T? old;
         try
         {

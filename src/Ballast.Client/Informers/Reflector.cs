@@ -7,11 +7,21 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.Client.Informers;
 
 /// <summary>Lists once, then watches. A closed watch resumes from the last version seen, or relists if it cannot.</summary>
-internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, TimeProvider time, Random random, ILogger logger)
+internal sealed class Reflector<T>(
+    ResourceClient<T> client,
+    ListScope scope,
+    Func<ArraySegment<byte>, Received<T>> decode,
+    TimeProvider time,
+    Random random,
+    ILogger logger
+)
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
     private static readonly TimeSpan ShortestWatch = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan TooShort = TimeSpan.FromSeconds(1);
+
+    // Servers end a list after a minute, however much of it a busy client has read.
+    private static readonly TimeSpan SlowList = TimeSpan.FromSeconds(20);
 
     // Servers send a bookmark two seconds before a watch ends. This is the shortest watch that gets one from upstream's.
     private static readonly TimeSpan ForABookmark = TimeSpan.FromSeconds(3);
@@ -64,7 +74,8 @@ internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, Ti
                     (catchUp, _next) = (_next, CatchUp.New());
                 if (version is null || (catchUp is not null && !await TryReachAsync(await client.CurrentVersionAsync(scope, cancel))))
                 {
-                    var list = await client.ListEachAsync(scope, cancel);
+                    var asked = time.GetTimestamp();
+                    var list = await client.ListEachAsync(scope, decode, cancel, isLate: () => time.GetElapsedTime(asked) > SlowList);
                     replace(list);
                     version = list.Metadata.ResourceVersion;
                 }
@@ -74,7 +85,7 @@ internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, Ti
                 // Watches of many informers should not all end in the same second.
                 var timeout = ShortestWatch * (1 + random.NextDouble());
                 using var watch = CancellationTokenSource.CreateLinkedTokenSource(cancel, _next.Asked.Token);
-                await foreach (var change in client.WatchEachAsync(scope, version, timeout, watch.Token))
+                await foreach (var change in client.WatchEachAsync(scope, version, timeout, decode, watch.Token))
                     Take(change);
                 if (time.GetElapsedTime(started) < TooShort)
                     await Task.Delay(Retries.After(++_failures, random), time, cancel);
@@ -123,7 +134,7 @@ internal sealed class Reflector<T>(ResourceClient<T> client, ListScope scope, Ti
         // Costs only what was missed. A list of 150,000 pods would take longer than the rest of a failover.
         async Task<bool> TryReachAsync(long current)
         {
-            await using var changes = client.WatchEachAsync(scope, version!, ForABookmark, cancel).GetAsyncEnumerator(cancel);
+            await using var changes = client.WatchEachAsync(scope, version!, ForABookmark, decode, cancel).GetAsyncEnumerator(cancel);
             while (ResourceVersions.Parse(version) < current && await changes.MoveNextAsync())
                 Take(changes.Current);
             return ResourceVersions.Parse(version) >= current;

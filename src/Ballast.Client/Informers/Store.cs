@@ -53,8 +53,8 @@ public sealed class Store<T>
             if (_indexes.TryGetValue(name, out var known))
                 return known;
             var index = new Index(_lock, values);
-            foreach (var (key, item) in _items)
-                index.Put(key, null, item, index.ValuesOf(item));
+            foreach (var item in _items.Values)
+                index.Put(null, item, index.ValuesOf(item));
             _indexes[name] = index;
             return index;
         }
@@ -71,7 +71,7 @@ public sealed class Store<T>
             var old = _items.GetValueOrDefault(key);
             _items[key] = item;
             foreach (var (index, its) in _indexes.Values.Zip(values))
-                index.Put(key, old, item, its);
+                index.Put(old, item, its);
             return old;
         }
     }
@@ -84,21 +84,21 @@ public sealed class Store<T>
             if (!_items.Remove(key, out var old))
                 return null;
             foreach (var index in _indexes.Values)
-                index.Put(key, old, null, []);
+                index.Put(old, null, []);
             return old;
         }
     }
 
     private sealed class Index(Lock storeLock, Func<T, IEnumerable<string>> values) : IIndex<T>
     {
-        private readonly Dictionary<string, Dictionary<ObjectKey, T>> _buckets = [];
+        private readonly Dictionary<string, HashSet<T>> _buckets = [];
 
         public IReadOnlyList<T> this[string value]
         {
             get
             {
                 lock (storeLock)
-                    return _buckets.TryGetValue(value, out var bucket) ? [.. bucket.Values] : [];
+                    return _buckets.TryGetValue(value, out var bucket) ? [.. bucket] : [];
             }
         }
 
@@ -110,13 +110,13 @@ public sealed class Store<T>
 
         public IReadOnlyList<string> ValuesOf(T item) => [.. values(item)];
 
-        public void Put(ObjectKey key, T? old, T? now, IReadOnlyList<string> nowValues)
+        public void Put(T? old, T? now, IReadOnlyList<string> nowValues)
         {
             if (old is not null)
             {
                 foreach (var value in values(old))
                 {
-                    if (_buckets.TryGetValue(value, out var bucket) && bucket.Remove(key) && bucket.Count == 0)
+                    if (_buckets.TryGetValue(value, out var bucket) && bucket.Remove(old) && bucket.Count == 0)
                         _buckets.Remove(value);
                 }
             }
@@ -125,8 +125,8 @@ public sealed class Store<T>
             foreach (var value in nowValues)
             {
                 if (!_buckets.TryGetValue(value, out var bucket))
-                    _buckets[value] = bucket = [];
-                bucket[key] = now;
+                    _buckets[value] = bucket = new(ReferenceEqualityComparer.Instance);
+                bucket.Add(now);
             }
         }
     }

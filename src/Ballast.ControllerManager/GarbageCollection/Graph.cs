@@ -21,7 +21,7 @@ internal sealed class Graph(Action<Node> delete, Action<Node> orphan)
             if (!_nodes.TryGetValue(identity.Uid, out var node) || (node.IsVirtual && node.Identity != identity))
                 node = Replace(identity, node);
             node.IsVirtual = false;
-            SetOwners(node, metadata.OwnerReferences ?? []);
+            SetOwners(node, metadata.OwnerReferences ?? Array.Empty<V1OwnerReference>());
             NoteDeletion(node, metadata);
         }
     }
@@ -102,7 +102,7 @@ internal sealed class Graph(Action<Node> delete, Action<Node> orphan)
         var node = new Node(identity);
         foreach (var dependent in known?.Dependents ?? [])
         {
-            node.Dependents.Add(dependent);
+            node.AddDependent(dependent);
             JudgeWhereMisnamed(dependent, dependent.Owners.First(o => o.Uid == identity.Uid), node);
         }
         return _nodes[identity.Uid] = node;
@@ -147,14 +147,14 @@ internal sealed class Graph(Action<Node> delete, Action<Node> orphan)
             owner.IsLookedFor = true;
             delete(owner);
         }
-        owner.Dependents.Add(node);
+        owner.AddDependent(node);
         return owner;
     }
 
     /// <returns>Whether it was a dependent.</returns>
     private bool LetGo(Node owner, Node dependent)
     {
-        var was = owner.Dependents.Remove(dependent);
+        var was = owner.RemoveDependent(dependent);
         if (owner is { IsVirtual: true, Dependents.Count: 0 })
             _nodes.Remove(owner.Identity.Uid);
         return was;

@@ -15,6 +15,8 @@ internal sealed record Identity(string ApiVersion, string Kind, string Namespace
 /// <summary>An object in the graph. Fields are guarded by the graph's lock; the identity does not change.</summary>
 internal sealed class Node(Identity identity)
 {
+    private HashSet<Node>? _dependents; // most objects are pods, which have none
+
     public Identity Identity { get; } = identity;
 
     /// <summary>Known only from its dependents' references: it may not exist.</summary>
@@ -28,9 +30,14 @@ internal sealed class Node(Identity identity)
     /// <summary>Its deletion is in the foreground: it waits for its blocking dependents.</summary>
     public bool IsDeletingDependents { get; set; }
 
-    public IList<V1OwnerReference> Owners { get; set; } = [];
+    public IList<V1OwnerReference> Owners { get; set; } = Array.Empty<V1OwnerReference>();
 
-    public HashSet<Node> Dependents { get; } = [];
+    public IReadOnlyCollection<Node> Dependents => _dependents ?? (IReadOnlyCollection<Node>)[];
+
+    public void AddDependent(Node dependent) => (_dependents ??= []).Add(dependent);
+
+    /// <returns>Whether it was a dependent.</returns>
+    public bool RemoveDependent(Node dependent) => _dependents?.Remove(dependent) == true;
 }
 
 /// <summary>The finalizers by which a deletion's propagation policy is kept on the object.</summary>

@@ -71,23 +71,25 @@ internal sealed class ResourceMonitors(ApiClient client, Graph graph, TimeProvid
 
     private Monitor Start(DiscoveredResource resource, CancellationToken cancel)
     {
-        var informer = new Informer<PartialObjectMetadata>(client.MetadataOf(resource.Resource), ListScope.All, time, logger);
-        informer.AddHandler(o => Observe(resource, o), (_, o) => Observe(resource, o), o => graph.Forget(o.Metadata.Uid));
+        var informer = new Informer<PartialObjectMetadata>(client.MetadataOf(resource.Resource), ListScope.All, time, logger)
+        {
+            Transform = WhatTheGraphReads,
+        };
+        var apiVersion = resource.Resource.GroupVersion.ToString();
+        informer.AddHandler(Observe, (_, o) => Observe(o), o => graph.Forget(o.Metadata.Uid));
         var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         return new(informer, stop, Task.Run(() => informer.RunAsync(stop.Token), CancellationToken.None));
+
+        void Observe(PartialObjectMetadata item) =>
+            graph.Observe(
+                new(apiVersion, resource.Kind, item.Metadata.NamespaceProperty ?? "", item.Metadata.Name, item.Metadata.Uid),
+                item.Metadata
+            );
     }
 
-    private void Observe(DiscoveredResource resource, PartialObjectMetadata item) =>
-        graph.Observe(
-            new(
-                resource.Resource.GroupVersion.ToString(),
-                resource.Kind,
-                item.Metadata.NamespaceProperty ?? "",
-                item.Metadata.Name,
-                item.Metadata.Uid
-            ),
-            item.Metadata
-        );
+    /// <summary>Annotations are often the largest part: <c>kubectl apply</c> keeps a copy of the whole object there.</summary>
+    private static PartialObjectMetadata WhatTheGraphReads(PartialObjectMetadata item) =>
+        new() { Metadata = item.Metadata with { Annotations = null, Labels = null, GenerateName = null } };
 
     private sealed record Monitor(Informer<PartialObjectMetadata> Informer, CancellationTokenSource Stop, Task Run)
     {

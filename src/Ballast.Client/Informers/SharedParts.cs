@@ -1,0 +1,108 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using k8s.Models;
+
+namespace Ballast.Client.Informers;
+
+/// <summary>
+/// Decodes objects so that fields whose JSON is the same are one instance. The pods of a workload differ in little more than their names,
+/// so each costs a fraction, and what is shared is not decoded again. Only <c>metadata.managedFields</c> is left out. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Recent values are in a table of fixed size, where a new one displaces an old one. A value gets in when it is seen for the second time:
+/// most are seen once, such as uids, or very often.
+/// </remarks>
+internal sealed class SharedParts
+{
+    private const int Slots = 1 << 15;
+    private const int LargestPart = 16 * 1024;
+
+    private static readonly JsonSerializerOptions Options = new(Json.Options)
+    {
+        TypeInfoResolver = (Json.Options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(ShareFields),
+    };
+
+    // Weak, so that what deleted objects had does not outlive a full collection. That costs a few more copies of each value.
+    private static readonly WeakReference<SharedParts?> Recent = new(null);
+
+    // A converter gets a reader, which does not show the bytes that it reads.
+    [ThreadStatic]
+    private static (SharedParts? Parts, ArraySegment<byte> Json, bool IsWhole) _reading;
+
+    private readonly int[] _seen = new int[Slots];
+    private readonly Part?[] _parts = new Part?[Slots];
+
+    public static T Read<T>(ArraySegment<byte> json)
+    {
+        if (!Recent.TryGetTarget(out var parts))
+            Recent.SetTarget(parts = new());
+        return parts.Decode(json, (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T)), isWhole: true)!;
+    }
+
+    private static void ShareFields(JsonTypeInfo type)
+    {
+        foreach (var field in type.Properties)
+        {
+            // An informer changes the metadata, so each object has its own.
+            if (!field.PropertyType.IsValueType && field.PropertyType != typeof(V1ObjectMeta) && field.CustomConverter is null)
+                field.CustomConverter = (JsonConverter)Activator.CreateInstance(typeof(Converter<>).MakeGenericType(field.PropertyType))!;
+        }
+    }
+
+    private T? Decode<T>(ArraySegment<byte> json, JsonTypeInfo<T> type, bool isWhole = false)
+    {
+        var outer = _reading;
+        _reading = (this, json, isWhole);
+        try
+        {
+            return JsonSerializer.Deserialize(json, type);
+        }
+        finally
+        {
+            _reading = outer;
+        }
+    }
+
+    private T? Share<T>(ArraySegment<byte> json, JsonTypeInfo<T> type)
+        where T : class
+    {
+        if (json.Count > LargestPart)
+            return Decode(json, type);
+        var hashing = new HashCode();
+        hashing.Add(type);
+        hashing.AddBytes(json);
+        var hash = hashing.ToHashCode();
+        var slot = hash & (Slots - 1);
+        if (Volatile.Read(ref _parts[slot]) is { } known && known.Type == type && json.AsSpan().SequenceEqual(known.Json))
+            return (T?)known.Value;
+        var value = Decode(json, type);
+        if (_seen[slot] == hash)
+            Volatile.Write(ref _parts[slot], new(type, [.. json], value));
+        _seen[slot] = hash;
+        return value;
+    }
+
+    private sealed record Part(JsonTypeInfo Type, byte[] Json, object? Value);
+
+#pragma warning disable CA1812 // made by ShareFields
+    private sealed class Converter<T> : JsonConverter<T>
+#pragma warning restore CA1812
+        where T : class
+    {
+        private JsonTypeInfo<T>? _type;
+
+        public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            var start = (int)reader.TokenStartIndex;
+            reader.Skip();
+            var (parts, json, isWhole) = _reading;
+            // Those of a template are part of the spec, and stay.
+            if (isWhole && typeof(T) == typeof(IList<V1ManagedFieldsEntry>))
+                return null;
+            return parts!.Share(json[start..(int)reader.BytesConsumed], _type ??= (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)));
+        }
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => throw new NotSupportedException();
+    }
+}
