@@ -3,18 +3,20 @@ using System.Runtime.InteropServices;
 using Ballast.Admin;
 using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Measuring;
-using Ballast.Bench.Load.Objects;
 using Ballast.Bench.Load.Reporting;
-using Ballast.Bench.Load.Scheduling;
+using Ballast.Bench.Load.Servers;
+using Ballast.Bench.Load.Suites;
 using Ballast.Bench.Load.Workloads;
 using Ballast.Laboratory.Clusters;
-using Ballast.Laboratory.Faults;
 
 namespace Ballast.Bench.Load;
 
 /// <summary><c>ballast bench</c>.</summary>
 internal static class BenchCommand
 {
+    // There are many more cases to go through, and each is measured three times.
+    private const int ShortSeconds = 3;
+
     public static RootCommand Create()
     {
         var defaults = new BenchOptions();
@@ -53,10 +55,30 @@ internal static class BenchCommand
         var watchers = Number("--watchers", defaults.Watchers, "Watchers of the namespace.");
         var writes = Number("--watched-writes", defaults.WatchedWrites, "Writes a second while they watch; 0 for as many as there can be.");
         var nodes = Number("--nodes", defaults.Nodes, "Scales the scheduling cases, nodes and pods alike; the goals are for 5,000.");
-        var seconds = Number("--seconds", (int)defaults.Duration.TotalSeconds, "How long each kind of request is measured.");
+        var crds = Number("--crds", defaults.Crds, "Large CRDs of the case crds; the goals are for 500.");
+        var pods = Number("--pods", defaults.Pods, "Pods started at once on a node of the run's own; the goal is for 100.");
+        var seconds = Number(
+            "--seconds",
+            (int)defaults.Duration.TotalSeconds,
+            $"How long each kind of request is measured; {ShortSeconds} with a folder as --reference."
+        );
+        var rest = Number(
+            "--rest-seconds",
+            (int)defaults.Rest.TotalSeconds,
+            "How long idle components are left alone; the last third is measured."
+        );
+        var growth = new Option<bool>("--growth")
+        {
+            Description = "Measure ours once more, at ten times the size or a tenth of it. Needs servers of the run's own.",
+        };
+        var page = new Option<string?>("--page")
+        {
+            Description = "Write the results into the marked tables of this Markdown page. Needs a folder as --reference.",
+            HelpName = "FILE",
+        };
         var only = new Option<string[]>("--only")
         {
-            Description = $"Some of {string.Join(", ", Works.All.Select(w => w.Key))}; comma separated.",
+            Description = $"Some of {string.Join(", ", Works.Cases)}; comma separated.",
             HelpName = "WORK",
             DefaultValueFactory = _ => [],
         };
@@ -64,15 +86,17 @@ internal static class BenchCommand
         output.AcceptOnlyFromAmong("table", "json");
         var reference = new Option<string?>("--reference")
         {
-            Description = "With --standalone or --only test-cluster: upstream's kube-apiserver, measured first, in the same way.",
-            HelpName = "FILE",
+            Description =
+                "A folder with upstream's programs: measure everything beside them, on servers of the run's own, in about 13 minutes. "
+                + "Or its kube-apiserver alone, with --standalone or --only test-cluster. Example: ./ballast bench --reference /opt/kubernetes/bin --only crds",
+            HelpName = "PATH",
         };
         var program = new Option<string>("--program") { Hidden = true, DefaultValueFactory = _ => "ballast" };
         var startTime = new Option<string>("--start-time") { Hidden = true, DefaultValueFactory = _ => "StartTime" };
         only.Validators.Add(result =>
         {
-            foreach (var unknown in Keys(result.GetValueOrDefault<string[]>() ?? []).Except(Works.All.Select(w => w.Key)))
-                result.AddError($"--only {unknown}: no such work; there is {string.Join(", ", Works.All.Select(w => w.Key))}");
+            foreach (var unknown in Keys(result.GetValueOrDefault<string[]>() ?? []).Except(Works.Cases))
+                result.AddError($"--only {unknown}: no such work; there is {string.Join(", ", Works.Cases)}");
         });
 
         var command = new RootCommand("Measure a Kubernetes API: rate, latency, and what it costs the server.");
@@ -92,7 +116,12 @@ internal static class BenchCommand
                 watchers,
                 writes,
                 nodes,
+                crds,
+                pods,
                 seconds,
+                rest,
+                growth,
+                page,
                 only,
                 output,
                 reference,
@@ -101,112 +130,111 @@ internal static class BenchCommand
             }
         )
             command.Options.Add(option);
-        command.SetAction(
-            (result, _) =>
-                GuardedAsync(async cancel =>
-                {
-                    var options = new BenchOptions
-                    {
-                        Clients = result.GetValue(clients),
-                        Connections = Math.Min(result.GetValue(connections), result.GetValue(clients)),
-                        Objects = result.GetValue(objects),
-                        Watchers = result.GetValue(watchers),
-                        WatchedWrites = result.GetValue(writes),
-                        Nodes = result.GetValue(nodes),
-                        Duration = TimeSpan.FromSeconds(result.GetValue(seconds)),
-                        Only = [.. Keys(result.GetValue(only)!)],
-                    };
-                    var directory = new ClusterDirectory(result.GetValue(dataDirectory)!, result.GetValue(name)!);
-                    IReadOnlyList<IWorkload> Workloads() =>
-                        WorkloadsOf(
-                            options,
-                            result.GetValue(cluster),
-                            result.GetValue(program)!,
-                            result.GetValue(standalone) ? null : directory
-                        );
-                    IReadOnlyList<Result> results;
-                    if (options.Only.Contains(Works.TestCluster.Key))
-                    {
-                        results = await TestClusterRun.RunAsync(
-                            result.GetValue(startTime)!,
-                            options.Only.Count == 1 && result.GetValue(reference) is { } upstream
-                                ? upstream
-                                : throw new WorkloadException("--only test-cluster runs alone, and needs --reference"),
-                            result.GetValue(program)!,
-                            cancel
-                        );
-                    }
-                    else if (result.GetValue(standalone))
-                    {
-                        var theirs = result.GetValue(reference) is { } binary
-                            ? await BenchRun.StandaloneAsync(
-                                result.GetValue(program)!,
-                                binary,
-                                Workloads(),
-                                options with
-                                {
-                                    WarmUp = TimeSpan.FromSeconds(1),
-                                },
-                                cancel
-                            )
-                            : [];
-                        var ours = await BenchRun.StandaloneAsync(result.GetValue(program)!, null, Workloads(), options, cancel);
-                        results = [.. ours.Select(r => r.Beside(theirs.FirstOrDefault(t => t.Work == r.Work)))];
-                    }
-                    else
-                    {
-                        var file = result.GetValue(kubeconfig) ?? FromEnvironment() ?? directory.AdminKubeconfig(directory.Load());
-                        var target = ApiTarget.FromKubeconfig(file, result.GetValue(server));
-                        var processes = result.GetValue(pids) is { Length: > 0 } ids
-                            ? new ServerProcesses(ids)
-                            : ServerProcesses.Find(file, target.Server);
-                        results = await BenchRun.AgainstAsync(target, processes, Workloads(), options, cancel);
-                        if (directory.Exists && Path.GetFullPath(file).StartsWith(directory.Path + "/", StringComparison.Ordinal))
-                            results = [.. results, .. ComponentMemory.Of(directory)];
-                    }
-                    if (result.GetValue(output) == "json")
-                        Report.WriteJson(results, Console.Out);
-                    else
-                        Report.WriteTable(results, Console.Out);
-                    return results.Any(r => r.Failure is not null) ? 1 : 0;
-                })
-        );
+        command.SetAction((result, _) => GuardedAsync(cancel => RunAsync(result, cancel)));
         return command;
+
+        async Task<int> RunAsync(ParseResult given, CancellationToken cancel)
+        {
+            var programs = new Programs(given.GetValue(program)!, given.GetValue(reference));
+            programs.Check();
+            var options = OptionsOf(given, programs);
+            if (options.Only.Contains(Works.TestCluster.Key))
+            {
+                return options.Only.Count == 1 && programs.Reference is not null
+                    ? Print(given, await TestClusterRun.RunAsync(given.GetValue(startTime)!, programs, cancel))
+                    : throw new WorkloadException("--only test-cluster runs alone, and needs --reference");
+            }
+            var (run, results) = (new BenchRun(programs, options), new Results());
+            var suites = SuitesOf(given, run, programs, options);
+            try
+            {
+                await run.RunAsync(suites, results, PageOf(given, programs), cancel);
+            }
+            catch (OperationCanceledException) when (results.Rows().Count > 0)
+            {
+                Print(given, results.Rows());
+                throw;
+            }
+            return Print(given, results.Rows());
+        }
+
+        BenchOptions OptionsOf(ParseResult given, Programs programs)
+        {
+            var comparesAll = programs.IsFolder && !given.GetValue(standalone) && given.GetValue(only)!.Length == 0;
+            return new()
+            {
+                Clients = given.GetValue(clients),
+                Connections = Math.Min(given.GetValue(connections), given.GetValue(clients)),
+                Objects = given.GetValue(objects),
+                Watchers = given.GetValue(watchers),
+                WatchedWrites = given.GetValue(writes),
+                Nodes = given.GetValue(nodes),
+                Pods = given.GetValue(pods),
+                Crds = given.GetValue(crds),
+                Duration = TimeSpan.FromSeconds(programs.IsFolder && !IsGiven(given, seconds) ? ShortSeconds : given.GetValue(seconds)),
+                Rest = TimeSpan.FromSeconds(given.GetValue(rest)),
+                Only = [.. Keys(given.GetValue(only)!)],
+                NeedsControllers = given.GetValue(cluster),
+                ComparesAll = comparesAll,
+                MeasuresGrowth = comparesAll || given.GetValue(growth),
+            };
+        }
+
+        List<Suite> SuitesOf(ParseResult given, BenchRun run, Programs programs, BenchOptions options)
+        {
+            var directory = new ClusterDirectory(given.GetValue(dataDirectory)!, given.GetValue(name)!);
+            var isStandalone = given.GetValue(standalone) || programs.IsFolder;
+            if (programs.IsFolder && (IsGiven(given, kubeconfig) || IsGiven(given, server)))
+                throw new WorkloadException(
+                    "with a folder as --reference the run starts its own servers, so it takes no --kubeconfig or --server"
+                );
+            List<Suite> suites = [.. isStandalone ? run.Standalone() : run.Against(directory, Connect)];
+            if (options.Only.Except(suites.SelectMany(s => s.Works).Select(w => w.Case)).FirstOrDefault() is { } left)
+                throw new WorkloadException(
+                    left == Works.Start.Key
+                        ? "--only start needs --standalone"
+                        : $"--only {left} needs {(isStandalone ? "a running cluster" : "--cluster")}"
+                );
+            return suites;
+
+            Suite Connect(IReadOnlyList<IWorkload> workloads)
+            {
+                if (programs.Reference is not null || options.MeasuresGrowth)
+                    throw new WorkloadException($"{(options.MeasuresGrowth ? "--growth" : "--reference")} needs --standalone");
+                var file = given.GetValue(kubeconfig) ?? FromEnvironment() ?? directory.AdminKubeconfig(directory.Load());
+                var target = ApiTarget.FromKubeconfig(file, given.GetValue(server));
+                var processes = given.GetValue(pids) is { Length: > 0 } ids
+                    ? new ServerProcesses(ids)
+                    : ServerProcesses.Find(file, target.Server);
+                var isOfUp = directory.Exists && Path.GetFullPath(file).StartsWith(directory.Path + "/", StringComparison.Ordinal);
+                return new RunningClusterSuite(target, processes, workloads, isOfUp ? directory : null);
+            }
+        }
+
+        Page? PageOf(ParseResult given, Programs programs)
+        {
+            if (given.GetValue(page) is not { } file)
+                return null;
+            if (!programs.IsFolder)
+                throw new WorkloadException("--page needs a folder with upstream's programs as --reference");
+            return
+                Array.Find([clients, connections, objects, watchers, writes, nodes, crds, pods], size => IsGiven(given, size))
+                    is { } changed
+                ? throw new WorkloadException($"the page describes the default load, so --page does not go with {changed.Name}")
+                : new(file);
+        }
+
+        int Print(ParseResult given, IReadOnlyList<Result> results)
+        {
+            if (given.GetValue(output) == "json")
+                Report.WriteJson(results, Console.Out);
+            else
+                Report.WriteTable(results, Console.Out);
+            return results.Any(r => r.Failure is not null) ? 1 : 0;
+        }
     }
 
-    private static IReadOnlyList<IWorkload> WorkloadsOf(BenchOptions options, bool cluster, string program, ClusterDirectory? directory)
-    {
-        var all = new List<IWorkload>
-        {
-            new CreateWorkload(),
-            new GetWorkload(),
-            new ListWorkload(),
-            new PatchWorkload(),
-            new ApplyWorkload(),
-            new DeleteWorkload(),
-            new WatchWorkload(),
-            new MemoryWorkload(),
-        };
-        // They define a CRD and make thousands of pods, which somebody else's cluster gets only when they are named.
-        if (directory is null || options.Only.Count > 0)
-            all.AddRange(ObjectWorkloads.All());
-        if (cluster)
-        {
-            all.Insert(0, new UpWorkload(program));
-            all.Add(new DeploymentWorkload());
-            all.AddRange(SchedulingWorkload.All(program));
-        }
-        // Only a cluster on this machine has a supervisor that can be watched at its work.
-        if (cluster && directory is not null)
-        {
-            var hosts = new ClusterHosts(directory, program, TimeProvider.System);
-            all.AddRange([new FailoverWorkload(hosts, wholeHost: false), new FailoverWorkload(hosts, wholeHost: true)]);
-        }
-        // These need real containers, so they run only when they are named.
-        if (options.Only.Count > 0)
-            all.AddRange(PodStartWorkload.All);
-        return [.. all.Where(w => options.Includes(w.Work))];
-    }
+    private static bool IsGiven(ParseResult result, Option option) => result.GetResult(option) is { Implicit: false };
 
     /// <summary>With a token that fires on SIGINT and SIGTERM; user errors become one-sentence messages.</summary>
     private static async Task<int> GuardedAsync(Func<CancellationToken, Task<int>> run)

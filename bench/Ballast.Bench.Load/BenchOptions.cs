@@ -20,6 +20,23 @@ internal sealed record BenchOptions
     /// <summary>Hollow nodes that pods are scheduled to.</summary>
     public int Nodes { get; init; } = 5000;
 
+    public int Crds { get; init; } = 500;
+
+    /// <summary>Pods that are started at once on one node.</summary>
+    public int Pods { get; init; } = 100;
+
+    /// <summary>How long idle components are left alone. The last third is measured.</summary>
+    public TimeSpan Rest { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>Also the works of <c>--cluster</c>.</summary>
+    public bool NeedsControllers { get; init; }
+
+    /// <summary>Every work that can be measured beside upstream's programs.</summary>
+    public bool ComparesAll { get; init; }
+
+    /// <summary>Ours runs once more, at another size.</summary>
+    public bool MeasuresGrowth { get; init; }
+
     /// <summary>How long each kind of request is measured.</summary>
     public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -29,5 +46,19 @@ internal sealed record BenchOptions
     /// <summary>Keys of <see cref="Workloads.Works"/>; empty for all.</summary>
     public IReadOnlyCollection<string> Only { get; init; } = [];
 
-    public bool Includes(Workloads.Work work) => Only.Count == 0 || Only.Contains(work.Key);
+    public bool Includes(Workloads.Work work) => Only.Count == 0 || Only.Contains(work.Case);
+
+    public BenchOptions Resized(double factor)
+    {
+        return this with
+        {
+            Objects = Times(Objects, factor),
+            Watchers = Times(Watchers, factor),
+            Nodes = Times(Nodes, factor),
+            Crds = Times(Crds, factor),
+            Pods = Times(Pods, factor),
+        };
+
+        static int Times(int count, double factor) => Math.Max(1, (int)Math.Round(count * factor));
+    }
 }

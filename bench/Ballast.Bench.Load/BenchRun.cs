@@ -1,66 +1,109 @@
-using Ballast.Bench.Load.Api;
-using Ballast.Bench.Load.Measuring;
+using System.Diagnostics;
+using Ballast.Admin;
+using Ballast.Bench.Load.Objects;
 using Ballast.Bench.Load.Reporting;
+using Ballast.Bench.Load.Scheduling;
 using Ballast.Bench.Load.Servers;
+using Ballast.Bench.Load.Suites;
 using Ballast.Bench.Load.Workloads;
+using Ballast.ComponentBase.Processes;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Faults;
 
 namespace Ballast.Bench.Load;
 
-/// <summary>Runs the requested workloads in turn, continuing after a failure.</summary>
-internal static class BenchRun
+/// <summary>Chooses the suites that the options ask for, and runs them in turn.</summary>
+internal sealed class BenchRun(Programs programs, BenchOptions options)
 {
-    /// <summary>Against a server that is up.</summary>
-    public static async Task<IReadOnlyList<Result>> AgainstAsync(
-        ApiTarget target,
-        ServerProcesses processes,
-        IReadOnlyList<IWorkload> workloads,
-        BenchOptions options,
-        CancellationToken cancel
-    )
+    /// <summary>On servers that the run starts.</summary>
+    public IEnumerable<Suite> Standalone()
     {
-        await using var bench = new Bench(target, processes, options);
-        return await RunAsync(workloads, bench, cancel);
+        var measuresRest = IsWanted(Works.Rest[0], options.ComparesAll);
+        Suite[] suites = [.. OwnServersFirst(), new RequestSuite(() => Workloads(null), options.Includes(Works.Start)), .. OwnServers()];
+        // Without --standalone, pod-start-100 goes to the nodes of a running cluster.
+        return suites
+            .Concat(IsWanted(Works.PodStart100, byDefault: false) && !measuresRest ? [new NodeSuite(measuresRest: false)] : [])
+            .Where(suite => suite.Works.Count > 0);
     }
 
-    /// <summary>Against a server of its own.</summary>
-    public static async Task<IReadOnlyList<Result>> StandaloneAsync(
-        string program,
-        string? kubeApiServer,
-        IReadOnlyList<IWorkload> workloads,
-        BenchOptions options,
-        CancellationToken cancel
-    )
+    /// <summary>On an API that is there already, as far as the works need one.</summary>
+    /// <param name="directory">The cluster of <c>up</c> that it may be.</param>
+    /// <param name="connect">Makes the suite for that API.</param>
+    public IEnumerable<Suite> Against(ClusterDirectory directory, Func<IReadOnlyList<IWorkload>, Suite> connect) =>
+        [.. OwnServersFirst(), .. Workloads(directory) is { Count: > 0 } workloads ? [connect(workloads)] : (Suite[])[], .. OwnServers()];
+
+    /// <summary>The page is written after each suite, so that an interrupted run keeps what it has.</summary>
+    public async Task RunAsync(IReadOnlyList<Suite> suites, Results results, Page? page, CancellationToken cancel)
     {
-        await using var server = await StandaloneServer.StartAsync(program, kubeApiServer, [], etcdTls: true, cancel);
-        if (workloads.Any(w => w is DeploymentWorkload))
+        page?.Check(suites.SelectMany(s => s.Works));
+        var machine = page is not null && options.ComparesAll ? await DescribeMachineAsync(cancel) : null;
+        var started = Stopwatch.GetTimestamp();
+        foreach (var suite in suites)
         {
-            server.StartControllerManager();
-            server.StartScheduler();
+            await suite.RunAsync(programs, options, results, cancel);
+            page?.Write(results.Rows(), machine);
         }
-        var target = ApiTarget.FromKubeconfig(server.Kubeconfig, null);
-        await using var bench = new Bench(target, ServerProcesses.Find(server.Kubeconfig, target.Server), options) { IsThrowaway = true };
-        var results = await RunAsync(workloads, bench, cancel);
-        return options.Includes(Works.Start) ? [new Result(Works.Start, server.StartFigures, null), .. results] : results;
+        await Console.Error.WriteLineAsync($"all took {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s");
     }
 
-    private static async Task<IReadOnlyList<Result>> RunAsync(IReadOnlyList<IWorkload> workloads, Bench bench, CancellationToken cancel)
+    private bool IsWanted(Work work, bool byDefault) => options.Only.Count == 0 ? byDefault : options.Includes(work);
+
+    private IEnumerable<Suite> OwnServersFirst() =>
+        IsWanted(Works.Up, options.NeedsControllers)
+            ? [new OursAloneSuite(Works.Up, (_, cancel) => UpWorkload.RunAsync(programs.Ballast, cancel))]
+            : [];
+
+    private IEnumerable<Suite> OwnServers()
     {
-        var results = new List<Result>();
-        foreach (var workload in workloads)
-            results.Add(await RunAsync(workload, bench, cancel));
-        return results;
+        foreach (var workload in SchedulingWorkload.All(programs.Ballast).Where(w => IsWanted(w.Work, options.NeedsControllers)))
+            yield return new OursAloneSuite(workload.Work, workload.RunAsync);
+        if (IsWanted(Works.Crds, options.ComparesAll))
+            yield return new CrdSuite();
+        if (IsWanted(Works.ScheduleMemory, options.ComparesAll || options.NeedsControllers))
+            yield return new LargeClusterSuite();
+        if (IsWanted(Works.Rest[0], options.ComparesAll))
+            yield return new NodeSuite(measuresRest: true);
     }
 
-    private static async Task<Result> RunAsync(IWorkload workload, Bench bench, CancellationToken cancel)
+    /// <param name="directory">Null for a server of the run's own.</param>
+    private List<IWorkload> Workloads(ClusterDirectory? directory)
     {
-        await Console.Error.WriteLineAsync(workload.Work.Title);
-        try
+        List<IWorkload> all =
+        [
+            new CreateWorkload(),
+            new GetWorkload(),
+            new ListWorkload(),
+            new PatchWorkload(),
+            new ApplyWorkload(),
+            new DeleteWorkload(),
+            new WatchWorkload(),
+            new MemoryWorkload(),
+        ];
+        // They define a CRD and make thousands of pods, which somebody else's cluster gets only when they are named.
+        if (directory is null || options.Only.Count > 0)
+            all.AddRange(ObjectWorkloads.All());
+        if (IsWanted(Works.Deployment, options.NeedsControllers))
+            all.Add(new DeploymentWorkload());
+        // Only a cluster on this machine has a supervisor that can be watched at its work.
+        if (options.NeedsControllers && directory is not null)
         {
-            return new(workload.Work, await workload.RunAsync(bench, cancel), null);
+            var hosts = new ClusterHosts(directory, programs.Ballast, TimeProvider.System);
+            all.AddRange([new FailoverWorkload(hosts, wholeHost: false), new FailoverWorkload(hosts, wholeHost: true)]);
         }
-        catch (Exception failure) when (failure is ApiException or WorkloadException or HttpRequestException or IOException)
-        {
-            return new(workload.Work, null, failure.InnerException is { } cause ? $"{failure.Message} {cause.Message}" : failure.Message);
-        }
+        // These need real containers, so they run only when they are named.
+        if (directory is not null && options.Only.Count > 0)
+            all.AddRange(PodStartWorkload.All);
+        return [.. all.Where(w => options.Includes(w.Work))];
+    }
+
+    private async Task<string> DescribeMachineAsync(CancellationToken cancel)
+    {
+        var processor = File.ReadLines("/proc/cpuinfo").FirstOrDefault(l => l.StartsWith("model name", StringComparison.Ordinal));
+        var (upstream, etcd) = (await VersionAsync(programs.UpstreamOf("kube-apiserver")!), await VersionAsync("etcd"));
+        return $"Ballast {BallastVersion.Text} beside Kubernetes {upstream}, with etcd {etcd}. "
+            + $"All processes shared {Environment.ProcessorCount} cores{(processor is null ? "" : $" ({processor.Split(':')[^1].Trim()})")}.";
+
+        async Task<string> VersionAsync(string program) =>
+            (await new ProcessSpec(program, "--version").RunAsync(cancel)).Output.Split('\n')[0].Split(' ')[^1].TrimStart('v');
     }
 }

@@ -14,15 +14,9 @@ internal static class TestClusterRun
     private sealed record Start(double Seconds, double CpuSeconds);
 
     /// <param name="startTime">The built sample <c>StartTime</c>.</param>
-    /// <param name="kubeApiServer">Upstream's program.</param>
-    /// <param name="program">The <c>ballast</c> program.</param>
+    /// <param name="programs">With upstream's kube-apiserver.</param>
     /// <param name="cancel">Ends the run.</param>
-    public static async Task<IReadOnlyList<Result>> RunAsync(
-        string startTime,
-        string kubeApiServer,
-        string program,
-        CancellationToken cancel
-    )
+    public static async Task<IReadOnlyList<Result>> RunAsync(string startTime, Programs programs, CancellationToken cancel)
     {
         List<Start> theirs = [];
         List<Start[]> alone = [];
@@ -30,7 +24,7 @@ internal static class TestClusterRun
         for (var round = 1; round <= Rounds; round++)
         {
             await Console.Error.WriteLineAsync($"round {round} of {Rounds}");
-            await using (var server = await StandaloneServer.StartAsync(program, kubeApiServer, [], etcdTls: false, cancel))
+            await using (var server = await StandaloneServer.StartAsync(programs, [], etcdTls: false, cancel))
                 theirs.Add(new(server.TimeToReady.TotalSeconds, server.Processes.Sum(p => p.Process.Cpu?.TotalSeconds ?? 0)));
             alone.Add(await StartsAsync(new(startTime, "--api-server-only"), cancel));
             whole.Add(await StartsAsync(new(startTime), cancel));

@@ -17,15 +17,20 @@ internal sealed class ApiConnection(Uri server, SocketsHttpHandler handler, Auth
 
     /// <summary>Sends a request and reads the answer to its end. Returns its length.</summary>
     /// <exception cref="ApiException">Refused.</exception>
-    public async ValueTask<long> SendAsync(
+    public ValueTask<long> SendAsync(
         HttpMethod method,
         string path,
         ReadOnlyMemory<byte> body,
         string contentType,
         CancellationToken cancel
-    )
+    ) => SendAsync(Request(method, path, body, contentType), cancel);
+
+    public ValueTask<long> GetAsync(string path, string accept, CancellationToken cancel) =>
+        SendAsync(Request(HttpMethod.Get, path, default, "", accept), cancel);
+
+    private async ValueTask<long> SendAsync(HttpRequestMessage message, CancellationToken cancel)
     {
-        using var request = Request(method, path, body, contentType);
+        using var request = message;
         using var response = await _http.SendAsync(request, cancel);
         await RefusedAsync(response, cancel);
         using var content = await response.Content.ReadAsStreamAsync(cancel);

@@ -39,7 +39,7 @@ internal sealed record ApiTarget(Uri Server, X509Certificate2Collection? Authori
             UseCookies = false,
             UseProxy = false,
             AllowAutoRedirect = false,
-            ConnectTimeout = TimeSpan.FromSeconds(5),
+            ConnectTimeout = TimeSpan.FromSeconds(20),
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
             ActivityHeadersPropagator = null,
         };

@@ -16,6 +16,21 @@ internal sealed partial class ServerProcesses(IReadOnlyList<int> ids)
     /// <summary>Resident memory of one of them, on average.</summary>
     public double? MebiBytes => Sum(ReadResident) / ids.Count / (1024 * 1024);
 
+    /// <summary>The part of <see cref="MebiBytes"/> that is not pages of files, and that the kernel cannot drop.</summary>
+    public double? AnonymousMebiBytes => Sum(id => ReadResident(id) - ReadPages(id, 2)) / ids.Count / (1024 * 1024);
+
+    /// <summary>Until they have used less than a tenth of a core for a second, or for a minute if they never do.</summary>
+    public async Task UntilIdleAsync(CancellationToken cancel)
+    {
+        for (var second = 0; second < 60; second++)
+        {
+            var before = Cpu;
+            await Task.Delay(TimeSpan.FromSeconds(1), cancel);
+            if (!(Cpu - before >= TimeSpan.FromSeconds(0.1)))
+                return;
+        }
+    }
+
     /// <summary>Those of an <c>up</c> cluster that the kubeconfig belongs to; else the one that listens at the address.</summary>
     public static ServerProcesses Find(string kubeconfig, Uri server)
     {
@@ -102,8 +117,11 @@ internal sealed partial class ServerProcesses(IReadOnlyList<int> ids)
             ? time.Seconds + time.Nanoseconds / 1e9
             : throw new IOException($"process {id} has ended");
 
-    private static double ReadResident(int id) =>
-        long.Parse(File.ReadAllText($"/proc/{id}/statm").Split(' ')[1], CultureInfo.InvariantCulture) * (double)Environment.SystemPageSize;
+    private static double ReadResident(int id) => ReadPages(id, 1);
+
+    private static double ReadPages(int id, int column) =>
+        long.Parse(File.ReadAllText($"/proc/{id}/statm").Split(' ')[column], CultureInfo.InvariantCulture)
+        * (double)Environment.SystemPageSize;
 
     [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -20,23 +20,38 @@ internal static class Report
         foreach (var result in results)
         {
             var (work, figures) = (result.Work, result.Figures);
-            table.AddRow(new[]
+            table.AddRow(
+                new[]
                 {
                     work.Title,
                     WithUnit(result.Ours, work),
-                    result.GoalRatio is { } ratio ? $"ratio ≤ {ratio.ToString(CultureInfo.InvariantCulture)}"
-                    : work.Goal.In(work.Unit) is { } goal ? "≤ " + WithUnit(goal, work)
-                    : "-",
+                    GoalOf(result) ?? "-",
                     WithUnit(result.Reference.In(work.Unit), work),
                     Number(result.Ratio),
                     Number(figures?.PerSecond),
                     Number(result.Reference.PerSecond),
                     Number(figures?.P50Milliseconds),
                     Number(figures?.P99Milliseconds) + (work.Goal.P99Milliseconds is { } most ? $" (≤ {Number(most)})" : ""),
-                    Verdict(result),
-                }.Select(Markup.Escape).ToArray());
+                    result.Failure is null ? Verdict(result.IsGoalMet) : "failed",
+                }
+                    .Select(Markup.Escape)
+                    .ToArray()
+            );
             foreach (var (name, value) in figures?.Details ?? [])
-                table.AddRow("  " + name, Number(value));
+                table.AddRow("  " + name, Number(value), "", Number(result.Upstream?.Details.GetValueOrDefault(name)));
+            if (result.Growth is { } growth)
+                table.AddRow(
+                    "  ten times the size, factor",
+                    Number(growth.Factor),
+                    $"≤ {growth.Allowed}",
+                    "",
+                    "",
+                    "",
+                    "",
+                    "",
+                    "",
+                    Verdict(growth.IsInProportion)
+                );
         }
         var console = AnsiConsole.Create(
             new AnsiConsoleSettings { Out = new AnsiConsoleOutput(output), ColorSystem = ColorSystemSupport.NoColors }
@@ -62,6 +77,8 @@ internal static class Report
             row["ratio"] = result.Ratio;
             row["goalRatio"] = result.GoalRatio;
             row["goalMet"] = result.IsGoalMet;
+            if (result.Growth is { } growth)
+                row["growth"] = JsonSerializer.SerializeToNode(growth, JsonSerializerOptions.Web);
             works.Add(row);
         }
         output.WriteLine(works.ToJsonString(Indented));
@@ -79,6 +96,7 @@ internal static class Report
                 ("p99Milliseconds", figures.P99Milliseconds),
                 ("seconds", figures.Seconds),
                 ("mebiBytes", figures.MebiBytes),
+                ("percentOfCore", figures.PercentOfCore),
             }
         )
         {
@@ -90,16 +108,20 @@ internal static class Report
         return json;
     }
 
-    private static string Verdict(Result result) =>
-        result switch
+    public static string? GoalOf(Result result) =>
+        result.GoalRatio is { } ratio ? $"ratio ≤ {ratio.ToString(CultureInfo.InvariantCulture)}"
+        : result.Work.Goal.In(result.Work.Unit) is { } goal ? $"≤ {goal.ToString("0.###", CultureInfo.InvariantCulture)} {result.Work.Unit}"
+        : null;
+
+    public static string Verdict(bool? isMet) =>
+        isMet switch
         {
-            { Failure: not null } => "failed",
-            { IsGoalMet: true } => "met",
-            { IsGoalMet: false } => "missed",
-            _ => "",
+            true => "met",
+            false => "missed",
+            null => "",
         };
 
-    private static string WithUnit(double? value, Work work) => value is null ? "-" : $"{Number(value)} {work.Unit}";
+    public static string WithUnit(double? value, Work work) => value is null ? "-" : $"{Number(value)} {work.Unit}";
 
     /// <summary>Three significant digits.</summary>
     private static string Number(double? value) =>

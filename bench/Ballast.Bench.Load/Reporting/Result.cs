@@ -23,13 +23,8 @@ internal sealed record Result(Work Work, Figures? Figures, string? Failure)
     /// <summary>Ours to the reference's.</summary>
     public double? Ratio => Ours / Reference.In(Work.Unit);
 
-    /// <summary>With upstream's result of the same work. If that failed, the comparison has.</summary>
-    public Result Beside(Result? theirs) =>
-        this with
-        {
-            Upstream = theirs?.Figures,
-            Failure = Failure ?? (theirs?.Failure is { } failure ? $"upstream's: {failure}" : null),
-        };
+    /// <summary>Null if it was measured at one size only.</summary>
+    public Growth? Growth { get; init; }
 
     /// <summary>Null if there is nothing to compare.</summary>
     public bool? IsGoalMet =>

@@ -20,8 +20,6 @@ internal sealed class PerfCluster(StandaloneServer server, ApiTarget target, Ben
     // One for all clients, as client-go has it.
     private readonly ApiConnection _api = target.Connect();
 
-    public StandaloneServer Server => server;
-
     /// <summary>Scales a number of objects by <c>--nodes</c>.</summary>
     public int Scaled(int at5000Nodes) => (int)Math.Max(1, (long)at5000Nodes * options.Nodes / 5000);
 

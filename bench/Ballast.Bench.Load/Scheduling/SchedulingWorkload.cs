@@ -1,4 +1,3 @@
-using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Servers;
 using Ballast.Bench.Load.Workloads;
 using static Ballast.Bench.Load.Scheduling.PerfCluster;
@@ -6,9 +5,11 @@ using static Ballast.Bench.Load.Scheduling.PerfCluster;
 namespace Ballast.Bench.Load.Scheduling;
 
 /// <summary>A case of upstream's <c>scheduler_perf</c>. As there, it gets a fresh API server, scheduler, and etcd without TLS.</summary>
-internal sealed class SchedulingWorkload(string program, Work work, int nodes, Func<PerfCluster, Task<Figures>> run) : IWorkload
+internal sealed class SchedulingWorkload(string program, Work work, int nodes, Func<PerfCluster, Task<Figures>> run)
 {
     private const string Churn = "churn";
+
+    public static string[] ApiServerFlags => ["--disable-admission-plugins=ServiceAccount,TaintNodesByCondition,Priority"];
 
     public Work Work => work;
 
@@ -21,15 +22,13 @@ internal sealed class SchedulingWorkload(string program, Work work, int nodes, F
             new(program, Works.SchedulePreemption, 5000, BesidePreemptionAsync),
             new(program, Works.SchedulePreemptors, 1000, FillThenMeasure(4000, Templates.Victim, 1000, Templates.Preemptor)),
             new(program, Works.ScheduleOne, 15_000, OneAtATimeAsync),
-            new(program, Works.ScheduleMemory, 5000, MemoryAsync),
         ];
 
-    public async Task<Figures> RunAsync(Bench bench, CancellationToken cancel)
+    public async Task<Figures> RunAsync(BenchOptions options, CancellationToken cancel)
     {
-        string[] flags = ["--disable-admission-plugins=ServiceAccount,TaintNodesByCondition,Priority"];
-        await using var server = await StandaloneServer.StartAsync(program, null, flags, etcdTls: false, cancel);
+        await using var server = await StandaloneServer.StartAsync(new(program), ApiServerFlags, etcdTls: false, cancel);
         server.StartScheduler("--leader-elect=false");
-        using var cluster = new PerfCluster(server, ApiTarget.FromKubeconfig(server.Kubeconfig, null), bench.Options, cancel);
+        using var cluster = new PerfCluster(server, server.Target, options, cancel);
         foreach (var ns in (string[])[Initial, Measured, Churn])
             await cluster.CreateAsync("/api/v1/namespaces", $$"""{"metadata": {"name": "{{ns}}"} }""");
         await cluster.EachAsync(nodes, i => cluster.CreateAsync("/api/v1/nodes", Templates.Node(i)));
@@ -94,19 +93,5 @@ internal sealed class SchedulingWorkload(string program, Work work, int nodes, F
                 await cluster.MetricAsync("scheduler_scheduling_attempt_duration_seconds_sum"),
                 await cluster.MetricAsync("scheduler_scheduling_algorithm_duration_seconds_sum")
             );
-    }
-
-    /// <summary>The pods are created on their nodes, which halves the time and leaves the same caches.</summary>
-    private static async Task<Figures> MemoryAsync(PerfCluster cluster)
-    {
-        cluster.Server.StartControllerManager("--leader-elect=false", "--node-monitor-grace-period=24h", "--allocate-node-cidrs=false");
-        await cluster.EachAsync(150_000, i => cluster.CreatePodAsync(Initial, Templates.Placed(i, cluster.Scaled(5000))));
-        // Watches keep their order: when both components have dealt with this last pod, they hold all the others.
-        const string Last = $"/api/v1/namespaces/{Measured}/replicationcontrollers";
-        await cluster.CreateAsync(Last, $$"""{"metadata": {"name": "last"}, "spec": {"template": {{Templates.Spread(0)}} } }""");
-        await cluster.UntilAsync("the controllers", async () => (int?)(await cluster.GetAsync(Last + "/last"))["status"]?["replicas"] == 1);
-        await cluster.UntilAsync("the scheduler", async () => await cluster.MetricAsync("scheduler_schedule_attempts_total") > 0);
-        var each = cluster.Server.Processes.ToDictionary(p => $"{p.Name}, MiB", p => p.Process.MebiBytes);
-        return new() { MebiBytes = each.Values.Sum(), Details = each };
     }
 }

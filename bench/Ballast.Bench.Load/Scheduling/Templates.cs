@@ -35,7 +35,7 @@ internal static class Templates
 
     public static string Plain(int i) => Pod(i);
 
-    public static string Placed(int i, int nodes) => Pod(i, $""" "nodeName": "node-{i % nodes}", """);
+    public static string Placed(int i, int node) => Pod(i, $""" "nodeName": "node-{node}", """);
 
     public static string Spread(int i) =>
         Pod(

@@ -1,14 +1,11 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using Ballast.Bench.Load.Workloads;
 
 namespace Ballast.Bench.Load.Servers;
 
 /// <summary>A process of this run, with its output in a file.</summary>
-internal sealed partial class ChildProcess
+internal sealed class ChildProcess
 {
-    private const int Sigterm = 15;
-
     private readonly Process _process;
     private readonly string _logFile;
     private readonly Task _copying;
@@ -43,21 +40,11 @@ internal sealed partial class ChildProcess
 
     public string LogTail() => string.Join('\n', File.ReadLines(_logFile).TakeLast(15));
 
-    /// <summary>SIGTERM, and SIGKILL if that does not end it in time.</summary>
-    public async Task StopAsync(TimeSpan grace)
+    /// <summary>Its data is thrown away, so there is nothing to wait for.</summary>
+    public async Task KillAsync()
     {
-        if (!_process.HasExited)
-            _ = Kill(_process.Id, Sigterm);
-        using var deadline = new CancellationTokenSource(grace);
-        try
-        {
-            await _process.WaitForExitAsync(deadline.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            _process.Kill();
-            await _process.WaitForExitAsync(CancellationToken.None);
-        }
+        _process.Kill();
+        await _process.WaitForExitAsync(CancellationToken.None);
         await _copying;
         _process.Dispose();
     }
@@ -67,8 +54,4 @@ internal sealed partial class ChildProcess
         while (await from.ReadLineAsync() is { } line)
             await to.WriteLineAsync(line);
     }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Kill(int process, int signal);
 }

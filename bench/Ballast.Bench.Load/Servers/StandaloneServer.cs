@@ -19,19 +19,20 @@ namespace Ballast.Bench.Load.Servers;
 /// </summary>
 internal sealed class StandaloneServer : IAsyncDisposable
 {
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
 
     private readonly List<ChildProcess> _children = [];
     private readonly HostPaths _paths;
     private readonly ControlPlaneManifests _manifests;
     private readonly ClusterSpec _spec;
-    private readonly string _program;
+    private readonly Programs _programs;
+    private readonly string[] _flags;
 
-    private StandaloneServer(string program)
+    private StandaloneServer(Programs programs, string[] flags, bool etcdTls)
     {
-        _program = program;
+        (_programs, _flags) = (programs, flags);
         var address = FreeAddress();
+        EtcdUrl = new($"{(etcdTls ? "https" : "http")}://{address}:2379");
         var host = new ClusterHost("bench", HostRole.ControlPlane, address.ToString(), "zone-1");
         _spec = new ClusterSpec
         {
@@ -75,23 +76,20 @@ internal sealed class StandaloneServer : IAsyncDisposable
     /// <summary>Of a cluster administrator.</summary>
     public string Kubeconfig => _paths.Kubeconfig("super-admin.conf");
 
-    /// <param name="program">The <c>ballast</c> program.</param>
-    /// <param name="kubeApiServer">The API server to measure instead of the program's own; null for that.</param>
+    public ApiTarget Target => ApiTarget.FromKubeconfig(Kubeconfig, null);
+
+    public Uri EtcdUrl { get; }
+
+    /// <param name="programs">Whose components it runs.</param>
     /// <param name="flags">More flags for the API server.</param>
     /// <param name="etcdTls">Whether etcd is reached over TLS, as on a real host.</param>
     /// <param name="cancel">Cancels the wait; what was started is ended too.</param>
-    public static async Task<StandaloneServer> StartAsync(
-        string program,
-        string? kubeApiServer,
-        string[] flags,
-        bool etcdTls,
-        CancellationToken cancel
-    )
+    public static async Task<StandaloneServer> StartAsync(Programs programs, string[] flags, bool etcdTls, CancellationToken cancel)
     {
-        var server = new StandaloneServer(program);
+        var server = new StandaloneServer(programs, flags, etcdTls);
         try
         {
-            await server.StartServersAsync(kubeApiServer, flags, etcdTls, cancel);
+            await server.StartServersAsync(cancel);
             return server;
         }
         catch
@@ -104,6 +102,24 @@ internal sealed class StandaloneServer : IAsyncDisposable
     /// <summary>The processes, by the names of their components.</summary>
     public IEnumerable<(string Name, ServerProcesses Process)> Processes => _children.Select(c => (c.Name, new ServerProcesses([c.Id])));
 
+    public Bench Bench(BenchOptions options) =>
+        new(Target, Processes.Single(p => p.Name == "kube-apiserver").Process, options) { IsThrowaway = true };
+
+    /// <summary>Returns when it is ready.</summary>
+    public async Task StartApiServerAsync(CancellationToken cancel)
+    {
+        Start(With(_manifests.KubeApiServer([EtcdUrl.OriginalString], ClusterConfiguration.DefaultServiceSubnet), _flags));
+        using var api = Target.Connect();
+        await UntilAsync("kube-apiserver", async () => await api.GetAsync("/readyz", cancel) > 0, cancel);
+    }
+
+    public Task KillApiServerAsync()
+    {
+        var server = _children.Single(c => c.Name == "kube-apiserver");
+        _children.Remove(server);
+        return server.KillAsync();
+    }
+
     public void StartControllerManager(params string[] flags)
     {
         var pod = _manifests.KubeControllerManager(
@@ -111,34 +127,31 @@ internal sealed class StandaloneServer : IAsyncDisposable
             ClusterConfiguration.DefaultServiceSubnet,
             ClusterConfiguration.DefaultPodSubnet
         );
-        Start(_program, With(pod, flags));
+        Start(With(pod, flags));
     }
 
     /// <summary>It serves with the API server's certificate, so that the same kubeconfig reaches its metrics.</summary>
     public void StartScheduler(params string[] flags) =>
-        Start(
-            _program,
-            [
-                .. With(_manifests.KubeScheduler(), flags),
-                $"--tls-cert-file={_paths.Pki("apiserver.crt")}",
-                $"--tls-private-key-file={_paths.Pki("apiserver.key")}",
-            ]
-        );
+        Start([
+            .. With(_manifests.KubeScheduler(), flags),
+            $"--tls-cert-file={_paths.Pki("apiserver.crt")}",
+            $"--tls-private-key-file={_paths.Pki("apiserver.key")}",
+        ]);
 
     public async ValueTask DisposeAsync()
     {
         foreach (var child in Enumerable.Reverse(_children))
-            await child.StopAsync(StopTimeout);
+            await child.KillAsync();
         Directory.Delete(_paths.Root, recursive: true);
     }
 
-    private async Task StartServersAsync(string? kubeApiServer, string[] flags, bool etcdTls, CancellationToken cancel)
+    private async Task StartServersAsync(CancellationToken cancel)
     {
         var etcd = _manifests.Etcd([.. _spec.EtcdHosts.Select(h => (h.Name, $"https://{h.Address}:2380"))]);
         var address = _spec.ControlPlaneHosts.First().Address;
-        var etcdUrl = $"{(etcdTls ? "https" : "http")}://{address}:2379";
+        var etcdUrl = EtcdUrl.OriginalString;
         var begun = Stopwatch.GetTimestamp();
-        Start("etcd", With(etcd, [$"--listen-client-urls={etcdUrl}", $"--advertise-client-urls={etcdUrl}"]));
+        Start(With(etcd, [$"--listen-client-urls={etcdUrl}", $"--advertise-client-urls={etcdUrl}"]));
         using (var plain = new HttpClient())
             await UntilAsync(
                 "etcd",
@@ -147,9 +160,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
             );
 
         var started = Stopwatch.GetTimestamp();
-        Start(kubeApiServer ?? _program, With(_manifests.KubeApiServer([etcdUrl], ClusterConfiguration.DefaultServiceSubnet), flags));
-        using var api = ApiTarget.FromKubeconfig(Kubeconfig, null).Connect();
-        await UntilAsync("kube-apiserver", async () => await api.GetAsync("/readyz", cancel) > 0, cancel);
+        await StartApiServerAsync(cancel);
         TimeToReady = Stopwatch.GetElapsedTime(begun);
         StartFigures = new()
         {
@@ -158,14 +169,13 @@ internal sealed class StandaloneServer : IAsyncDisposable
         };
     }
 
-    /// <param name="program">
-    /// A file. The program of this project takes the component's name as its first argument; others are that component.
-    /// </param>
-    /// <param name="command">As a static pod has it: the component's name, then its flags.</param>
-    private void Start(string program, IReadOnlyList<string> command) =>
-        _children.Add(
-            ChildProcess.Start(program, program == _program ? command : command.Skip(1), Path.Combine(_paths.Logs, command[0] + ".log"))
-        );
+    /// <param name="command">As a static pod has it: the component's name, then its flags. Our one program takes both.</param>
+    private void Start(IReadOnlyList<string> command)
+    {
+        var own = command[0] == "etcd" ? "etcd" : _programs.UpstreamOf(command[0]);
+        var log = Path.Combine(_paths.Logs, command[0] + ".log");
+        _children.Add(ChildProcess.Start(own ?? _programs.Ballast, own is null ? command : command.Skip(1), log));
+    }
 
     /// <summary>The pod's command, with flags that replace those of the same name.</summary>
     private static string[] With(StaticPod pod, string[] flags) =>
@@ -187,7 +197,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
             }
             if (_children[^1].HasExited || Stopwatch.GetElapsedTime(started) > StartTimeout)
                 throw new WorkloadException($"{component} did not become ready; its log ends:\n{_children[^1].LogTail()}");
-            await Task.Delay(5, cancel);
+            await Task.Delay(TimeSpan.FromMilliseconds(5) + Stopwatch.GetElapsedTime(started) / 100, cancel);
         }
     }
 

@@ -6,7 +6,7 @@ using Ballast.Bench.Load.Measuring;
 namespace Ballast.Bench.Load.Workloads;
 
 /// <summary>From the creation of a pod until a watch shows it Ready, on nodes that run containers and have the image.</summary>
-internal sealed class PodStartWorkload(Work work, int atOnce, int rounds) : IWorkload
+internal sealed class PodStartWorkload(Work work, int atOnce, int rounds, string? node = null) : IWorkload
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
@@ -53,12 +53,12 @@ internal sealed class PodStartWorkload(Work work, int atOnce, int rounds) : IWor
     }
 
     /// <summary>Starts pods, deletes them, and waits until they are gone.</summary>
-    private static async Task RoundAsync(Bench bench, int count, Latencies latencies, CancellationToken cancel)
+    private async Task RoundAsync(Bench bench, int count, Latencies latencies, CancellationToken cancel)
     {
         var pods = $"/api/v1/namespaces/{bench.Namespace}/pods";
         var created = new ConcurrentDictionary<string, long>();
         using var api = bench.Target.Connect();
-        using var watch = new StreamReader(await api.OpenAsync($"{pods}?watch=true", cancel));
+        using var watch = new StreamReader(await api.OpenAsync($"{pods}?watch=true", cancel), bufferSize: 64 * 1024);
         await Task.WhenAll(Enumerable.Range(0, count).Select(i => CreateAsync($"start-{i}")));
         while (!created.IsEmpty)
         {
@@ -73,7 +73,7 @@ internal sealed class PodStartWorkload(Work work, int atOnce, int rounds) : IWor
         Task CreateAsync(string name)
         {
             created[name] = Stopwatch.GetTimestamp();
-            return bench.Connections[0].ObjectAsync(HttpMethod.Post, pods, Pod(name), Bench.Json, cancel);
+            return bench.Connections[0].ObjectAsync(HttpMethod.Post, pods, Pod(name, node), Bench.Json, cancel);
         }
 
         async Task<JsonNode> NextAsync() =>
@@ -87,14 +87,16 @@ internal sealed class PodStartWorkload(Work work, int atOnce, int rounds) : IWor
         return pod["status"]?["conditions"]?.AsArray().Any(c => ((string?)c!["type"], (string?)c["status"]) is ("Ready", "True")) == true;
     }
 
-    private static JsonObject Pod(string name) =>
+    private static JsonObject Pod(string name, string? node) =>
         new()
         {
             ["metadata"] = new JsonObject { ["name"] = name },
             // The pause program ignores SIGTERM.
             ["spec"] = JsonNode.Parse(
-                """
-                {"terminationGracePeriodSeconds": 1,
+                $$"""
+                {"terminationGracePeriodSeconds": 1, "nodeSelector": { {{(
+                    node is null ? "" : $"\"kubernetes.io/hostname\": \"{node}\""
+                )}} },
                  "containers": [{"name": "a", "image": "localhost/ballast/pause:1", "imagePullPolicy": "Never"}]}
                 """
             ),
