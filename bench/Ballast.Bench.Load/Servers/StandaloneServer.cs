@@ -204,9 +204,10 @@ internal sealed class StandaloneServer : IAsyncDisposable
     /// <summary>A loopback address on which nobody has the ports of a control plane.</summary>
     private static IPAddress FreeAddress()
     {
-        for (var last = 1; last < 255; last++)
+        // Two runs that start at the same moment must not both find the same one free.
+        for (var i = 0; i < 254; i++)
         {
-            IPAddress address = new([127, 0, 251, (byte)last]);
+            IPAddress address = new([127, 0, 251, (byte)(1 + (Environment.ProcessId + i) % 254)]);
             if (new[] { 2379, 2380, 2381, 6443, 10257, 10259 }.All(port => ListeningPort.IsFree(address, port)))
                 return address;
         }

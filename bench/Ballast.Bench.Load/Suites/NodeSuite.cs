@@ -107,7 +107,6 @@ internal sealed class NodeSuite(bool measuresRest) : Suite
         await bench.FillAsync(cancel);
         await RequestLoop.CountAsync(bench, 100, (api, _, stop) => api.GetAsync(bench.ConfigMaps, stop), cancel);
         await bench.Connections[0].SendAsync(HttpMethod.Delete, bench.ConfigMaps, default, "", cancel);
-        await bench.Connections[0].SendAsync(HttpMethod.Delete, $"/api/v1/namespaces/{bench.Namespace}", default, "", cancel);
     }
 
     private static async Task SettleAndMeasureAsync(Func<AtRest> subjects, BenchOptions options, CancellationToken cancel)

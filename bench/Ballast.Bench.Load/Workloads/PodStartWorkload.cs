@@ -21,7 +21,7 @@ internal sealed class PodStartWorkload(Work work, int atOnce, int rounds, string
 
     public async Task<Figures> RunAsync(Bench bench, CancellationToken cancel)
     {
-        await bench.NamespaceAsync(bench.Namespace, cancel);
+        await bench.NamespaceAsync(NamespaceOf(bench), cancel);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(Timeout);
         var latencies = new Latencies();
@@ -44,10 +44,13 @@ internal sealed class PodStartWorkload(Work work, int atOnce, int rounds, string
         };
     }
 
+    /// <summary>Its own, so that the pods of a case that failed are not in the way of the next.</summary>
+    private string NamespaceOf(Bench bench) => $"{bench.Namespace}-{node ?? "start"}-{atOnce}";
+
     /// <summary>Pods are refused until a controller has given the new namespace its account.</summary>
-    private static async Task AwaitServiceAccountAsync(Bench bench, CancellationToken cancel)
+    private async Task AwaitServiceAccountAsync(Bench bench, CancellationToken cancel)
     {
-        var accounts = $"/api/v1/namespaces/{bench.Namespace}/serviceaccounts?watch=true";
+        var accounts = $"/api/v1/namespaces/{NamespaceOf(bench)}/serviceaccounts?watch=true";
         using var watch = new StreamReader(await bench.Connections[0].OpenAsync(accounts, cancel));
         await watch.ReadLineAsync(cancel);
     }
@@ -55,7 +58,7 @@ internal sealed class PodStartWorkload(Work work, int atOnce, int rounds, string
     /// <summary>Starts pods, deletes them, and waits until they are gone.</summary>
     private async Task RoundAsync(Bench bench, int count, Latencies latencies, CancellationToken cancel)
     {
-        var pods = $"/api/v1/namespaces/{bench.Namespace}/pods";
+        var pods = $"/api/v1/namespaces/{NamespaceOf(bench)}/pods";
         var created = new ConcurrentDictionary<string, long>();
         using var api = bench.Target.Connect();
         using var watch = new StreamReader(await api.OpenAsync($"{pods}?watch=true", cancel), bufferSize: 64 * 1024);
