@@ -3,9 +3,9 @@ using k8s.Models;
 
 namespace Ballast.Client;
 
-/// <summary>Reads a list's body as it arrives. The JSON of a large list is several times what is kept of it, so it is not held whole.</summary>
+/// <summary>Reads a list's body as it arrives. Its JSON is several times what is kept of it, so it is not held whole.</summary>
 /// <param name="decode">Gets each item's JSON, which it must not keep.</param>
-/// <param name="isLate">Whether decoding has held the answer up for so long that the server might end it. The rest is then fetched at once.</param>
+/// <param name="isLate">Whether the server might end the answer before it is decoded. The rest is then fetched at once.</param>
 internal sealed class ListStream<TItem>(Func<ArraySegment<byte>, TItem> decode, Func<bool>? isLate = null)
 {
     private const int FirstSize = 1024;

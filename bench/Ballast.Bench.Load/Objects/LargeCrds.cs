@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Ballast.Bench.Load.Objects;
 
-/// <summary>CRDs as they are generated from a cloud's API: ten to a group, each with 300 fields that have descriptions, and ten rules.</summary>
+/// <summary>CRDs as they are generated from a cloud's API: ten to a group, each with 300 described fields, and ten rules.</summary>
 internal static class LargeCrds
 {
     public const string Domain = "cloud.ballast.dev";

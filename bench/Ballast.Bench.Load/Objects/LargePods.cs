@@ -4,7 +4,7 @@ using Ballast.Bench.Load.Api;
 
 namespace Ballast.Bench.Load.Objects;
 
-/// <summary>Pods of a Deployment with a sidecar: 8 KB as JSON once they run. They name a scheduler that does not exist, so none starts.</summary>
+/// <summary>Pods of a Deployment with a sidecar: 8 KB as JSON once they run. Their scheduler does not exist, so none starts.</summary>
 internal sealed class LargePods : ObjectKind
 {
     public const string StrategicMergePatch = "application/strategic-merge-patch+json";

@@ -4,7 +4,7 @@ using Ballast.Bench.Load.Workloads;
 
 namespace Ballast.Bench.Load.Objects;
 
-/// <summary>Custom resources in the style of the Gateway API's routes: 2 KB, with defaults, and ten CEL rules, most of them on items of lists.</summary>
+/// <summary>Custom resources in the style of the Gateway API's routes: 2 KB, with defaults, and ten CEL rules.</summary>
 internal sealed class Routes : ObjectKind
 {
     public const string Definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";

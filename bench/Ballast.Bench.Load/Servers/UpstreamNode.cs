@@ -6,7 +6,7 @@ using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Bench.Load.Servers;
 
-/// <summary>Upstream's kubelet and kube-proxy in place of ours, on a worker of <c>up</c> that keeps its containerd and its network.</summary>
+/// <summary>Upstream's kubelet and kube-proxy in place of ours, on a worker of <c>up</c> that keeps its containerd.</summary>
 internal sealed class UpstreamNode(Programs programs, Host host) : IAsyncDisposable
 {
     /// <summary>

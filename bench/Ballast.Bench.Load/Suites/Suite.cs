@@ -5,7 +5,7 @@ using Ballast.Bench.Load.Workloads;
 
 namespace Ballast.Bench.Load.Suites;
 
-/// <summary>Works that share servers. It starts them, measures, and ends them: once for upstream's, once for ours, once at another size.</summary>
+/// <summary>Works that share servers. It starts, measures and ends them: upstream's, ours, and ours at another size.</summary>
 internal abstract class Suite
 {
     public abstract string Title { get; }

@@ -7,7 +7,7 @@ using Ballast.ApiMachinery.Objects;
 namespace Ballast.ApiMachinery.OpenApi;
 
 /// <summary>
-/// The paths and definitions of an OpenAPI v2 document, each encoded by itself. The whole document, tens of megabytes with hundreds of CRDs, is
+/// The paths and definitions of an OpenAPI v2 document, each encoded by itself. The whole document, tens of megabytes with many CRDs, is
 /// sent from such parts: it is never in one piece, and a change to a CRD renews one part.
 /// </summary>
 public sealed class OpenApiV2Part

@@ -9,7 +9,7 @@ using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.OpenApi;
 
-/// <summary>What OpenAPI says about one group version: its v3 document, and its part of the v2 document. Only encoded forms are kept.</summary>
+/// <summary>What OpenAPI says about one group version: its v3 document, and its part of the v2 document. Both are kept encoded.</summary>
 internal sealed class GroupVersionDocuments
 {
     // They change with the code that writes the documents, and with the built-in schemas.
@@ -29,7 +29,7 @@ internal sealed class GroupVersionDocuments
 
     public GroupVersion Version { get; }
 
-    /// <summary>Of what the documents are made from. Every <c>kubectl apply</c> asks for all hashes, and then for one or two documents.</summary>
+    /// <summary>Of what the documents are made from. Every <c>kubectl apply</c> asks for all hashes, and for few documents.</summary>
     public string Hash { get; }
 
     /// <summary>Null for an extension that has none.</summary>

@@ -90,7 +90,7 @@ public sealed class SharedPartsTests
             },
         };
 
-    /// <summary>Makes an object in which every field is set. In a variant other than 0, each value with that as a divisor differs.</summary>
+    /// <summary>Makes an object in which every field is set. In a variant other than 0, every so many values differ.</summary>
     private sealed class EveryField(int variant)
     {
         private int _values;
