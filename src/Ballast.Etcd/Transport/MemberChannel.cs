@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using Ballast.ComponentBase.Serving;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -105,6 +106,7 @@ internal sealed class MemberChannel(Uri member, EtcdOptions options, SslClientAu
         var plain = await (options.Dial ?? DialTcpAsync)(member, cancel).ConfigureAwait(false);
         if (member.Scheme != Uri.UriSchemeHttps)
             return plain;
+        tls.CertificateChainPolicy = OfflineTrust.Policy([]); // fetches nothing; the callback decides whom to trust
         var secure = new SslStream(plain);
         try
         {

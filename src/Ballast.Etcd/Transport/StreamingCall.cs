@@ -21,7 +21,7 @@ internal sealed class StreamingCall<TRequest, TResponse>(
 
     public WriteOptions? WriteOptions { get; set; }
 
-    public async Task<bool> MoveNext(CancellationToken cancellationToken)
+    async Task<bool> IAsyncStreamReader<TResponse>.MoveNext(CancellationToken cancellationToken)
     {
         if (!await _received.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false) || !_received.Reader.TryRead(out var next))
             return Outcome is { StatusCode: not StatusCode.OK } failure ? throw new RpcException(failure) : false;
