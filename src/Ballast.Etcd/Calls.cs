@@ -1,4 +1,4 @@
-using Ballast.Etcd.Transport;
+using System.Net.Sockets;
 using Grpc.Core;
 
 namespace Ballast.Etcd;
@@ -159,7 +159,14 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
         // The member says that it has no leader before it proposes anything.
         if (e.StatusCode == StatusCode.Unavailable && e.Status.Detail == "etcdserver: no leader")
             return false;
-        return e.Status.DebugException is not NotSentException;
+        return e.Status.DebugException
+            is not HttpRequestException
+                {
+                    HttpRequestError: HttpRequestError.ConnectionError
+                        or HttpRequestError.NameResolutionError
+                        or HttpRequestError.SecureConnectionError,
+                }
+                and not SocketException { SocketErrorCode: SocketError.ConnectionRefused };
     }
 
     internal static EtcdException Translate(RpcException e, Uri member, EtcdError otherwise)

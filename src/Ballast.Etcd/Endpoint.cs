@@ -1,15 +1,14 @@
-using System.Net.Security;
-using Ballast.Etcd.Transport;
 using Etcdserverpb;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using Grpc.Net.Client;
 
 namespace Ballast.Etcd;
 
 /// <summary>One member's client address, the connection to it, and its observed health.</summary>
 internal sealed class Endpoint : IDisposable
 {
-    private readonly MemberChannel _channel;
+    private readonly GrpcChannel _channel;
     private int _outstanding;
     private volatile bool _failed;
     private volatile bool _silent;
@@ -17,16 +16,30 @@ internal sealed class Endpoint : IDisposable
     public Endpoint(Uri address, EtcdOptions options, EtcdTransportSecurity? security)
     {
         Address = address;
-        var transport = (security?.Transport ?? new()) with { ConnectTimeout = options.DialTimeout };
-        var handler = transport.CreateHandler();
+        var handler = ((security?.Transport ?? new()) with { ConnectTimeout = options.DialTimeout }).CreateHandler();
         if (options.Dial is { } dial)
             handler.ConnectCallback = async (_, cancel) => await dial(address, cancel);
+        // etcd drops clients that ping more often than every 5 s, or without a call on the connection.
+        handler.KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests;
+        (handler.KeepAlivePingDelay, handler.KeepAlivePingTimeout) = (TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(3));
+        handler.PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan;
         Http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = 16 << 20 };
-        using var forGrpc = transport.CreateHandler();
-        var tls = forGrpc.SslOptions;
-        (tls.TargetHost, tls.ApplicationProtocols) = (address.IdnHost, [SslApplicationProtocol.Http2]);
-        _channel = new(address, options, tls);
-        Invoker = options.StartSpan is { } start ? _channel.Intercept(new TracingInterceptor(address, start)) : _channel;
+        // Given as a client, not as a handler: gRPC's own connection management would add a backoff of its own to ours.
+        _channel = GrpcChannel.ForAddress(
+            address,
+            new GrpcChannelOptions
+            {
+                HttpClient = Http,
+                DisposeHttpClient = true,
+                MaxReceiveMessageSize = null,
+                // etcd's request limit, as in upstream's client. A larger request would make etcd close the connection and
+                // fail every call on it.
+                MaxSendMessageSize = 2 * 1024 * 1024,
+            }
+        );
+        Invoker = options.StartSpan is { } start
+            ? _channel.Intercept(new TracingInterceptor(address, start))
+            : _channel.CreateCallInvoker();
     }
 
     public Uri Address { get; }
@@ -67,9 +80,5 @@ internal sealed class Endpoint : IDisposable
 
     public void Leave() => Interlocked.Decrement(ref _outstanding);
 
-    public void Dispose()
-    {
-        _channel.Dispose();
-        Http.Dispose();
-    }
+    public void Dispose() => _channel.Dispose();
 }

@@ -125,7 +125,7 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
                 }
                 return null;
             }
-            catch (Exception e) when (e is RpcException or OperationCanceledException)
+            catch (Exception e) when (IsMembersEnd(e))
             {
                 _cancel.ThrowIfCancellationRequested();
                 return null;
@@ -140,7 +140,7 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
         {
             try
             {
-                await _call.RequestStream.WriteAsync(create).ConfigureAwait(false);
+                await SendAsync(create).ConfigureAwait(false);
                 var asked = false;
                 while (true)
                 {
@@ -150,7 +150,7 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
                     else if (!asked)
                     {
                         asked = true;
-                        await _call.RequestStream.WriteAsync(Probe).ConfigureAwait(false);
+                        await SendAsync(Probe).ConfigureAwait(false);
                     }
                     else if (silent >= 2 * _heartbeat)
                         break;
@@ -159,11 +159,25 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
                 }
                 await _stop.CancelAsync().ConfigureAwait(false);
             }
-            catch (OperationCanceledException)
+            catch (TimeoutException)
+            {
+                await _stop.CancelAsync().ConfigureAwait(false);
+            }
+            catch (Exception e) when (IsMembersEnd(e) || e is InvalidOperationException)
             {
                 // the call is over; the reader sees it too
             }
         }
+
+        /// <exception cref="TimeoutException">The member rejects it.</exception>
+        private Task SendAsync(WatchRequest request) =>
+            _call.RequestStream.WriteAsync(request, _stop.Token).WaitAsync(2 * _heartbeat, _time, _stop.Token);
+
+        /// <summary>
+        /// gRPC's own error, or what the connection below it says if gRPC passes that on: a ping that was not answered, a reset.
+        /// </summary>
+        private static bool IsMembersEnd(Exception e) =>
+            e is RpcException or IOException or HttpRequestException or OperationCanceledException or ObjectDisposedException;
 
         private static EtcdEvent From(Event change) =>
             new(
