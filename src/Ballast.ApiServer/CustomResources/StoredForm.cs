@@ -12,7 +12,6 @@ internal static class StoredForm
     /// </summary>
     public static void BringUpToDate(JsonObject stored, Schema schema)
     {
-        using var aside = Aside.UnopenedManagedFields(stored);
         DocumentTypes.Repair(stored, schema);
         _ = UnknownFields.Prune(stored, schema);
         SchemaDefaults.Apply(stored, schema);

@@ -123,7 +123,7 @@ internal sealed class KubeletServer(
         public bool IsForAnyMethod { get; init; }
 
         public bool Takes(string method) =>
-            IsForAnyMethod || Verb != "get" || method is "GET" or "HEAD" || (method == "POST" && Subresources is ["log"]);
+            IsForAnyMethod || Verb != "get" || method is "GET" or "HEAD" || (method == "POST" && Subresources is ["log" or "stats" or "metrics"]);
     }
 
     private static Task MethodNotAllowedAsync(HttpContext http)

@@ -147,6 +147,10 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
     }
 
     [Fact]
+    public void An_autoscaler_that_may_not_scale_to_zero_never_takes_a_zero_for_its_own() =>
+        Assert.False(ScaledToZero.IsOwnDoing(OnQueue(min: 1) with { Status = new() { LastScaleTime = _time.GetUtcNow().UtcDateTime } }));
+
+    [Fact]
     public async Task A_target_that_somebody_scaled_up_is_no_longer_the_autoscalers_zero()
     {
         _replicas = 3;
