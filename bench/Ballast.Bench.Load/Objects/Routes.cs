@@ -1,5 +1,4 @@
 using System.Text;
-using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Workloads;
 
 namespace Ballast.Bench.Load.Objects;

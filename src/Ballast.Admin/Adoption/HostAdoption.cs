@@ -2,7 +2,6 @@ using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Rollouts;
 using Ballast.Client;
 using k8s.Autorest;
