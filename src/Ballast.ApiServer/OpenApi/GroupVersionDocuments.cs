@@ -61,7 +61,11 @@ internal sealed class GroupVersionDocuments
     public static GroupVersionDocuments Remote(KubernetesVersion server, ExtensionApi extension) =>
         new(
             extension.Version,
-            [.. Encoding.UTF8.GetBytes($"{extension.Version}"), .. Documents.Encode(extension.OpenApiV3 ?? []), .. Documents.Encode(extension.OpenApiV2 ?? [])],
+            [
+                .. Encoding.UTF8.GetBytes($"{extension.Version}"),
+                .. Documents.Encode(extension.OpenApiV3 ?? []),
+                .. Documents.Encode(extension.OpenApiV2 ?? []),
+            ],
             extension.OpenApiV3 is { } v3 ? () => v3 : null,
             () => OpenApiV2.Merge(OpenApiV2.Document([], server.GitVersion), extension.OpenApiV2 ?? [], extension.Version)
         );

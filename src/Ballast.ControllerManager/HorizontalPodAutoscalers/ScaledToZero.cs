@@ -12,7 +12,8 @@ internal static class ScaledToZero
     /// <summary>A controller without the gate wrote no condition. What it scaled to zero must not stay there after an upgrade.</summary>
     public static bool IsOwnDoing(V2HorizontalPodAutoscaler scaler) =>
         Find(scaler, Type) is null
-            ? scaler is { Spec.MinReplicas: 0, Status: { LastScaleTime: not null, DesiredReplicas: 0 } } && Find(scaler, "ScalingActive")?.Reason != "ScalingDisabled"
+            ? scaler is { Spec.MinReplicas: 0, Status: { LastScaleTime: not null, DesiredReplicas: 0 } }
+                && Find(scaler, "ScalingActive")?.Reason != "ScalingDisabled"
             : IsSet(scaler);
 
     public static void Set(StatusReport report, bool holds)

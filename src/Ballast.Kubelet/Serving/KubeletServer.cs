@@ -123,7 +123,10 @@ internal sealed class KubeletServer(
         public bool IsForAnyMethod { get; init; }
 
         public bool Takes(string method) =>
-            IsForAnyMethod || Verb != "get" || method is "GET" or "HEAD" || (method == "POST" && Subresources is ["log" or "stats" or "metrics"]);
+            IsForAnyMethod
+            || Verb != "get"
+            || method is "GET" or "HEAD"
+            || (method == "POST" && Subresources is ["log" or "stats" or "metrics"]);
     }
 
     private static Task MethodNotAllowedAsync(HttpContext http)
