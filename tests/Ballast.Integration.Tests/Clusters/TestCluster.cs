@@ -73,6 +73,10 @@ public sealed class TestCluster : IAsyncDisposable
     public Task<ShellResult> BallastAsync(TimeSpan limit, params string[] arguments) =>
         Shell.RunAsync(Program, [.. arguments, .. Selection], limit: limit);
 
+    /// <summary>As above, with the build that made the cluster.</summary>
+    public Task<ShellResult> OwnBuildAsync(TimeSpan limit, params string[] arguments) =>
+        Shell.RunAsync(_program, [.. arguments, .. Selection], limit: limit);
+
     /// <summary>Starts a command and kills it (SIGKILL) when the time is over.</summary>
     public async Task BallastKilledAfterAsync(TimeSpan time, params string[] arguments)
     {

@@ -59,7 +59,8 @@ public sealed class MutantTests(ITestOutputHelper output)
                 network
             );
 
-            var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(8), "drill", scenario);
+            // The sabotage may be in a command that the drill runs, such as certs renew.
+            var drill = await cluster.OwnBuildAsync(TimeSpan.FromMinutes(8), "drill", scenario);
 
             output.WriteLine(drill.Output + drill.Error);
             Assert.Contains($"✗ {guarantee}", drill.Output, StringComparison.Ordinal);
