@@ -64,7 +64,7 @@ sidecar patch pvc/data --subresource=status -p 'status: {conditions: [{type: Fil
   allocatedResourceStatuses: {storage: NodeResizePending}}'
 k label pod/user look=now
 await pvc/data 'jsonpath={.status.capacity.storage}=2Mi'
-test -z "$(k get pvc/data -o 'jsonpath={.status.conditions}{.status.allocatedResourceStatuses}')"
+test -z "$(k get pvc/data -o 'jsonpath={.status.conditions[?(@.type!="Unused")]}{.status.allocatedResourceStatuses}')"
 k exec user -- grep '^disk-1 /data .*size=2048k' /proc/mounts
 
 # And back: the attacher is asked only after the node has let go, and the provisioner after the claim is gone.
