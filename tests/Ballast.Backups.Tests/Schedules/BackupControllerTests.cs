@@ -182,6 +182,7 @@ public sealed class BackupControllerTests : IDisposable
         await using (Lead())
         {
             await ToldAsync("stored 1");
+            await _time.IdleAsync();
             _time.SetUtcNow(Noon.AddHours(3).AddMinutes(1));
             await ToldAsync("stored 2");
         }
