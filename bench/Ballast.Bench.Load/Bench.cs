@@ -21,6 +21,7 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
     private readonly HashSet<string> _namespaces = [];
     private readonly List<string> _leftovers = [];
     private bool _filled;
+    private int _values;
 
     /// <summary>The server is thrown away afterwards, so nothing needs to be removed.</summary>
     public bool IsThrowaway { get; init; }
@@ -39,6 +40,9 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
     public string ConfigMaps => $"/api/v1/namespaces/{Namespace}/configmaps";
 
     public static string NameOf(int index) => $"object-{index:D6}";
+
+    /// <summary>A value that no object has had. A write that changes nothing would not reach etcd, and cost less.</summary>
+    public int NewValue() => Interlocked.Increment(ref _values);
 
     public byte[] ConfigMap(string ns, int index) =>
         Encoding.UTF8.GetBytes(

@@ -66,7 +66,7 @@ internal sealed class PatchWorkload : IWorkload
                 api.SendAsync(
                     HttpMethod.Patch,
                     $"{bench.ConfigMaps}/{Bench.NameOf(index % bench.Options.Objects)}",
-                    Encoding.UTF8.GetBytes($$$"""{"data":{"patched":"{{{index}}}"}}"""),
+                    Encoding.UTF8.GetBytes($$$"""{"data":{"patched":"{{{bench.NewValue()}}}"}}"""),
                     "application/merge-patch+json",
                     stop
                 ),
@@ -92,7 +92,7 @@ internal sealed class ApplyWorkload : IWorkload
                     HttpMethod.Patch,
                     $"{bench.ConfigMaps}/{name}?fieldManager=bench&force=true",
                     Encoding.UTF8.GetBytes(
-                        $$$"""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"{{{name}}}"},"data":{"applied":"{{{index}}}"}}"""
+                        $$$"""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"{{{name}}}"},"data":{"applied":"{{{bench.NewValue()}}}"}}"""
                     ),
                     "application/apply-patch+yaml",
                     stop
