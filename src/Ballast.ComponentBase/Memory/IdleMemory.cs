@@ -19,11 +19,12 @@ internal sealed class IdleMemory(IHeap heap, TimeProvider time)
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The time between two collections, as a multiple of what the first one cost.</summary>
-    private const int PatienceAfterLoad = 300;
-    private const int PatienceAtRest = 2000;
+    private const int SpacingAfterLoad = 300;
+    private const int SpacingAtRest = 2000;
 
     private long _allocated;
     private bool _wasBusy;
+    private (double Now, double Before) _slowdown;
     private (long At, long Allocated, TimeSpan Cost) _last = (time.GetTimestamp(), 0, TimeSpan.Zero);
 
     /// <summary>Looks once a period, until the result is disposed.</summary>
@@ -41,6 +42,7 @@ internal sealed class IdleMemory(IHeap heap, TimeProvider time)
             return;
         try
         {
+            _slowdown = (heap.Slowdown, _slowdown.Now);
             if (IsBusy())
                 return;
             if (IsCollectionDue)
@@ -64,11 +66,11 @@ internal sealed class IdleMemory(IHeap heap, TimeProvider time)
 
     private bool IsCollectionDue =>
         _allocated - _last.Allocated >= LeastGarbage
-        && time.GetElapsedTime(_last.At) >= _last.Cost * (_wasBusy ? PatienceAfterLoad : PatienceAtRest)
+        && time.GetElapsedTime(_last.At) >= _last.Cost * (_wasBusy ? SpacingAfterLoad : SpacingAtRest)
         && ExpectedPauseMilliseconds <= LongestPause.TotalMilliseconds;
 
     /// <summary>On the safe side: garbage costs next to nothing, but how much of the heap it is shows only afterwards.</summary>
-    private double ExpectedPauseMilliseconds => (50 + 2 * heap.Size / MiB) * heap.Slowdown;
+    private double ExpectedPauseMilliseconds => (50 + 2 * heap.Size / MiB) * Math.Max(_slowdown.Now, _slowdown.Before);
 
     private void Collect()
     {

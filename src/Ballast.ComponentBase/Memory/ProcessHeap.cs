@@ -29,12 +29,10 @@ internal sealed class ProcessHeap : IHeap
         }
     }
 
-    /// <summary>By the threads that want a processor: now, or over the last minute if those are more. See proc_loadavg(5).</summary>
+    /// <summary>By the threads that want a processor now. The load average would remember a burst for minutes. See proc_loadavg(5).</summary>
     internal static double SlowdownAt(string loadavg, int processors) =>
-        loadavg.Split(' ', '/') is [var minute, _, _, var now, ..]
-        && double.TryParse(minute, CultureInfo.InvariantCulture, out var average)
-        && double.TryParse(now, CultureInfo.InvariantCulture, out var runnable)
-            ? Math.Max(1, Math.Max(average, runnable) / processors)
+        loadavg.Split(' ', '/') is [_, _, _, var now, ..] && double.TryParse(now, CultureInfo.InvariantCulture, out var runnable)
+            ? Math.Max(1, runnable / processors)
             : double.PositiveInfinity;
 
     public TimeSpan Collect()

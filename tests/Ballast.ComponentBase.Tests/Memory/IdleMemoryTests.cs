@@ -64,15 +64,17 @@ public sealed class IdleMemoryTests
         Assert.Equal(0, _heap.Collections);
         _heap.Slowdown = 2;
         Pass(0);
+        Assert.Equal(0, _heap.Collections); // one quiet moment may be chance
+        Pass(0);
         Assert.Equal(1, _heap.Collections);
     }
 
     [Theory]
     [InlineData("0.20 0.18 0.12 1/80 11206\n", 1)]
-    [InlineData("40.00 9.00 3.00 2/800 11206\n", 20)]
+    [InlineData("40.00 9.00 3.00 2/800 11206\n", 1)]
     [InlineData("0.50 0.18 0.12 30/800 11206\n", 15)]
     [InlineData("", double.PositiveInfinity)]
-    public void The_slowdown_is_the_longer_queue_for_each_processor(string loadavg, double slowdown) =>
+    public void The_slowdown_is_the_queue_for_each_processor(string loadavg, double slowdown) =>
         Assert.Equal(slowdown, ProcessHeap.SlowdownAt(loadavg, processors: 2));
 
     private void Run(int minutes, long bytesASecond)
