@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ComponentBase;
 using k8s;
@@ -78,17 +79,24 @@ public sealed class ApiClient : IDisposable
         HttpContent? body,
         string accept,
         CancellationToken cancel
-    )
+    ) => await SendAsync(RequestOf(method, path, body, accept), cancel);
+
+    private HttpRequestMessage RequestOf(HttpMethod method, string path, HttpContent? body, string accept)
     {
-        var request = new HttpRequestMessage(method, UriOf(path)) { Version = System.Net.HttpVersion.Version20, Content = body };
+        var request = new HttpRequestMessage(method, UriOf(path)) { Version = HttpVersion.Version20, Content = body };
         request.Headers.TryAddWithoutValidation("Accept", accept);
+        return request;
+    }
+
+    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
+    {
         // The server's certificate is checked against this header.
         if (_serverName is { Length: > 0 })
             request.Headers.Host = _serverName;
         if (_credentials is not null)
             await _credentials.ProcessHttpRequestAsync(request, cancel);
         var response = await HttpClient.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
-        if (response.IsSuccessStatusCode)
+        if (response.IsSuccessStatusCode || (response.StatusCode == HttpStatusCode.NotModified && request.Headers.IfNoneMatch.Count > 0))
             return response;
         using (response)
         {
@@ -107,6 +115,16 @@ public sealed class ApiClient : IDisposable
         using var response = await SendAsync(HttpMethod.Get, path, null, "application/json", cancel);
         await using var stream = await Json.BufferAsync(response, cancel);
         return KubernetesJson.Deserialize<T>(stream);
+    }
+
+    /// <summary>The document's entity tag; null if it has none. The server sends no body while that is <paramref name="known"/>.</summary>
+    public async Task<string?> GetEntityTagAsync(string path, string accept, string? known, CancellationToken cancel)
+    {
+        var request = RequestOf(HttpMethod.Get, path, null, accept);
+        if (known is not null)
+            request.Headers.IfNoneMatch.Add(new(known));
+        using var response = await SendAsync(request, cancel);
+        return response.StatusCode == HttpStatusCode.NotModified ? known : response.Headers.ETag?.Tag;
     }
 
     /// <summary>GETs a path that serves text (/metrics, /readyz). The caller reads the body and disposes of the response.</summary>

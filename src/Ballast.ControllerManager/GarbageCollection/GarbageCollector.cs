@@ -25,7 +25,7 @@ public sealed class GarbageCollector : IController
     private readonly ILogger _logger;
     private readonly Graph _graph;
     private readonly ResourceMonitors _monitors;
-    private readonly ResourceDiscovery _discovery;
+    private readonly DiscoveryChanges _discovery;
     private readonly LiveObjects _live;
     private readonly ControllerLoop<Node> _deletions;
     private readonly ControllerLoop<Node> _orphans;
@@ -45,7 +45,7 @@ public sealed class GarbageCollector : IController
         _graph = new Graph(_deletions.Queue.Add, _orphans.Queue.Add);
         _monitors = new ResourceMonitors(context.Client, _graph, context.Time, _logger);
         _live = new LiveObjects(context.Client, _monitors);
-        _discovery = new ResourceDiscovery(context.Client);
+        _discovery = new(context.Client, context.Time);
     }
 
     public async Task RunAsync(CancellationToken cancel)
@@ -83,7 +83,8 @@ public sealed class GarbageCollector : IController
     {
         try
         {
-            await _monitors.FollowAsync(await _discovery.DiscoverAsync(cancel), cancel);
+            if (await _discovery.DiscoverAsync(cancel) is { } changed)
+                await _monitors.FollowAsync(changed, cancel);
         }
         catch (Exception e) when (e is HttpOperationException or HttpRequestException)
         {
