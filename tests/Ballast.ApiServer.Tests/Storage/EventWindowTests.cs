@@ -42,6 +42,21 @@ public sealed class EventWindowTests
     }
 
     [Fact]
+    public void A_burst_expires_without_another_change()
+    {
+        for (var version = 11; version < 5011; version++)
+            Add(version);
+        _time.Advance(TimeSpan.FromSeconds(74));
+        _window.Expire();
+        Assert.Equal(10, _window.Floor);
+        _time.Advance(TimeSpan.FromSeconds(2));
+        _window.Expire();
+        Assert.Equal((4910, EventWindow.Fewest), (_window.Floor, _window.Capacity));
+        Add(5011);
+        Assert.Equal(Enumerable.Range(4912, 100), _window.After(_window.Floor).Select(c => (int)c.Version));
+    }
+
+    [Fact]
     public void Is_bounded_in_bytes()
     {
         for (var version = 11; version < 1011; version++)

@@ -33,13 +33,20 @@ internal sealed class EventWindow(TimeProvider time)
     public void Add(Change change)
     {
         var now = time.GetTimestamp();
-        while (_count >= Fewest && (_bytes > MostBytes || time.GetElapsedTime(_ring[_first].At, now) > Kept))
-            DropOldest();
+        DropOld(now, keep: Fewest - 1);
         if (_count == _ring.Length)
-            Grow();
+            Resize(_ring.Length * 2);
         _ring[(_first + _count) % _ring.Length] = new Entry(change, now);
         _count++;
         _bytes += change.Object.Json.Length;
+    }
+
+    /// <summary>For a resource that no longer changes, which would keep what its last burst left.</summary>
+    public void Expire()
+    {
+        DropOld(time.GetTimestamp(), keep: Fewest);
+        if (_ring.Length > 4 * Math.Max(_count, Fewest))
+            Resize(Math.Max(_count, Fewest));
     }
 
     /// <summary>The changes after <paramref name="version"/>, which must not be below <see cref="Floor"/>.</summary>
@@ -63,6 +70,12 @@ internal sealed class EventWindow(TimeProvider time)
 
     private Change At(int index) => _ring[(_first + index) % _ring.Length].Change;
 
+    private void DropOld(long now, int keep)
+    {
+        while (_count > keep && (_bytes > MostBytes || time.GetElapsedTime(_ring[_first].At, now) > Kept))
+            DropOldest();
+    }
+
     /// <summary>Whole revisions only: half a transaction would be a gap.</summary>
     private void DropOldest()
     {
@@ -76,9 +89,9 @@ internal sealed class EventWindow(TimeProvider time)
         }
     }
 
-    private void Grow()
+    private void Resize(int capacity)
     {
-        var ring = new Entry[_ring.Length * 2];
+        var ring = new Entry[capacity];
         for (var i = 0; i < _count; i++)
             ring[i] = _ring[(_first + i) % _ring.Length];
         _ring = ring;

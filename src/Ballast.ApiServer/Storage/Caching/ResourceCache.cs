@@ -155,6 +155,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         {
             foreach (var watcher in _watchers.Values.SelectMany(w => w).Where(w => w.WantsBookmarks))
                 watcher.QueueBookmark(Math.Max(version, _state.Version));
+            _window.Expire(); // those watchers can now resume without it
         }
     }
 
