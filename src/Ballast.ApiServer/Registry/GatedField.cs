@@ -1,4 +1,7 @@
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Registry.Validation;
 
@@ -8,6 +11,8 @@ namespace Ballast.ApiServer.Registry;
 /// <param name="Path">The steps from the object's root. <c>*</c> is each item of a list, or each value of a map.</param>
 internal sealed record GatedField(string[] Path)
 {
+    private readonly byte[][] _quoted = [.. Path.Select(step => step == "*" ? [] : Encoding.UTF8.GetBytes($"\"{step}\""))];
+
     /// <summary>Which values need the gate; null for all.</summary>
     public Func<JsonNode, bool>? When { get; init; }
 
@@ -19,6 +24,8 @@ internal sealed record GatedField(string[] Path)
     {
         if (node is null || step == Path.Length)
             return node is not null && (When?.Invoke(node) ?? true);
+        if (Unopened.TryGet(node, out var text) && !MayBeIn(JsonMarshal.GetRawUtf8Value(text), step))
+            return false;
         if (Path[step] != "*")
             return IsUsedIn((node as JsonObject)?[Path[step]], step + 1);
         for (var i = 0; i < ((node as JsonArray)?.Count ?? (node as JsonObject)?.Count); i++)
@@ -33,4 +40,13 @@ internal sealed record GatedField(string[] Path)
                 step == "*" ? fields.SelectMany(f => f.Items.Concat(f.Entries.Select(e => e.Field))) : fields.Select(f => f[step])
             )
             .Where(field => IsUsedIn(field.Value, Path.Length));
+
+    /// <summary>Searching a part's text costs less than opening it. A name can only hide behind an escape.</summary>
+    private bool MayBeIn(ReadOnlySpan<byte> json, int firstStep)
+    {
+        for (var step = Path.Length - 1; step >= firstStep; step--)
+            if (json.IndexOf(_quoted[step]) < 0)
+                return json.IndexOf("\\u"u8) >= 0;
+        return true;
+    }
 }
