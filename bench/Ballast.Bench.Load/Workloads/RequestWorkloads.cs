@@ -14,6 +14,7 @@ internal sealed class CreateWorkload : IWorkload
         await bench.NamespaceAsync(bench.Namespace, cancel);
         await RequestLoop.WarmUpAsync(bench, CreateIn(others), cancel);
         await bench.ForgetAsync($"/api/v1/namespaces/{others}/configmaps", cancel); // or they would be in the server's memory to the end
+        await bench.Processes.UntilIdleAsync(cancel); // this is its first load, for which it has the most to compile
         var measured = await RequestLoop.CountAsync(bench, bench.Options.Objects, CreateIn(bench.Namespace), cancel);
         bench.Filled();
         return measured;
