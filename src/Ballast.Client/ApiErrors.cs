@@ -68,7 +68,16 @@ public static class ExceptionExtensions
 {
     extension(Exception error)
     {
-        /// <summary>The server's message if it responded, otherwise the exception's.</summary>
-        public string ApiMessage => error is HttpOperationException answer ? answer.Words : error.Message;
+        /// <summary>The server's message if it responded, otherwise the exception's, or its cause's where .NET names none.</summary>
+        public string ApiMessage =>
+            error switch
+            {
+                HttpOperationException answer => answer.Words,
+                HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: { } cause } =>
+                    $"the TLS handshake failed: {cause.GetBaseException().Message}",
+                HttpRequestException { Message: "An error occurred while sending the request.", InnerException: { } cause } =>
+                    $"the connection failed during the request: {cause.GetBaseException().Message}",
+                _ => error.Message,
+            };
     }
 }

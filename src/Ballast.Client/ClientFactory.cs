@@ -34,6 +34,14 @@ public static class ClientFactory
         return new ApiClient(file.Current.Config, Transport(file, withCertificate: true, fence, proxy), userAgent);
     }
 
+    /// <summary>A client for work that should outlast a stall of the API: what is safe to resend is resent for that long.</summary>
+    /// <exception cref="k8s.Exceptions.KubeConfigException">The file is missing or wrong.</exception>
+    public static ApiClient CreatePatient(string kubeconfigPath, string userAgent, TimeSpan patience, WriteFence? fence = null)
+    {
+        var file = new KubeconfigFile(kubeconfigPath);
+        return new ApiClient(file.Current.Config, Transport(file, withCertificate: true, fence, proxy: null, patience), userAgent);
+    }
+
     /// <summary>A client for the kubeconfig that a component's flag names.</summary>
     /// <exception cref="UsageException">The file is missing or wrong.</exception>
     public static ApiClient FromFlag(string flag, string kubeconfigPath, string userAgent)
@@ -121,17 +129,26 @@ public static class ClientFactory
         return new ApiClient(config, Patient(sockets, null, TimeProvider.System), userAgent);
     }
 
-    private static HttpMessageHandler Transport(KubeconfigFile file, bool withCertificate, WriteFence? fence, ProxyRules? proxy)
+    private static HttpMessageHandler Transport(
+        KubeconfigFile file,
+        bool withCertificate,
+        WriteFence? fence,
+        ProxyRules? proxy,
+        TimeSpan patience = default
+    )
     {
         HttpMessageHandler sockets = withCertificate
             ? new CertificateRotationHandler(file, certificate => Sockets(file, certificate, proxy), TimeProvider.System)
             : Sockets(file, null, proxy);
-        return Patient(new RequestMetricsHandler(TimeProvider.System, sockets), fence, TimeProvider.System);
+        return Patient(new RequestMetricsHandler(TimeProvider.System, sockets), fence, TimeProvider.System, patience);
     }
 
     /// <summary>Wraps the transport so that each attempt has its own timeout and is fenced.</summary>
-    internal static RetryHandler Patient(HttpMessageHandler sockets, WriteFence? fence, TimeProvider time) =>
-        new(time, Random.Shared, new RequestTimeoutHandler(time, fence is null ? sockets : new WriteFenceHandler(fence, sockets)));
+    internal static RetryHandler Patient(HttpMessageHandler sockets, WriteFence? fence, TimeProvider time, TimeSpan patience = default) =>
+        new(time, Random.Shared, new RequestTimeoutHandler(time, fence is null ? sockets : new WriteFenceHandler(fence, sockets)))
+        {
+            Patience = patience,
+        };
 
     private static SocketsHttpHandler Sockets(KubeconfigFile file, X509Certificate2? clientCertificate, ProxyRules? proxy) =>
         Sockets(file.Current.Config, TrustOf(file), clientCertificate, proxy);

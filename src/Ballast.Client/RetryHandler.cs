@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Authentication;
 using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Client;
@@ -11,30 +12,37 @@ internal sealed class RetryHandler(TimeProvider time, Random random, HttpMessage
     private const int MaxAttempts = 6;
     private static readonly TimeSpan LongestRetryAfter = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long an unanswered request is resent beyond the usual attempts. A rejected certificate is not waited out.</summary>
+    public TimeSpan Patience { get; init; }
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         // An informer restarts its watch itself, from the version it has reached.
         if (request.RequestUri!.Query.Contains("watch=true", StringComparison.Ordinal))
             return await base.SendAsync(request, cancel);
         var backoff = new Backoff(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
+        var started = time.GetTimestamp();
         for (var attempt = 1; ; attempt++)
         {
             TimeSpan delay;
             try
             {
                 var response = await base.SendAsync(request, cancel);
-                if (attempt == MaxAttempts || AskedDelay(response) is not { } asked)
+                if (attempt >= MaxAttempts || AskedDelay(response) is not { } asked)
                     return response;
                 response.Dispose();
                 delay = asked;
             }
-            catch (HttpRequestException e) when (attempt < MaxAttempts && IsSafe(request, e))
+            catch (HttpRequestException e) when ((attempt < MaxAttempts || IsPatient(started, e)) && IsSafe(request, e))
             {
                 delay = backoff.After(attempt, random);
             }
             await Task.Delay(delay, time, cancel);
         }
     }
+
+    private bool IsPatient(long started, HttpRequestException error) =>
+        time.GetElapsedTime(started) < Patience && error.InnerException is not AuthenticationException;
 
     /// <summary>A busy server that says when to retry has not processed the request.</summary>
     private static TimeSpan? AskedDelay(HttpResponseMessage response) =>

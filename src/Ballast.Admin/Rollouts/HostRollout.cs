@@ -261,7 +261,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
             }
             catch (Exception silent) when (IsSilence(silent, cancel))
             {
-                found = silent.Message;
+                found = silent.ApiMessage;
             }
             if (found is null)
                 return;

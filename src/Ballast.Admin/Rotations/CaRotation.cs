@@ -25,6 +25,12 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
 
     private static readonly TimeSpan SigningTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>
+    /// How long a request waits out a stall of the API. Repeating the whole run is no substitute: if a stage was recorded and the response
+    /// was lost, it would begin the next stage.
+    /// </summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
     private readonly bool _holdsKeys = HostIdentity.IsAdministrator(hostSet.First);
     private readonly CaRotationKeys _keys = new(hostSet.First.CaRotation);
 
@@ -54,7 +60,7 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
     public async Task<RotationOutcome?> RunAsync(CancellationToken cancel)
     {
         RefuseForeignOptions();
-        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
+        using var api = ClientFactory.CreatePatient(hostSet.Kubeconfig, "ballast", Patience);
         return await ApiFailures.TranslateAsync(() => _holdsKeys ? ControlPlaneAsync(api, cancel) : WorkerAsync(api, cancel));
     }
 
@@ -92,13 +98,14 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
             steps,
             time,
             (fence, token) => WithLockAsync(fence, begins, token),
-            cancel
+            cancel,
+            patience: Patience
         );
     }
 
     private async Task<RotationOutcome?> WithLockAsync(WriteFence fence, bool begins, CancellationToken cancel)
     {
-        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence);
+        using var api = ClientFactory.CreatePatient(hostSet.Kubeconfig, "ballast", Patience, fence);
         var record = new RotationRecord(api);
         using var held = hostSet.Lock();
         var cluster = await ClusterObjects.ConfigurationAsync(api, cancel);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Security.Authentication;
 
 namespace Ballast.Client.Tests.Connections;
 
@@ -55,16 +56,43 @@ public sealed class RetryHandlerTests
     }
 
     [Fact]
+    public async Task A_patient_client_outlasts_a_stall()
+    {
+        var server = new Scripted([.. Enumerable.Repeat(Fail(HttpRequestError.SecureConnectionError), 20), Ok()]);
+        Assert.Equal(HttpStatusCode.OK, await SendAsync(server, HttpMethod.Post, patience: TimeSpan.FromHours(1)));
+    }
+
+    [Fact]
+    public async Task A_patient_client_does_not_repeat_a_write_that_may_have_been_carried_out()
+    {
+        var server = new Scripted(Fail(HttpRequestError.ResponseEnded), Ok());
+        await Assert.ThrowsAsync<HttpRequestException>(() => SendAsync(server, HttpMethod.Post, patience: TimeSpan.FromHours(1)));
+        Assert.Equal(1, server.Requests);
+    }
+
+    [Fact]
+    public async Task A_rejected_certificate_is_named_and_not_waited_out()
+    {
+        var cause = new AuthenticationException("untrusted root");
+        var server = new Scripted([.. Enumerable.Repeat(Fail(HttpRequestError.SecureConnectionError, cause), 20)]);
+        var failed = await Assert.ThrowsAsync<HttpRequestException>(() =>
+            SendAsync(server, HttpMethod.Get, patience: TimeSpan.FromHours(1))
+        );
+        Assert.Equal(6, server.Requests);
+        Assert.Equal("the TLS handshake failed: untrusted root", failed.ApiMessage);
+    }
+
+    [Fact]
     public async Task A_watch_is_left_to_the_informer()
     {
         var server = new Scripted(Fail(HttpRequestError.ConnectionError), Ok());
         await Assert.ThrowsAsync<HttpRequestException>(() => SendAsync(server, HttpMethod.Get, "?watch=true"));
     }
 
-    private static async Task<HttpStatusCode> SendAsync(Scripted server, HttpMethod method, string query = "")
+    private static async Task<HttpStatusCode> SendAsync(Scripted server, HttpMethod method, string query = "", TimeSpan patience = default)
     {
         // The delays are milliseconds; a clock that skips them keeps the test quick.
-        using var client = new HttpClient(new RetryHandler(new Impatient(), new Random(1), server));
+        using var client = new HttpClient(new RetryHandler(new Impatient(), new Random(1), server) { Patience = patience });
         using var request = new HttpRequestMessage(method, "http://x/api/v1/pods" + query);
         using var response = await client.SendAsync(request, Cancel);
         return response.StatusCode;
@@ -72,7 +100,8 @@ public sealed class RetryHandlerTests
 
     private static Func<HttpResponseMessage> Ok() => () => new(HttpStatusCode.OK);
 
-    private static Func<HttpResponseMessage> Fail(HttpRequestError error) => () => throw new HttpRequestException(error);
+    private static Func<HttpResponseMessage> Fail(HttpRequestError error, Exception? cause = null) =>
+        () => throw new HttpRequestException(error, null, cause);
 
     private static Func<HttpResponseMessage> Busy(HttpStatusCode code) =>
         () => new(code) { Headers = { RetryAfter = new RetryConditionHeaderValue(TimeSpan.FromSeconds(1)) } };
