@@ -36,10 +36,10 @@ public static class ClientFactory
 
     /// <summary>A client for work that should outlast a stall of the API: what is safe to resend is resent for that long.</summary>
     /// <exception cref="k8s.Exceptions.KubeConfigException">The file is missing or wrong.</exception>
-    public static ApiClient CreatePatient(string kubeconfigPath, string userAgent, TimeSpan patience, WriteFence? fence = null)
+    public static ApiClient CreateRetrying(string kubeconfigPath, string userAgent, TimeSpan retryFor, WriteFence? fence = null)
     {
         var file = new KubeconfigFile(kubeconfigPath);
-        return new ApiClient(file.Current.Config, Transport(file, withCertificate: true, fence, proxy: null, patience), userAgent);
+        return new ApiClient(file.Current.Config, Transport(file, withCertificate: true, fence, proxy: null, retryFor), userAgent);
     }
 
     /// <summary>A client for the kubeconfig that a component's flag names.</summary>
@@ -134,20 +134,20 @@ public static class ClientFactory
         bool withCertificate,
         WriteFence? fence,
         ProxyRules? proxy,
-        TimeSpan patience = default
+        TimeSpan retryFor = default
     )
     {
         HttpMessageHandler sockets = withCertificate
             ? new CertificateRotationHandler(file, certificate => Sockets(file, certificate, proxy), TimeProvider.System)
             : Sockets(file, null, proxy);
-        return Patient(new RequestMetricsHandler(TimeProvider.System, sockets), fence, TimeProvider.System, patience);
+        return Patient(new RequestMetricsHandler(TimeProvider.System, sockets), fence, TimeProvider.System, retryFor);
     }
 
     /// <summary>Wraps the transport so that each attempt has its own timeout and is fenced.</summary>
-    internal static RetryHandler Patient(HttpMessageHandler sockets, WriteFence? fence, TimeProvider time, TimeSpan patience = default) =>
+    internal static RetryHandler Patient(HttpMessageHandler sockets, WriteFence? fence, TimeProvider time, TimeSpan retryFor = default) =>
         new(time, Random.Shared, new RequestTimeoutHandler(time, fence is null ? sockets : new WriteFenceHandler(fence, sockets)))
         {
-            Patience = patience,
+            RetryFor = retryFor,
         };
 
     private static SocketsHttpHandler Sockets(KubeconfigFile file, X509Certificate2? clientCertificate, ProxyRules? proxy) =>

@@ -13,7 +13,7 @@ internal sealed class RetryHandler(TimeProvider time, Random random, HttpMessage
     private static readonly TimeSpan LongestRetryAfter = TimeSpan.FromSeconds(10);
 
     /// <summary>How long an unanswered request is resent beyond the usual attempts. A rejected certificate is not waited out.</summary>
-    public TimeSpan Patience { get; init; }
+    public TimeSpan RetryFor { get; init; }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
@@ -33,7 +33,7 @@ internal sealed class RetryHandler(TimeProvider time, Random random, HttpMessage
                 response.Dispose();
                 delay = asked;
             }
-            catch (HttpRequestException e) when ((attempt < MaxAttempts || IsPatient(started, e)) && IsSafe(request, e))
+            catch (HttpRequestException e) when ((attempt < MaxAttempts || HasTimeLeft(started, e)) && IsSafe(request, e))
             {
                 delay = backoff.After(attempt, random);
             }
@@ -41,8 +41,8 @@ internal sealed class RetryHandler(TimeProvider time, Random random, HttpMessage
         }
     }
 
-    private bool IsPatient(long started, HttpRequestException error) =>
-        time.GetElapsedTime(started) < Patience && error.InnerException is not AuthenticationException;
+    private bool HasTimeLeft(long started, HttpRequestException error) =>
+        time.GetElapsedTime(started) < RetryFor && error.InnerException is not AuthenticationException;
 
     /// <summary>A busy server that says when to retry has not processed the request.</summary>
     private static TimeSpan? AskedDelay(HttpResponseMessage response) =>

@@ -52,7 +52,7 @@ public sealed class ChangeLock
     /// <param name="steps">Notified of a wait.</param>
     /// <param name="work">The work. Its clients take the fence; its token fires if the lock is lost to someone else.</param>
     /// <param name="timeout">How long to wait for someone else's change; it is not begun if that lasts longer.</param>
-    /// <param name="patience">How long to wait for an API that does not answer.</param>
+    /// <param name="retryFor">How long to wait for an API that does not answer.</param>
     /// <exception cref="ClusterException">Another host change is in progress. The message names the lock holder.</exception>
     public static async Task<T> HoldAsync<T>(
         string kubeconfig,
@@ -62,10 +62,10 @@ public sealed class ChangeLock
         Func<WriteFence, CancellationToken, Task<T>> work,
         CancellationToken cancel,
         TimeSpan timeout = default,
-        TimeSpan patience = default
+        TimeSpan retryFor = default
     )
     {
-        using var api = ClientFactory.CreatePatient(kubeconfig, "ballast", patience);
+        using var api = ClientFactory.CreateRetrying(kubeconfig, "ballast", retryFor);
         return await Of(api, command, steps, time, timeout).RunAsync(work, cancel);
     }
 

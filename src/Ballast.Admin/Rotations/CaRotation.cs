@@ -29,7 +29,7 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
     /// How long a request waits out a stall of the API. Repeating the whole run is no substitute: if a stage was recorded and the response
     /// was lost, it would begin the next stage.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryFor = TimeSpan.FromSeconds(30);
 
     private readonly bool _holdsKeys = HostIdentity.IsAdministrator(hostSet.First);
     private readonly CaRotationKeys _keys = new(hostSet.First.CaRotation);
@@ -60,7 +60,7 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
     public async Task<RotationOutcome?> RunAsync(CancellationToken cancel)
     {
         RefuseForeignOptions();
-        using var api = ClientFactory.CreatePatient(hostSet.Kubeconfig, "ballast", Patience);
+        using var api = ClientFactory.CreateRetrying(hostSet.Kubeconfig, "ballast", RetryFor);
         return await ApiFailures.TranslateAsync(() => _holdsKeys ? ControlPlaneAsync(api, cancel) : WorkerAsync(api, cancel));
     }
 
@@ -99,13 +99,13 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
             time,
             (fence, token) => WithLockAsync(fence, begins, token),
             cancel,
-            patience: Patience
+            retryFor: RetryFor
         );
     }
 
     private async Task<RotationOutcome?> WithLockAsync(WriteFence fence, bool begins, CancellationToken cancel)
     {
-        using var api = ClientFactory.CreatePatient(hostSet.Kubeconfig, "ballast", Patience, fence);
+        using var api = ClientFactory.CreateRetrying(hostSet.Kubeconfig, "ballast", RetryFor, fence);
         var record = new RotationRecord(api);
         using var held = hostSet.Lock();
         var cluster = await ClusterObjects.ConfigurationAsync(api, cancel);

@@ -56,17 +56,17 @@ public sealed class RetryHandlerTests
     }
 
     [Fact]
-    public async Task A_patient_client_outlasts_a_stall()
+    public async Task A_client_with_time_left_outlasts_a_stall()
     {
         var server = new Scripted([.. Enumerable.Repeat(Fail(HttpRequestError.SecureConnectionError), 20), Ok()]);
-        Assert.Equal(HttpStatusCode.OK, await SendAsync(server, HttpMethod.Post, patience: TimeSpan.FromHours(1)));
+        Assert.Equal(HttpStatusCode.OK, await SendAsync(server, HttpMethod.Post, retryFor: TimeSpan.FromHours(1)));
     }
 
     [Fact]
-    public async Task A_patient_client_does_not_repeat_a_write_that_may_have_been_carried_out()
+    public async Task A_client_with_time_left_does_not_repeat_a_write_that_may_have_been_carried_out()
     {
         var server = new Scripted(Fail(HttpRequestError.ResponseEnded), Ok());
-        await Assert.ThrowsAsync<HttpRequestException>(() => SendAsync(server, HttpMethod.Post, patience: TimeSpan.FromHours(1)));
+        await Assert.ThrowsAsync<HttpRequestException>(() => SendAsync(server, HttpMethod.Post, retryFor: TimeSpan.FromHours(1)));
         Assert.Equal(1, server.Requests);
     }
 
@@ -76,7 +76,7 @@ public sealed class RetryHandlerTests
         var cause = new AuthenticationException("untrusted root");
         var server = new Scripted([.. Enumerable.Repeat(Fail(HttpRequestError.SecureConnectionError, cause), 20)]);
         var failed = await Assert.ThrowsAsync<HttpRequestException>(() =>
-            SendAsync(server, HttpMethod.Get, patience: TimeSpan.FromHours(1))
+            SendAsync(server, HttpMethod.Get, retryFor: TimeSpan.FromHours(1))
         );
         Assert.Equal(6, server.Requests);
         Assert.Equal("the TLS handshake failed: untrusted root", failed.ApiMessage);
@@ -89,10 +89,10 @@ public sealed class RetryHandlerTests
         await Assert.ThrowsAsync<HttpRequestException>(() => SendAsync(server, HttpMethod.Get, "?watch=true"));
     }
 
-    private static async Task<HttpStatusCode> SendAsync(Scripted server, HttpMethod method, string query = "", TimeSpan patience = default)
+    private static async Task<HttpStatusCode> SendAsync(Scripted server, HttpMethod method, string query = "", TimeSpan retryFor = default)
     {
         // The delays are milliseconds; a clock that skips them keeps the test quick.
-        using var client = new HttpClient(new RetryHandler(new Impatient(), new Random(1), server) { Patience = patience });
+        using var client = new HttpClient(new RetryHandler(new Impatient(), new Random(1), server) { RetryFor = retryFor });
         using var request = new HttpRequestMessage(method, "http://x/api/v1/pods" + query);
         using var response = await client.SendAsync(request, Cancel);
         return response.StatusCode;
