@@ -159,7 +159,11 @@ public sealed class OnCallTests(ITestOutputHelper output)
     {
         (http.BaseAddress, http.Timeout) = (new($"https://{address}"), Timeout);
         await TestCluster.EventuallyAsync(() => ListeningPort.AnswersAsync(address.Address, address.Port, Cancel), Timeout, "it listens");
-        (await http.PostAsync("/login", new FormUrlEncodedContent([new("password", Password)]), Cancel)).EnsureSuccessStatusCode();
+        using var form = new FormUrlEncodedContent([new("password", Password)]);
+        using var answer = await http.PostAsync("/login", form, Cancel);
+        Assert.Equal("/", answer.Headers.Location?.OriginalString);
+        // This client keeps no cookies by itself.
+        http.DefaultRequestHeaders.Add("Cookie", Assert.Single(answer.Headers.GetValues("Set-Cookie")).Split(';')[0]);
     }
 
     private static Task ShowsAsync(HttpClient http, int budget) =>

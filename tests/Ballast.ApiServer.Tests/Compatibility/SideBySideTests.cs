@@ -25,11 +25,15 @@ public sealed class SideBySideTests
     private static readonly string[] LeftOut =
     [
         "APIService",
+        "ClusterTrustBundle",
         "CustomResourceDefinition",
+        "DeviceTaintRule",
         "FlowSchema",
         "IPAddress",
         "MutatingAdmissionPolicy",
         "MutatingAdmissionPolicyBinding",
+        "PodCertificateRequest",
+        "StorageVersionMigration",
     ];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

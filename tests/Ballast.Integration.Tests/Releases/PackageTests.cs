@@ -35,7 +35,9 @@ public sealed class PackageTests : IDisposable
     {
         var architecture = (await Shell.RunAsync("dpkg", ["--print-architecture"])).Output.Trim();
         string[] arguments = ["package", "--output", $"{_folder}/dist", "--arch", architecture, "--format", "deb"];
-        var package = (await Shell.RunAsync($"{checkout}/ballast", arguments, limit: TimeSpan.FromMinutes(20))).MustSucceed().Lines[^1];
+        // Clusters run without the public CAs, which a first build needs for NuGet.
+        string[] command = ["-u", "SSL_CERT_FILE", "-u", "SSL_CERT_DIR", $"{checkout}/ballast", .. arguments];
+        var package = (await Shell.RunAsync("env", command, limit: TimeSpan.FromMinutes(20))).MustSucceed().Lines[^1];
         (await Shell.RunAsync("env", ["-C", $"{_folder}/dist", "sha256sum", "--check", "SHA256SUMS"])).MustSucceed();
         (await Shell.RunAsync("dpkg-deb", ["--extract", package, _folder], limit: TimeSpan.FromMinutes(2))).MustSucceed();
 
