@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.OpenApi;
 using Ballast.ApiServer.Groups.ApiRegistration;
 using Ballast.ApiServer.Registry;
 
@@ -62,7 +63,7 @@ internal sealed class DiscoveryDocuments
                     ["items"] = (isCore ? _aggregatedCore : _aggregatedGroups).DeepClone(),
                 }
             );
-            return (json, Convert.ToHexString(SHA512.HashData(json)));
+            return (json, OpenApiV3.Hash(json));
         });
 
     /// <summary><c>/api/v1</c>, <c>/apis/GROUP/VERSION</c>; null if nothing is served there.</summary>
