@@ -184,10 +184,8 @@ internal static class BenchCommand
         {
             var directory = new ClusterDirectory(given.GetValue(dataDirectory)!, given.GetValue(name)!);
             var isStandalone = given.GetValue(standalone) || programs.IsFolder;
-            if (programs.IsFolder && (IsGiven(given, kubeconfig) || IsGiven(given, server)))
-                throw new WorkloadException(
-                    "with a folder as --reference the run starts its own servers, so it takes no --kubeconfig or --server"
-                );
+            if (isStandalone && Array.Find<Option>([kubeconfig, server, pids], option => IsGiven(given, option)) is { } unused)
+                throw new WorkloadException($"this run starts its own servers, so it takes no {unused.Name}");
             List<Suite> suites = [.. isStandalone ? run.Standalone() : run.Against(directory, Connect)];
             if (options.Only.Except(suites.SelectMany(s => s.Works).Select(w => w.Case)).FirstOrDefault() is { } left)
                 throw new WorkloadException(
@@ -217,9 +215,10 @@ internal static class BenchCommand
                 return null;
             if (!programs.IsFolder)
                 throw new WorkloadException("--page needs a folder with upstream's programs as --reference");
-            return
-                Array.Find([clients, connections, objects, watchers, writes, nodes, crds, pods], size => IsGiven(given, size))
-                    is { } changed
+            if (Keys(given.GetValue(only)!).Contains("memory"))
+                throw new WorkloadException("the page has the memory after all requests: use --standalone in place of --only memory");
+            Option[] loads = [clients, connections, objects, watchers, writes, nodes, crds, pods, seconds, rest, cluster];
+            return Array.Find(loads, load => IsGiven(given, load)) is { } changed
                 ? throw new WorkloadException($"the page describes the default load, so --page does not go with {changed.Name}")
                 : new(file);
         }
@@ -236,12 +235,13 @@ internal static class BenchCommand
 
     private static bool IsGiven(ParseResult result, Option option) => result.GetResult(option) is { Implicit: false };
 
-    /// <summary>With a token that fires on SIGINT and SIGTERM; user errors become one-sentence messages.</summary>
+    /// <summary>With a token that fires on SIGINT, SIGTERM and SIGHUP; user errors become one-sentence messages.</summary>
     private static async Task<int> GuardedAsync(Func<CancellationToken, Task<int>> run)
     {
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
         using var term = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
+        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Stop);
         try
         {
             return await run(stop.Token);

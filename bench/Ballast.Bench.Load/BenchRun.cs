@@ -36,6 +36,8 @@ internal sealed class BenchRun(Programs programs, BenchOptions options)
     public async Task RunAsync(IReadOnlyList<Suite> suites, Results results, Page? page, CancellationToken cancel)
     {
         page?.Check(suites.SelectMany(s => s.Works));
+        if (programs.Reference is not null)
+            await WarnOfOldEtcdAsync(cancel);
         var machine = page is not null && options.ComparesAll ? await DescribeMachineAsync(cancel) : null;
         var started = Stopwatch.GetTimestamp();
         foreach (var suite in suites)
@@ -99,11 +101,21 @@ internal sealed class BenchRun(Programs programs, BenchOptions options)
     private async Task<string> DescribeMachineAsync(CancellationToken cancel)
     {
         var processor = File.ReadLines("/proc/cpuinfo").FirstOrDefault(l => l.StartsWith("model name", StringComparison.Ordinal));
-        var (upstream, etcd) = (await VersionAsync(programs.UpstreamOf("kube-apiserver")!), await VersionAsync("etcd"));
-        return $"Ballast {BallastVersion.Text} beside Kubernetes {upstream}, with etcd {etcd}. "
+        var upstream = await VersionAsync(programs.UpstreamOf("kube-apiserver")!, cancel);
+        return $"Ballast {BallastVersion.Text} beside Kubernetes {upstream}, with etcd {await VersionAsync("etcd", cancel)}. "
             + $"All processes shared {Environment.ProcessorCount} cores{(processor is null ? "" : $" ({processor.Split(':')[^1].Trim()})")}.";
-
-        async Task<string> VersionAsync(string program) =>
-            (await new ProcessSpec(program, "--version").RunAsync(cancel)).Output.Split('\n')[0].Split(' ')[^1].TrimStart('v');
     }
+
+    private static async Task WarnOfOldEtcdAsync(CancellationToken cancel)
+    {
+        var etcd = await VersionAsync("etcd", cancel);
+        if (Version.TryParse(etcd, out var version) && version < (version.Minor < 5 ? new Version(3, 4, 31) : new Version(3, 5, 13)))
+            await Console.Error.WriteLineAsync(
+                $"! with etcd {etcd}, upstream does not serve consistent lists from its cache, which flatters Ballast: "
+                    + "put etcd 3.5.13 or later first in PATH"
+            );
+    }
+
+    private static async Task<string> VersionAsync(string program, CancellationToken cancel) =>
+        (await new ProcessSpec(program, "--version").RunAsync(cancel)).Output.Split('\n')[0].Split(' ')[^1].TrimStart('v');
 }

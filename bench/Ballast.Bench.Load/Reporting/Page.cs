@@ -16,7 +16,9 @@ internal sealed partial class Page(string file)
     /// <exception cref="WorkloadException">It lacks a table for one of the works.</exception>
     public void Check(IEnumerable<Work> works)
     {
-        var tables = Section().Matches(File.ReadAllText(file)).Select(m => m.Groups["name"].Value);
+        // Now, and not after minutes of measuring.
+        File.OpenHandle(file, FileMode.Open, FileAccess.ReadWrite).Dispose();
+        var tables = Section().Matches(Read()).Select(m => m.Groups["name"].Value);
         if (works.Select(w => w.Table).OfType<string>().Except(tables).FirstOrDefault() is { } missing)
             throw new WorkloadException($"{file} has no place for a table: add the lines <!-- bench: {missing} --> and <!-- /bench -->");
     }
@@ -27,7 +29,7 @@ internal sealed partial class Page(string file)
         File.WriteAllText(
             file,
             Section()
-                .Replace(File.ReadAllText(file), section =>
+                .Replace(Read(), section =>
                 {
                     var (name, old) = (section.Groups["name"].Value, section.Groups["body"].Value.Trim());
                     var body = name switch
@@ -39,6 +41,8 @@ internal sealed partial class Page(string file)
                     return $"<!-- bench: {name} -->\n\n{body}\n\n<!-- /bench -->";
                 })
         );
+
+    private string Read() => File.ReadAllText(file).ReplaceLineEndings("\n");
 
     private static string Table(string[] columns, string old, IEnumerable<Result> results, Func<Result, string[]?> cells)
     {

@@ -102,8 +102,10 @@ internal sealed class StandaloneServer : IAsyncDisposable
     /// <summary>The processes, by the names of their components.</summary>
     public IEnumerable<(string Name, ServerProcesses Process)> Processes => _children.Select(c => (c.Name, new ServerProcesses([c.Id])));
 
-    public Bench Bench(BenchOptions options) =>
-        new(Target, Processes.Single(p => p.Name == "kube-apiserver").Process, options) { IsThrowaway = true };
+    public Bench Bench(BenchOptions options) => Bench(Target, options);
+
+    private Bench Bench(ApiTarget target, BenchOptions options) =>
+        new(target, Processes.Single(p => p.Name == "kube-apiserver").Process, options) { IsThrowaway = true };
 
     /// <summary>Returns when it is ready.</summary>
     public async Task StartApiServerAsync(CancellationToken cancel)
@@ -118,6 +120,21 @@ internal sealed class StandaloneServer : IAsyncDisposable
         var server = _children.Single(c => c.Name == "kube-apiserver");
         _children.Remove(server);
         return server.KillAsync();
+    }
+
+    /// <summary>As a user whom RBAC and flow control apply to. Both pass over the group of <see cref="Kubeconfig"/>.</summary>
+    public async Task<Bench> BenchAsUserAsync(BenchOptions options, CancellationToken cancel)
+    {
+        const string Binding = """
+            {"metadata": {"name": "bench"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
+             "subjects": [{"kind": "Group", "name": "kubeadm:cluster-admins"}]}
+            """;
+        using var administrator = Target.Connect();
+        await administrator.EnsureAsync("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", Binding, cancel);
+        var user = ApiTarget.FromKubeconfig(_paths.Kubeconfig("admin.conf"), null);
+        using var api = user.Connect();
+        await UntilAsync("kube-apiserver", async () => await api.GetAsync("/api/v1/namespaces", cancel) > 0, cancel);
+        return Bench(user, options);
     }
 
     public void StartControllerManager(params string[] flags)

@@ -39,6 +39,8 @@ internal sealed class LargeClusterSuite : SerialSuite
         server.StartControllerManager("--leader-elect=false", "--node-monitor-grace-period=24h", "--allocate-node-cidrs=false");
         using var api = server.Target.Connect();
         await UntilAllIsHeldAsync(api, cancel);
+        if (server.Processes.FirstOrDefault(p => p.Process.MebiBytes is null).Name is { } ended)
+            throw new WorkloadException($"{ended} has ended");
         foreach (var (name, process) in server.Processes)
             if (LargeCluster.TryGetValue(name, out var work))
                 pass.Add(

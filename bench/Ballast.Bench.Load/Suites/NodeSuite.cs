@@ -36,6 +36,9 @@ internal sealed class NodeSuite(bool measuresRest) : Suite
 
         await using (var bench = new Bench(cluster.Target, new([]), options) { IsThrowaway = true })
         {
+            // Each kubelet is warmed by the same small burst.
+            if (isCompared && options.MeasuresGrowth)
+                await StartPodsAsync(new(), TheirWorker, options.Resized(0.1).Pods);
             if (isCompared)
                 await StartPodsAsync(results.Upstream, TheirWorker, options.Pods);
             if (options.MeasuresGrowth)
@@ -65,9 +68,12 @@ internal sealed class NodeSuite(bool measuresRest) : Suite
         }
         catch (WorkloadException failure)
         {
-            pass.FailRest([PodStart100], failure);
+            pass.FailRest([PodStart100, .. OfNodes(RestWhenNew), .. OfNodes(RestAfterLoad)], failure);
             return false;
         }
+
+        static IEnumerable<Work> OfNodes(IReadOnlyDictionary<string, RestWorks> works) =>
+            [works["kubelet"].Cpu, works["kubelet"].Memory, works["kube-proxy"].Cpu, works["kube-proxy"].Memory];
     }
 
     private static async Task MeasureNewAsync(

@@ -24,7 +24,7 @@ internal sealed class RequestSuite(Func<IReadOnlyList<IWorkload>> workloads, boo
             server.StartControllerManager();
             server.StartScheduler();
         }
-        await using var bench = server.Bench(options);
+        await using var bench = await server.BenchAsUserAsync(options, cancel);
         foreach (var workload in workloads())
             await pass.MeasureAsync(workload.Work, () => workload.RunAsync(bench, cancel), cancel);
     }

@@ -13,6 +13,7 @@ namespace Ballast.Bench.Load.Workloads;
 internal sealed class WatchWorkload : IWorkload
 {
     private const int Writers = 32;
+    private const int MostPerConnection = 200;
 
     private static readonly TimeSpan Stragglers = TimeSpan.FromSeconds(20);
 
@@ -21,6 +22,9 @@ internal sealed class WatchWorkload : IWorkload
     public async Task<Figures> RunAsync(Bench bench, CancellationToken cancel)
     {
         await bench.FillAsync(cancel);
+        // The writers share the watchers' connections, and would wait for a free stream until the watches end.
+        if (bench.Options.Watchers > MostPerConnection * bench.Connections.Count)
+            throw new WorkloadException($"a connection takes {MostPerConnection} watchers at most: raise --clients and --connections");
         var list = await bench.Connections[0].GetObjectAsync(bench.ConfigMaps + "?limit=1", cancel);
         var version = (string?)list["metadata"]?["resourceVersion"];
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel);

@@ -1,0 +1,59 @@
+using Ballast.Bench.Load.Reporting;
+using Ballast.Bench.Load.Workloads;
+
+namespace Ballast.Bench.Load.Tests;
+
+public sealed class PageTests : IDisposable
+{
+    private const string OldCreate = "| `create` | create | 9 ms | 9 ms | 1.00 | ratio ≤ 0.12 | missed |";
+    private const string OldGet = "| `get` | get, consistent | 9 ms | 9 ms | 1.00 | ratio ≤ 0.1 | missed |";
+    private const string Text = $"# Costs\n\n<!-- bench: configmaps -->\n\n{OldCreate}\n{OldGet}\n\n<!-- /bench -->\n\nThe end.\n";
+
+    private readonly string _file = Path.GetTempFileName();
+
+    [Theory]
+    [InlineData("\n")]
+    [InlineData("\r\n")]
+    public void A_measured_row_is_renewed_and_the_rest_stays(string lineEnding)
+    {
+        var results = new Results();
+        results.Ours.Add(Works.Create, new() { CpuMilliseconds = 0.2 });
+        results.Upstream.Add(Works.Create, new() { CpuMilliseconds = 2 });
+
+        var lines = Written(Text.ReplaceLineEndings(lineEnding), results);
+
+        Assert.EndsWith("| 0.10 | ratio ≤ 0.12 | met |", lines.Single(line => line.Contains("`create`", StringComparison.Ordinal)));
+        Assert.Contains(OldGet, lines);
+        Assert.Equal(("# Costs", "The end."), (lines[0], lines[^1]));
+    }
+
+    [Fact]
+    public void A_row_stays_if_upstream_could_not_be_measured()
+    {
+        var results = new Results();
+        results.Ours.Add(Works.Create, new() { CpuMilliseconds = 0.2 });
+        results.Upstream.FailRest([Works.Create], new WorkloadException("it did not start"));
+
+        Assert.Contains(OldCreate, Written(Text, results));
+        Assert.Equal("upstream's: it did not start", Assert.Single(results.Rows()).Failure);
+    }
+
+    [Fact]
+    public void A_page_without_the_table_is_refused_before_the_run()
+    {
+        File.WriteAllText(_file, Text);
+        var refusal = Assert.Throws<WorkloadException>(() => new Page(_file).Check([Works.PodStatus]));
+        Assert.Contains("<!-- bench: objects -->", refusal.Message, StringComparison.Ordinal);
+    }
+
+    public void Dispose() => File.Delete(_file);
+
+    private string[] Written(string text, Results results)
+    {
+        File.WriteAllText(_file, text);
+        var page = new Page(_file);
+        page.Check([Works.Create]);
+        page.Write(results.Rows(), null);
+        return File.ReadAllLines(_file);
+    }
+}
