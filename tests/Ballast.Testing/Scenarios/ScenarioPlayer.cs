@@ -109,7 +109,9 @@ public sealed partial class ScenarioPlayer(ApiClient client, string ns)
 
     private async Task<(bool IsDone, JsonObject Answer)> SendAsync(HttpMethod method, Target target, JsonNode? body = null)
     {
-        using var request = new HttpRequestMessage(method, new Uri(client.BaseUri, target.Path));
+        // A proxy redirects to its path with a slash, and this client follows no redirect.
+        var path = target.Subresource == "/proxy" ? target.Path + "/" : target.Path;
+        using var request = new HttpRequestMessage(method, new Uri(client.BaseUri, path));
         if (body is not null)
             request.Content = new StringContent(
                 body.ToJsonString(),
