@@ -184,8 +184,12 @@ internal static class BenchCommand
         {
             var directory = new ClusterDirectory(given.GetValue(dataDirectory)!, given.GetValue(name)!);
             var isStandalone = given.GetValue(standalone) || programs.IsFolder;
+            if (programs.IsFolder && (IsGiven(given, kubeconfig) || IsGiven(given, server)))
+                throw new WorkloadException(
+                    "with a folder as --reference the run starts its own servers, so it takes no --kubeconfig or --server"
+                );
             if (isStandalone && Array.Find<Option>([kubeconfig, server, pids], option => IsGiven(given, option)) is { } unused)
-                throw new WorkloadException($"this run starts its own servers, so it takes no {unused.Name}");
+                Console.Error.WriteLine($"! {unused.Name} has no effect: this run starts its own servers");
             List<Suite> suites = [.. isStandalone ? run.Standalone() : run.Against(directory, Connect)];
             if (options.Only.Except(suites.SelectMany(s => s.Works).Select(w => w.Case)).FirstOrDefault() is { } left)
                 throw new WorkloadException(
@@ -216,9 +220,12 @@ internal static class BenchCommand
             if (!programs.IsFolder)
                 throw new WorkloadException("--page needs a folder with upstream's programs as --reference");
             if (Keys(given.GetValue(only)!).Contains("memory"))
-                throw new WorkloadException("the page has the memory after all requests: use --standalone in place of --only memory");
-            Option[] loads = [clients, connections, objects, watchers, writes, nodes, crds, pods, seconds, rest, cluster];
-            return Array.Find(loads, load => IsGiven(given, load)) is { } changed
+                Console.Error.WriteLine("! the page describes the memory after all requests: --standalone measures that");
+            if (Array.Find<Option>([seconds, rest, cluster], option => IsGiven(given, option)) is { } method)
+                Console.Error.WriteLine($"! the page describes a run without {method.Name}");
+            return
+                Array.Find([clients, connections, objects, watchers, writes, nodes, crds, pods], size => IsGiven(given, size))
+                    is { } changed
                 ? throw new WorkloadException($"the page describes the default load, so --page does not go with {changed.Name}")
                 : new(file);
         }

@@ -13,7 +13,7 @@ namespace Ballast.Bench.Load.Workloads;
 internal sealed class WatchWorkload : IWorkload
 {
     private const int Writers = 32;
-    private const int MostPerConnection = 200;
+    private const int MostPerConnection = 249; // of the 250 streams that the server allows
 
     private static readonly TimeSpan Stragglers = TimeSpan.FromSeconds(20);
 
