@@ -87,7 +87,7 @@ public sealed class LayerTests
                 .Concat(Operations)
                 .Concat(Packages)
                 .Select(name => name + ".Tests")
-                .Concat(["Ballast.Integration.Tests", "Ballast.Architecture.Tests"])
+                .Concat(["Ballast.Integration.Tests", "Ballast.Architecture.Tests", "Ballast.Bench.Load.Tests"])
                 .Order(StringComparer.Ordinal),
             tests.Order(StringComparer.Ordinal)
         );

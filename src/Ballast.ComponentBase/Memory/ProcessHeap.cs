@@ -29,7 +29,7 @@ internal sealed class ProcessHeap : IHeap
         }
     }
 
-    /// <summary>By the threads that want a processor now. The load average would remember a burst for minutes. See proc_loadavg(5).</summary>
+    /// <summary>By the threads that want a processor now: the average remembers a burst for minutes. See proc_loadavg(5).</summary>
     internal static double SlowdownAt(string loadavg, int processors) =>
         loadavg.Split(' ', '/') is [_, _, _, var now, ..] && double.TryParse(now, CultureInfo.InvariantCulture, out var runnable)
             ? Math.Max(1, runnable / processors)

@@ -8,7 +8,7 @@ namespace Ballast.ControllerManager.Discovery;
 /// </summary>
 internal sealed class DiscoveryChanges(ApiClient client, TimeProvider time)
 {
-    /// <summary>The tag may lag behind an extension API server, or come from another server than the documents. Upstream's period.</summary>
+    /// <summary>Upstream's period. The tag may lag behind an extension API server, or be that of another server.</summary>
     public static readonly TimeSpan AtLeastEvery = TimeSpan.FromSeconds(30);
 
     private const string Aggregated = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";
