@@ -34,9 +34,9 @@ internal sealed class AtRest
         var used = before.ToDictionary(p => p.Key, p => (CpuOf(p.Key) - p.Value) / Stopwatch.GetElapsedTime(started));
         foreach (var (pass, works, ids, memory) in _subjects)
         {
-            if (ids.Count == 0 || ids.Any(id => used[id] is null))
+            if (ids.All(id => used[id] is null))
             {
-                pass.FailRest([works.Cpu, works.Memory], new WorkloadException("one of its processes has ended"));
+                pass.FailRest([works.Cpu, works.Memory], new WorkloadException("its process has ended"));
                 continue;
             }
             pass.Add(works.Cpu, new() { PercentOfCore = 100 * ids.Sum(id => used[id]) });
