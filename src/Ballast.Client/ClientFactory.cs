@@ -27,19 +27,18 @@ public static class ClientFactory
     /// <param name="userAgent">The component's name, as the server's audit and metrics show it.</param>
     /// <param name="fence">The leadership that all writes are made under; null for a client that writes regardless of leadership.</param>
     /// <param name="proxy">Only for a command that is run from outside the cluster, as kubectl is.</param>
+    /// <param name="retryFor">For work that should outlast a stall of the API: what is safe to resend is resent for that long.</param>
     /// <exception cref="k8s.Exceptions.KubeConfigException">The file is missing or wrong.</exception>
-    public static ApiClient Create(string kubeconfigPath, string userAgent, WriteFence? fence = null, ProxyRules? proxy = null)
+    public static ApiClient Create(
+        string kubeconfigPath,
+        string userAgent,
+        WriteFence? fence = null,
+        ProxyRules? proxy = null,
+        TimeSpan retryFor = default
+    )
     {
         var file = new KubeconfigFile(kubeconfigPath);
-        return new ApiClient(file.Current.Config, Transport(file, withCertificate: true, fence, proxy), userAgent);
-    }
-
-    /// <summary>A client for work that should outlast a stall of the API: what is safe to resend is resent for that long.</summary>
-    /// <exception cref="k8s.Exceptions.KubeConfigException">The file is missing or wrong.</exception>
-    public static ApiClient CreateRetrying(string kubeconfigPath, string userAgent, TimeSpan retryFor, WriteFence? fence = null)
-    {
-        var file = new KubeconfigFile(kubeconfigPath);
-        return new ApiClient(file.Current.Config, Transport(file, withCertificate: true, fence, proxy: null, retryFor), userAgent);
+        return new ApiClient(file.Current.Config, Transport(file, withCertificate: true, fence, proxy, retryFor), userAgent);
     }
 
     /// <summary>A client for the kubeconfig that a component's flag names.</summary>
@@ -98,8 +97,8 @@ public static class ClientFactory
         KubernetesClientConfiguration.IsInCluster() ? WithToken(KubernetesClientConfiguration.InClusterConfig(), userAgent) : null;
 
     /// <summary>
-    /// Like <see cref="Create(string, string, WriteFence, ProxyRules)"/>, for clients that each have a token instead of the kubeconfig's
-    /// credentials.
+    /// Like <see cref="Create(string, string, WriteFence?, ProxyRules?, TimeSpan)"/>, for clients that each have a token instead of the
+    /// kubeconfig's credentials.
     /// </summary>
     public static TokenClients CreateTokenClients(string kubeconfigPath, WriteFence? fence = null)
     {

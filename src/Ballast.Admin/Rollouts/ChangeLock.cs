@@ -65,7 +65,7 @@ public sealed class ChangeLock
         TimeSpan retryFor = default
     )
     {
-        using var api = ClientFactory.CreateRetrying(kubeconfig, "ballast", retryFor);
+        using var api = ClientFactory.Create(kubeconfig, "ballast", retryFor: retryFor);
         return await Of(api, command, steps, time, timeout).RunAsync(work, cancel);
     }
 

@@ -60,7 +60,7 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
     public async Task<RotationOutcome?> RunAsync(CancellationToken cancel)
     {
         RefuseForeignOptions();
-        using var api = ClientFactory.CreateRetrying(hostSet.Kubeconfig, "ballast", RetryFor);
+        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", retryFor: RetryFor);
         return await ApiFailures.TranslateAsync(() => _holdsKeys ? ControlPlaneAsync(api, cancel) : WorkerAsync(api, cancel));
     }
 
@@ -105,7 +105,7 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
 
     private async Task<RotationOutcome?> WithLockAsync(WriteFence fence, bool begins, CancellationToken cancel)
     {
-        using var api = ClientFactory.CreateRetrying(hostSet.Kubeconfig, "ballast", RetryFor, fence);
+        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence, retryFor: RetryFor);
         var record = new RotationRecord(api);
         using var held = hostSet.Lock();
         var cluster = await ClusterObjects.ConfigurationAsync(api, cancel);

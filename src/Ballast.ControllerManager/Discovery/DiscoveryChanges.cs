@@ -9,7 +9,7 @@ namespace Ballast.ControllerManager.Discovery;
 internal sealed class DiscoveryChanges(ApiClient client, TimeProvider time)
 {
     /// <summary>Upstream's period. The tag may lag behind an extension API server, or be that of another server.</summary>
-    public static readonly TimeSpan AtLeastEvery = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AtLeastEvery = TimeSpan.FromSeconds(30);
 
     private const string Aggregated = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";
 
