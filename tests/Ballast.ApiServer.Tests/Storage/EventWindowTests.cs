@@ -1,6 +1,8 @@
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
+using Ballast.Etcd;
 using Microsoft.Extensions.Time.Testing;
+using static Ballast.ApiServer.Tests.Storage.StorageTesting;
 
 namespace Ballast.ApiServer.Tests.Storage;
 
@@ -54,6 +56,25 @@ public sealed class EventWindowTests
         Assert.Equal((4910, EventWindow.Fewest), (_window.Floor, _window.Capacity));
         Add(5011);
         Assert.Equal(Enumerable.Range(4912, 100), _window.After(_window.Floor).Select(c => (int)c.Version));
+    }
+
+    [Fact]
+    public void A_cache_expires_its_changes_when_it_sends_bookmarks()
+    {
+        var cache = new ResourceCache(CodecOf("pods"), new ResourceCacheMetrics(NewMetrics(), Resource), _time);
+        var epoch = new object();
+        cache.Restart(epoch);
+        Assert.True(cache.TryJoin(new ObjectList([], 10, null, null), epoch));
+        var value = """{"metadata":{"name":"a"}}"""u8.ToArray();
+        for (var version = 11; version <= 510; version++)
+            cache.Apply([new EtcdEvent(false, new EtcdKeyValue(cache.Root + "a", value, version, 11, version - 10, 0), null)]);
+        _time.Advance(TimeSpan.FromSeconds(76));
+        Assert.Equal(500, cache.ChangesOf("a", after: 10)?.Count);
+
+        cache.Bookmark(510);
+
+        Assert.Null(cache.ChangesOf("a", after: 409));
+        Assert.Equal(EventWindow.Fewest, cache.ChangesOf("a", after: 410)?.Count);
     }
 
     [Fact]
