@@ -141,20 +141,19 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
             try
             {
                 await SendAsync(create).ConfigureAwait(false);
-                var asked = false;
+                long? probed = null; // The beginning of the silence that was last probed.
                 while (true)
                 {
-                    var silent = _time.GetElapsedTime(Volatile.Read(ref _lastHeard));
-                    if (silent < _heartbeat)
-                        asked = false;
-                    else if (!asked)
+                    var heard = Volatile.Read(ref _lastHeard);
+                    var silent = _time.GetElapsedTime(heard);
+                    if (silent >= _heartbeat && probed != heard)
                     {
-                        asked = true;
+                        probed = heard;
                         await SendAsync(Probe).ConfigureAwait(false);
                     }
                     else if (silent >= 2 * _heartbeat)
                         break;
-                    var wait = (asked ? 2 * _heartbeat : _heartbeat) - silent;
+                    var wait = (probed == heard ? 2 * _heartbeat : _heartbeat) - silent;
                     await Task.Delay(wait > TimeSpan.Zero ? wait : _heartbeat / 10, _time, _stop.Token).ConfigureAwait(false);
                 }
                 await _stop.CancelAsync().ConfigureAwait(false);
