@@ -56,6 +56,8 @@ internal sealed class NodeReporter(
             try
             {
                 builder.Version = await _version.GetAsync(cancel);
+                if (_version.IsPending)
+                    wait = RetryInterval;
                 // The controller manager may have marked it Unknown while it was cut off.
                 if (_node is not null && await _nodes.FindAsync(null, options.NodeName, cancel) is { } current)
                     _node = current;

@@ -16,6 +16,10 @@ internal sealed class ServerVersion(ApiClient api, TimeProvider time)
 
     private KubernetesVersion _known = KubernetesVersion.Unstated;
     private long? _asked;
+    private long? _firstRefused;
+
+    /// <summary>A server that is starting may take a Node before it has the roles that allow <c>/version</c>.</summary>
+    public bool IsPending => _asked is null;
 
     /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
     public async Task<KubernetesVersion> GetAsync(CancellationToken cancel)
@@ -27,6 +31,11 @@ internal sealed class ServerVersion(ApiClient api, TimeProvider time)
             var info = await api.GetAsync<VersionInfo>("version", cancel);
             if (KubernetesVersion.MinorOf(info.GitVersion) is { } minor)
                 BuildInfoMetric.Version = _known = KubernetesVersion.Nearest(minor);
+        }
+        catch (HttpOperationException refusal)
+            when (IsPending && !refusal.IsNotFound && time.GetElapsedTime(_firstRefused ??= time.GetTimestamp()) < Period)
+        {
+            return _known;
         }
         catch (HttpOperationException)
         {
