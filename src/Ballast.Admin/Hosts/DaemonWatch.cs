@@ -22,9 +22,7 @@ internal sealed class DaemonWatch(HostPaths paths, string daemon, TimeProvider t
 
     /// <summary>Whether that process is past its start.</summary>
     public bool HasSettled =>
-        Process?.StartedAt() is { } started
-        && started != DateTime.MinValue
-        && (time.GetUtcNow() - started >= Settled || time.GetElapsedTime(_since) >= Settled);
+        Process?.StartedAt() is { } started && (time.GetUtcNow() - started >= Settled || time.GetElapsedTime(_since) >= Settled);
 
     /// <summary>Null if it runs, or may still come up.</summary>
     /// <returns><c>keeps crashing</c> or <c>is not running</c>.</returns>

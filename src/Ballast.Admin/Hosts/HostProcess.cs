@@ -29,8 +29,8 @@ public sealed record HostProcess(int Id, string Component, long StartTicks, bool
         }
     }
 
-    /// <summary>Wall-clock start time; the minimum value if the process has exited.</summary>
-    public DateTime StartedAt()
+    /// <summary>Wall-clock start time; null if the process has exited.</summary>
+    public DateTime? StartedAt()
     {
         try
         {
@@ -39,7 +39,7 @@ public sealed record HostProcess(int Id, string Component, long StartTicks, bool
         }
         catch (Exception gone) when (gone is ArgumentException or InvalidOperationException or System.ComponentModel.Win32Exception)
         {
-            return DateTime.MinValue;
+            return null;
         }
     }
 

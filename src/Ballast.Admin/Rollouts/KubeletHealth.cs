@@ -51,7 +51,8 @@ internal sealed class KubeletHealth(Host host, ApiClient api, TimeProvider time)
             var lease = await api.Resources<V1Lease>().FindAsync("kube-node-lease", host.Name, cancel);
             var node = await api.Resources<V1Node>().FindAsync(null, host.Name, cancel);
             return node is null ? (null, "its kubelet has not registered it")
-                : !(lease?.Spec?.RenewTime >= watch.Process!.StartedAt()) ? (null, "its kubelet sends no heartbeat")
+                : watch.Process!.StartedAt() is not { } started ? (null, "its kubelet has exited")
+                : !(lease?.Spec?.RenewTime >= started) ? (null, "its kubelet sends no heartbeat")
                 : (node, node.IsReady ? null : node.ReadinessMessage);
         }
         catch (Exception silent)

@@ -1,7 +1,12 @@
+using System.Net;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Rollouts;
 using Ballast.Admin.Status;
 using Ballast.Admin.Upgrades;
+using Ballast.Testing;
+using Ballast.Testing.Api;
+using k8s.Models;
 
 namespace Ballast.Admin.Tests.Hosts;
 
@@ -72,6 +77,39 @@ public sealed class DaemonWatchTests : IAsyncDisposable
             )
         );
         Assert.Equal("the kubelet keeps crashing: kubelet: no such thing", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_kubelet_that_exits_while_its_Node_is_read_is_not_vouched_for_by_an_old_heartbeat()
+    {
+        using var server = new InMemoryApiServer();
+        using var api = server.CreateClient();
+        var lease = new V1Lease
+        {
+            Metadata = new() { Name = "cp1", NamespaceProperty = "kube-node-lease" },
+            Spec = new() { RenewTime = DateTime.UtcNow.AddSeconds(-10) },
+        };
+        await api.Resources<V1Lease>().CreateAsync(lease, Cancel);
+        var node = new V1Node
+        {
+            Metadata = new() { Name = "cp1" },
+            Status = new() { Conditions = [new() { Type = "Ready", Status = "True" }] },
+        };
+        await api.Resources<V1Node>().CreateAsync(node, Cancel);
+        Kubelet(Stays).EnsureRunning(_paths);
+        server.Intercept = async (_, token) =>
+        {
+            var processes = new HostProcesses(_paths);
+            var killed = processes.List();
+            await processes.KillAsync(TimeProvider.System, token);
+            await Eventually.TrueAsync(() => !killed.Any(p => Directory.Exists($"/proc/{p.Id}")), "they are reaped");
+            return null;
+        };
+
+        var health = new KubeletHealth(new("cp1", IPAddress.Loopback, _paths), api, TimeProvider.System);
+        var failure = await Assert.ThrowsAsync<ClusterException>(() => health.WaitAsync(TimeSpan.Zero, TimeSpan.Zero, Cancel));
+
+        Assert.EndsWith("its kubelet has exited", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
