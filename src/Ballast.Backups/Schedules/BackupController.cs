@@ -43,8 +43,8 @@ internal sealed class BackupController(
                 else
                     retry = new Backoff(FirstRetry, LastRetry).Next(retry);
             }
-            var untilNext = schedule.NextDue(time.GetUtcNow()) - time.GetUtcNow();
-            await Task.Delay(retry > TimeSpan.Zero ? Least(retry, untilNext) : Least(Glance, untilNext), time, cancel);
+            now = time.GetUtcNow();
+            await Task.Delay(Least(retry > TimeSpan.Zero ? retry : Glance, schedule.NextDue(now) - now), time, cancel);
         }
     }
 

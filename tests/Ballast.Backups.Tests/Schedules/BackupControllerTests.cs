@@ -196,6 +196,13 @@ public sealed class BackupControllerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_clock_that_jumps_at_every_reading_does_not_end_the_controller()
+    {
+        await using (Lead(time: new(Noon) { AutoAdvanceAmount = TimeSpan.FromHours(2) }))
+            await ToldAsync("stored 1");
+    }
+
+    [Fact]
     public async Task A_leader_that_leads_no_more_changes_nothing_in_the_target()
     {
         var leads = true;
