@@ -19,37 +19,44 @@ public sealed class HostFailureTests(ClusterFixture fixture) : ClusterTest(fixtu
         );
 
         (await Cluster.BallastAsync("node", "kill", "control-plane-1")).MustSucceed();
-        var killed = load.Now;
-        foreach (var lease in new[] { "kube-controller-manager", "kube-scheduler" })
+        try
         {
+            var killed = load.Now;
+            foreach (var lease in new[] { "kube-controller-manager", "kube-scheduler" })
+            {
+                await TestCluster.EventuallyAsync(
+                    async () => await Cluster.LeaderHostAsync(lease) != "control-plane-1",
+                    TimeSpan.FromSeconds(17),
+                    $"{lease} leads elsewhere"
+                );
+            }
             await TestCluster.EventuallyAsync(
-                async () => await Cluster.LeaderHostAsync(lease) != "control-plane-1",
-                TimeSpan.FromSeconds(17),
-                $"{lease} leads elsewhere"
+                async () =>
+                    !(await Cluster.KubectlAsync("get", "endpoints", "kubernetes", "-o", "jsonpath={.subsets[0].addresses[*].ip}"))
+                        .Split(' ')
+                        .Any(a => a.EndsWith(".11", StringComparison.Ordinal)),
+                TimeSpan.FromSeconds(25),
+                "the dead server has left the kubernetes Endpoints"
             );
+            var during = load.Acknowledged.Count;
+            await TestCluster.EventuallyAsync(
+                () => Task.FromResult(load.Acknowledged.Count > during + 50),
+                TimeSpan.FromSeconds(20),
+                "writes go on"
+            );
+            await load.StopAsync();
+
+            Assert.Empty(load.UnservedSince(killed));
+            var stored = (await Cluster.KubectlAsync("get", "configmaps", "-o", "jsonpath={.items[*].metadata.name}"))
+                .Split(' ')
+                .ToHashSet();
+            Assert.Empty(load.Acknowledged.Except(stored));
         }
-        await TestCluster.EventuallyAsync(
-            async () =>
-                !(await Cluster.KubectlAsync("get", "endpoints", "kubernetes", "-o", "jsonpath={.subsets[0].addresses[*].ip}"))
-                    .Split(' ')
-                    .Any(a => a.EndsWith(".11", StringComparison.Ordinal)),
-            TimeSpan.FromSeconds(25),
-            "the dead server has left the kubernetes Endpoints"
-        );
-        var during = load.Acknowledged.Count;
-        await TestCluster.EventuallyAsync(
-            () => Task.FromResult(load.Acknowledged.Count > during + 50),
-            TimeSpan.FromSeconds(20),
-            "writes go on"
-        );
-        await load.StopAsync();
-
-        Assert.Empty(load.UnservedSince(killed));
-        var stored = (await Cluster.KubectlAsync("get", "configmaps", "-o", "jsonpath={.items[*].metadata.name}")).Split(' ').ToHashSet();
-        Assert.Empty(load.Acknowledged.Except(stored));
-
-        (await Cluster.BallastAsync("node", "start", "control-plane-1")).MustSucceed();
-        await WholeAgainAsync();
+        finally
+        {
+            (await Cluster.BallastAsync("node", "start", "control-plane-1")).MustSucceed();
+            await WholeAgainAsync();
+        }
         Assert.Equal(3, (await Cluster.EtcdctlAsync("member", "list")).MustSucceed().Output.Split("started").Length - 1);
         await Cluster.DeleteConfigMapsAsync();
     }

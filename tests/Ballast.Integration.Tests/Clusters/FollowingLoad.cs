@@ -90,7 +90,7 @@ public sealed class FollowingLoad : IAsyncDisposable
             when (failure is HttpRequestException or HttpOperationException or IOException or OperationCanceledException)
         {
             lock (_failures)
-                _failures.Add($"{DateTime.UtcNow:HH:mm:ss.fff} {what}: {failure.ApiMessage}");
+                _failures.Add($"{DateTime.UtcNow:HH:mm:ss.fff} {what}: {failure.ApiMessage} ({failure.GetBaseException().Message})");
         }
     }
 }

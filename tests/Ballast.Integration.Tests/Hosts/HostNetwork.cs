@@ -58,6 +58,9 @@ public sealed class HostNetwork : IAsyncDisposable
             limit: TimeSpan.FromSeconds(120)
         );
 
+    /// <summary>Where the programs of <see cref="StartAsync"/> write.</summary>
+    public string LogOf(string host) => Path.Combine(Folder, $"{host}.log");
+
     /// <summary>Starts a program on a host that goes on until the end.</summary>
     public async Task StartAsync(string host, string program, params string[] arguments) =>
         (
@@ -69,8 +72,8 @@ public sealed class HostNetwork : IAsyncDisposable
                     Namespace(host),
                     "sh",
                     "-c",
-                    "setsid --fork \"$@\" </dev/null >/dev/null 2>&1",
-                    "sh",
+                    "setsid --fork \"$@\" </dev/null >>\"$0\" 2>&1",
+                    LogOf(host),
                     program,
                     .. arguments,
                 ]

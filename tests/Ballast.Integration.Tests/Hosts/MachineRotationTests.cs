@@ -123,6 +123,7 @@ public sealed partial class MachineRotationTests(ITestOutputHelper output)
             TimeSpan.FromSeconds(20),
             "the load goes on"
         );
+        output.WriteLine(await File.ReadAllTextAsync(network.LogOf(Machines.LoadBalancer), Cancel));
         Assert.True(load.Failures.Count == 0, string.Join("\n", load.Failures));
         await EverythingIsNewAsync(network, machines, old, "cp1", "cp2", "cp3", "worker1");
         Assert.Contains(

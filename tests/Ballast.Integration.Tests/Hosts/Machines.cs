@@ -7,7 +7,7 @@ namespace Ballast.Integration.Tests.Hosts;
 /// program.</summary>
 internal sealed partial class Machines(HostNetwork network)
 {
-    private const string LoadBalancer = "lb";
+    public const string LoadBalancer = "lb";
 
     private static readonly (string Name, int Number)[] ControlPlanes = [("cp1", 11), ("cp2", 12), ("cp3", 13)];
 
