@@ -87,7 +87,7 @@ internal static class BenchCommand
         var reference = new Option<string?>("--reference")
         {
             Description =
-                "A folder with upstream's programs: measure everything beside them, on servers of the run's own, in about 13 minutes. "
+                "A folder with upstream's programs: measure everything beside them, on servers of the run's own, in about 15 minutes. "
                 + "Or its kube-apiserver alone, with --standalone or --only test-cluster. Example: ./ballast bench --reference /opt/kubernetes/bin --only crds",
             HelpName = "PATH",
         };

@@ -91,6 +91,19 @@ internal sealed class ApiConnection(Uri server, SocketsHttpHandler handler, Auth
 
     public Task<bool> ExistsAsync(string path, CancellationToken cancel) => UnlessAsync(HttpStatusCode.NotFound, GetAsync(path, cancel));
 
+    /// <summary>Whether a collection can be listed. Upstream answers 429 until it has filled the cache of a new resource.</summary>
+    public async Task<bool> IsServedAsync(string collection, CancellationToken cancel)
+    {
+        try
+        {
+            return await ExistsAsync(collection, cancel);
+        }
+        catch (ApiException refused) when (refused.Code == HttpStatusCode.TooManyRequests)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Opens a watch. Returns when the server has begun to answer; the caller disposes the stream.</summary>
     public Task<Stream> OpenAsync(string path, CancellationToken cancel) => OpenAsync(path, Bench.Json, cancel);
 

@@ -81,7 +81,7 @@ internal sealed class Routes : ObjectKind
         if (!await api.EnsureAsync(Definitions, Definition, cancel))
             return;
         bench.RemoveAtTheEnd($"{Definitions}/routes.{Group}");
-        await Wait.UntilAsync("the CRD to be served", () => api.ExistsAsync(PathIn(ns), cancel), cancel);
+        await Wait.UntilAsync("the CRD to be served", () => api.IsServedAsync(PathIn(ns), cancel), cancel);
         // For five seconds after it has established a CRD, upstream delays each create by two.
         await Task.Delay(TimeSpan.FromSeconds(5), cancel);
     }
