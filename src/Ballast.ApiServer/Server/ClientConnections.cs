@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.IO.Pipelines;
 using System.Net;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Handlers;
@@ -21,12 +22,16 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
     private static readonly TimeSpan LongestDeparture = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan BetweenDepartures = TimeSpan.FromSeconds(10);
 
+    // A round trip, and a busy client's turn on a processor. A load balancer that departs waits for it, so it is not Go's second.
+    private static readonly TimeSpan LongestLinger = TimeSpan.FromMilliseconds(250);
+
     private readonly ConcurrentDictionary<Connection, IPAddress?> _open = new();
     private readonly ConcurrentDictionary<IPAddress, long> _departures = new();
 
     /// <summary>Notes that a request uses its connection.</summary>
     /// <returns>Fires when the connection's watches have to end; null if it is not tracked.</returns>
-    public static CancellationToken? Use(HttpContext http) => http.Features.Get<Connection>()?.Use();
+    public static CancellationToken? Use(HttpContext http) =>
+        http.Features.Get<Connection>()?.Use(HttpProtocol.IsHttp2(http.Request.Protocol));
 
     public async Task TrackAsync(ConnectionContext context, ConnectionDelegate next)
     {
@@ -37,6 +42,8 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
         try
         {
             await next(context);
+            if (connection.IsHttp2)
+                await LingerAsync(context.Transport.Input);
         }
         finally
         {
@@ -59,6 +66,16 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
         return Answer.TextAsync(request, StatusCodes.Status200OK, "ok");
     }
 
+    /// <summary>
+    /// Leaves it to the client to close. Kestrel would close right after its last GOAWAY, and a write that crosses it would then fail
+    /// before its client has read that it may repeat it.
+    /// </summary>
+    private async Task LingerAsync(PipeReader input)
+    {
+        using var limit = new CancellationTokenSource(LongestLinger, time);
+        await input.CopyToAsync(Stream.Null, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It ends either way.
+    }
+
     private bool MayDepart(IPAddress caller)
     {
         foreach (var old in _departures.Where(departure => time.GetElapsedTime(departure.Value) >= BetweenDepartures))
@@ -72,9 +89,11 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
         private readonly CancellationTokenSource _draining = new();
         private volatile bool _isUsed;
 
-        public CancellationToken Use()
+        public bool IsHttp2 { get; private set; }
+
+        public CancellationToken Use(bool isHttp2)
         {
-            _isUsed = true;
+            (IsHttp2, _isUsed) = (isHttp2, true);
             return _draining.Token;
         }
 

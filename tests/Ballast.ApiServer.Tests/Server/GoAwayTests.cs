@@ -1,6 +1,11 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using Ballast.ApiServer.Server;
 using Ballast.Testing.ApiServer;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.ApiServer.Tests.Server;
 
@@ -75,4 +80,61 @@ public sealed class GoAwayTests(ApiServerFixture fixture)
             }
         }
     }
+
+    /// <summary>A client repeats a write that crosses a GOAWAY, but not one whose connection is closed before it has read that.</summary>
+    [Fact]
+    public async Task No_write_fails_that_begins_while_its_connection_is_sent_away()
+    {
+        await using var server = await TestApiServer.StartAsync(fixture.Etcd);
+        using var balancer = server.ClientFor("balancer", "system:masters");
+        var maps = $"/api/v1/namespaces/{await server.NamespaceAsync()}/configmaps?dryRun=All";
+
+        var departure = DepartAsync();
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(i => WriteAsync($"client-{i}")).Append(departure));
+
+        async Task DepartAsync()
+        {
+            while ((await balancer.PostAsync("/goaway", null, Cancel)).StatusCode == HttpStatusCode.OK)
+                await Task.Delay(60, Cancel);
+        }
+
+        async Task WriteAsync(string user)
+        {
+            using var client = server.ClientFor(user, "system:masters");
+            while (!departure.IsCompleted)
+            {
+                using var map = new StringContent("""{"metadata":{"name":"map"}}""", null, "application/json");
+                Assert.Equal(HttpStatusCode.Created, (await client.PostAsync(maps, map, Cancel)).StatusCode);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("HTTP/2", true)]
+    [InlineData("HTTP/1.1", false)]
+    public async Task Only_a_connection_of_HTTP2_lingers_and_only_for_a_while(string protocol, bool lingers)
+    {
+        var time = new FakeTimeProvider();
+        using var lifecycle = new ServerLifecycle();
+        var (incoming, outgoing) = (new Pipe(), new Pipe());
+        await using var connection = new DefaultConnectionContext { Transport = new Duplex(incoming.Reader, outgoing.Writer) };
+
+        var open = new ClientConnections(lifecycle, time).TrackAsync(connection, ServeAsync);
+        await incoming.Writer.WriteAsync("a late request"u8.ToArray(), Cancel);
+
+        Assert.Equal(lingers, !open.IsCompleted);
+        time.Advance(TimeSpan.FromMilliseconds(250));
+        await open.WaitAsync(TimeSpan.FromSeconds(30), Cancel);
+
+        Task ServeAsync(ConnectionContext served)
+        {
+            var http = new DefaultHttpContext { Request = { Protocol = protocol } };
+            foreach (var (type, feature) in served.Features)
+                http.Features[type] = feature;
+            ClientConnections.Use(http);
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }
