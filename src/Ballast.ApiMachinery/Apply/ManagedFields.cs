@@ -74,7 +74,7 @@ public static class ManagedFields
     /// and their previous owners lose them. An object whose managedFields were emptied is not tracked until it is next applied to.
     /// </summary>
     /// <param name="old">The object before; null on creation. Not changed.</param>
-    /// <param name="document">The object after; its managedFields, if the client sent some, are the ones to continue from.</param>
+    /// <param name="document">The object after. It continues from the managedFields that it has, unless through a subresource.</param>
     /// <param name="manager">Who updates, patches or creates.</param>
     /// <param name="schema">The object's.</param>
     /// <param name="converted">Null if all managers speak one version.</param>
@@ -86,7 +86,8 @@ public static class ManagedFields
         ConvertedChange? converted = null
     )
     {
-        var (sent, stored) = (ManagedEntries.TextOf(document), ManagedEntries.TextOf(old));
+        // Whoever may only write a status must not change who owns the spec.
+        var (sent, stored) = (manager.Subresource.Length > 0 ? null : ManagedEntries.TextOf(document), ManagedEntries.TextOf(old));
         var isReset =
             sent?.GetArrayLength() == 1 && sent.Value[0] is { ValueKind: JsonValueKind.Object } only && only.GetPropertyCount() == 0;
         var isEchoed = sent is { } a && stored is { } b && Unopened.SameBytes(a, b);

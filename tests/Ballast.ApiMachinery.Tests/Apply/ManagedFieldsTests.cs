@@ -142,6 +142,20 @@ public sealed class ManagedFieldsTests
         Assert.Equal("""{"f:data":{".":{},"f:k":{}}}""", Fields(applied, "before-first-apply"));
     }
 
+    [Theory]
+    [InlineData("[{}]")]
+    [InlineData("""[{"manager":"other","operation":"Update","apiVersion":"v1","fieldsType":"FieldsV1","fieldsV1":{"f:data":{}}}]""")]
+    public void A_write_to_a_subresource_cannot_set_the_managed_fields(string sent)
+    {
+        var live = Apply(null, Config("a", """{"k":"1"}"""), "me");
+        var written = live.DeepClone().AsObject();
+        written["metadata"]!["managedFields"] = JsonNode.Parse(sent);
+
+        ManagedFields.TrackUpdate(live, written, new("you", "v1", Now) { Subresource = "status" }, ConfigMap);
+
+        Assert.Equal(live["metadata"]!["managedFields"]!.ToJsonString(), written["metadata"]!["managedFields"]!.ToJsonString());
+    }
+
     [Fact]
     public void Kubectl_goes_over_from_client_side_apply_without_a_conflict()
     {
