@@ -73,7 +73,8 @@ internal static class BenchCommand
         };
         var page = new Option<string?>("--page")
         {
-            Description = "Write the results into the marked tables of this Markdown page. Needs a folder as --reference.",
+            Description =
+                "Write the results into the marked tables of this Markdown page. Needs a folder as --reference, and the default load.",
             HelpName = "FILE",
         };
         var only = new Option<string[]>("--only")
@@ -95,8 +96,15 @@ internal static class BenchCommand
         var startTime = new Option<string>("--start-time") { Hidden = true, DefaultValueFactory = _ => "StartTime" };
         only.Validators.Add(result =>
         {
-            foreach (var unknown in Keys(result.GetValueOrDefault<string[]>() ?? []).Except(Works.Cases))
-                result.AddError($"--only {unknown}: no such work; there is {string.Join(", ", Works.Cases)}");
+            var keys = Keys(result.GetValueOrDefault<string[]>() ?? []).ToList();
+            if (keys.Count == 0 && !result.Implicit)
+                result.AddError($"--only is empty: choose from {string.Join(", ", Works.Cases)}");
+            foreach (var unknown in keys.Except(Works.Cases))
+                result.AddError(
+                    Works.CaseOf(unknown) is { } whole
+                        ? $"--only {unknown}: that is measured by --only {whole}"
+                        : $"--only {unknown}: no such work; there is {string.Join(", ", Works.Cases)}"
+                );
         });
 
         var command = new RootCommand("Measure a Kubernetes API: rate, latency, and what it costs the server.");
@@ -202,7 +210,11 @@ internal static class BenchCommand
             Suite Connect(IReadOnlyList<IWorkload> workloads)
             {
                 if (programs.Reference is not null || options.MeasuresGrowth)
-                    throw new WorkloadException($"{(options.MeasuresGrowth ? "--growth" : "--reference")} needs --standalone");
+                    throw new WorkloadException(
+                        options.MeasuresGrowth
+                            ? "--growth needs --standalone, or a folder as --reference"
+                            : "--reference needs --standalone, unless it is a folder"
+                    );
                 var file = given.GetValue(kubeconfig) ?? FromEnvironment() ?? directory.AdminKubeconfig(directory.Load());
                 var target = ApiTarget.FromKubeconfig(file, given.GetValue(server));
                 var processes = given.GetValue(pids) is { Length: > 0 } ids
@@ -297,7 +309,7 @@ internal static class BenchCommand
         var least = name == "--watched-writes" ? 0 : 1;
         option.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<int>() < least)
+            if (result.Tokens is [var given] && int.TryParse(given.Value, out var number) && number < least)
                 result.AddError($"{name} must be at least {least}");
         });
         return option;

@@ -1,4 +1,4 @@
 using Ballast.Bench.Load;
 using Ballast.ComponentBase.Commands;
 
-return await CommandLine.InvokeAsync(BenchCommand.Create(), args);
+return await CommandLine.InvokeAsync(BenchCommand.Create(), args, "ballast bench");

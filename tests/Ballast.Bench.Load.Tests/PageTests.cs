@@ -1,3 +1,4 @@
+using System.Text;
 using Ballast.Bench.Load.Reporting;
 using Ballast.Bench.Load.Workloads;
 
@@ -25,6 +26,15 @@ public sealed class PageTests : IDisposable
         Assert.EndsWith("| 0.10 | ratio ≤ 0.12 | met |", lines.Single(line => line.Contains("`create`", StringComparison.Ordinal)));
         Assert.Contains(OldGet, lines);
         Assert.Equal(("# Costs", "The end."), (lines[0], lines[^1]));
+    }
+
+    [Fact]
+    public void A_page_keeps_its_byte_order_mark_and_its_line_endings()
+    {
+        Written('\uFEFF' + Text.ReplaceLineEndings("\r\n"), new());
+
+        var text = Encoding.UTF8.GetString(File.ReadAllBytes(_file));
+        Assert.Equal(('\uFEFF', text.ReplaceLineEndings("\r\n")), (text[0], text));
     }
 
     [Fact]

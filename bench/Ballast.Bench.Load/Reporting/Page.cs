@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
 using Ballast.Bench.Load.Workloads;
 
@@ -16,33 +17,36 @@ internal sealed partial class Page(string file)
     /// <exception cref="WorkloadException">It lacks a table for one of the works.</exception>
     public void Check(IEnumerable<Work> works)
     {
+        if (!File.Exists(file))
+            throw new WorkloadException($"--page: {file} is not a file");
         // Now, and not after minutes of measuring.
         File.OpenHandle(file, FileMode.Open, FileAccess.ReadWrite).Dispose();
-        var tables = Section().Matches(Read()).Select(m => m.Groups["name"].Value);
+        var tables = Section().Matches(File.ReadAllText(file).ReplaceLineEndings("\n")).Select(m => m.Groups["name"].Value);
         if (works.Select(w => w.Table).OfType<string>().Except(tables).FirstOrDefault() is { } missing)
             throw new WorkloadException($"{file} has no place for a table: add the lines <!-- bench: {missing} --> and <!-- /bench -->");
     }
 
     /// <param name="results">Of this run.</param>
     /// <param name="machine">Where they were measured; null to keep what the page says.</param>
-    public void Write(IReadOnlyList<Result> results, string? machine) =>
-        File.WriteAllText(
-            file,
-            Section()
-                .Replace(Read(), section =>
-                {
-                    var (name, old) = (section.Groups["name"].Value, section.Groups["body"].Value.Trim());
-                    var body = name switch
-                    {
-                        MachineLine => machine ?? old,
-                        GrowthTable => Table(["small", "ten times that", "factor", "of the work", ""], old, results, GrowthCells),
-                        _ => Table(["Ballast", "upstream", "ratio", "goal", ""], old, results.Where(r => r.Work.Table == name), Cells),
-                    };
-                    return $"<!-- bench: {name} -->\n\n{body}\n\n<!-- /bench -->";
-                })
-        );
+    public void Write(IReadOnlyList<Result> results, string? machine)
+    {
+        // A byte order mark is kept as a character.
+        var text = Encoding.UTF8.GetString(File.ReadAllBytes(file));
+        var lineEnding = text.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : "\n";
+        File.WriteAllText(file, Section().Replace(text.ReplaceLineEndings("\n"), Renewed).ReplaceLineEndings(lineEnding));
 
-    private string Read() => File.ReadAllText(file).ReplaceLineEndings("\n");
+        string Renewed(Match section)
+        {
+            var (name, old) = (section.Groups["name"].Value, section.Groups["body"].Value.Trim());
+            var body = name switch
+            {
+                MachineLine => machine ?? old,
+                GrowthTable => Table(["small", "ten times that", "factor", "of the work", ""], old, results, GrowthCells),
+                _ => Table(["Ballast", "upstream", "ratio", "goal", ""], old, results.Where(r => r.Work.Table == name), Cells),
+            };
+            return $"<!-- bench: {name} -->\n\n{body}\n\n<!-- /bench -->";
+        }
+    }
 
     private static string Table(string[] columns, string old, IEnumerable<Result> results, Func<Result, string[]?> cells)
     {

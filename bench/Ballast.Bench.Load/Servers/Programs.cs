@@ -22,6 +22,9 @@ internal sealed record Programs(string Ballast, string? Reference = null)
     /// <exception cref="WorkloadException">A program is missing.</exception>
     public void Check()
     {
+        // A bare name may be that of a program in PATH.
+        if (Reference?.Contains('/', StringComparison.Ordinal) == true && !Path.Exists(Reference))
+            throw new WorkloadException($"--reference: there is no {Reference}");
         if (Components.Select(UpstreamOf).FirstOrDefault(file => IsFolder && !File.Exists(file)) is { } missing)
             throw new WorkloadException($"there is no {missing}; the folder needs {string.Join(", ", Components)}");
     }

@@ -267,6 +267,8 @@ internal static class Works
     /// <summary>What <c>--only</c> takes.</summary>
     public static IEnumerable<string> Cases => All.Select(w => w.Case).Distinct();
 
+    public static string? CaseOf(string key) => All.FirstOrDefault(w => w.Key == key)?.Case;
+
     /// <summary>In <see cref="All"/>; after all of those if it is not among them.</summary>
     public static int PlaceOf(string key) => All.TakeWhile(w => w.Key != key).Count();
 

@@ -9,7 +9,10 @@ namespace Ballast.ComponentBase.Commands;
 /// </summary>
 public static class CommandLine
 {
-    public static async Task<int> InvokeAsync(RootCommand root, string[] args)
+    private const string Program = "ballast";
+
+    /// <param name="program">What is typed to run the root.</param>
+    public static async Task<int> InvokeAsync(RootCommand root, string[] args, string program = Program)
     {
         var result = root.Parse(AsFlags(args));
         var isUnderstood = result.Errors.Count == 0 && FlagAmongArguments(result) is null;
@@ -17,7 +20,7 @@ public static class CommandLine
             return await result.InvokeAsync(
                 new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false }
             );
-        var path = PathOf(result.CommandResult);
+        var path = PathOf(result.CommandResult, program);
         await Console.Error.WriteLineAsync($"{path}: {Explain(result)}");
         await Console.Error.WriteLineAsync($"See '{path} --help'.");
         return 2;
@@ -93,8 +96,8 @@ public static class CommandLine
         command.Command.Options.Concat(command.Parent is CommandResult parent ? Options(parent).Where(o => o.Recursive) : []);
 
     /// <summary>The command as it is typed: <c>ballast node kill</c>.</summary>
-    public static string PathOf(CommandResult command) =>
-        command.Parent is CommandResult parent ? $"{PathOf(parent)} {command.Command.Name}" : "ballast";
+    public static string PathOf(CommandResult command, string program = Program) =>
+        command.Parent is CommandResult parent ? $"{PathOf(parent, program)} {command.Command.Name}" : program;
 
     /// <summary>The known word with the fewest edits, if it is close enough to be a typo.</summary>
     public static string? Nearest(string word, IEnumerable<string> known) =>
