@@ -141,20 +141,19 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
             try
             {
                 await SendAsync(create).ConfigureAwait(false);
-                long? probed = null; // The beginning of the silence that was last probed.
                 while (true)
                 {
                     var heard = Volatile.Read(ref _lastHeard);
-                    var silent = _time.GetElapsedTime(heard);
-                    if (silent >= _heartbeat && probed != heard)
+                    if (_heartbeat - _time.GetElapsedTime(heard) is { Ticks: > 0 } untilProbe)
                     {
-                        probed = heard;
-                        await SendAsync(Probe).ConfigureAwait(false);
+                        await Task.Delay(untilProbe, _time, _stop.Token).ConfigureAwait(false);
+                        continue;
                     }
-                    else if (silent >= 2 * _heartbeat)
+                    // The member has a whole heartbeat to answer, however late this process asks.
+                    await SendAsync(Probe).ConfigureAwait(false);
+                    await Task.Delay(_heartbeat, _time, _stop.Token).ConfigureAwait(false);
+                    if (Volatile.Read(ref _lastHeard) == heard)
                         break;
-                    var wait = (probed == heard ? 2 * _heartbeat : _heartbeat) - silent;
-                    await Task.Delay(wait > TimeSpan.Zero ? wait : _heartbeat / 10, _time, _stop.Token).ConfigureAwait(false);
                 }
                 await _stop.CancelAsync().ConfigureAwait(false);
             }
