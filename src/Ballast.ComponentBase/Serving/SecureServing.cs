@@ -47,7 +47,7 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
     /// <summary>For a server of large answers: buffers as large as a TLS record.</summary>
     public bool LargeBuffers { get; init; }
 
-    /// <summary>Sees each connection before its handshake, and must consume none of its bytes.</summary>
+    /// <summary>Sees each connection before its handshake, and must consume none of its bytes until it has been served.</summary>
     public Func<ConnectionContext, ConnectionDelegate, Task>? BeforeTls { get; init; }
 
     /// <summary>The certificate of the two flags, or one made in memory if both are empty.</summary>

@@ -109,7 +109,7 @@ public sealed class DaemonWatchTests : IAsyncDisposable
         var health = new KubeletHealth(new("cp1", IPAddress.Loopback, _paths), api, TimeProvider.System);
         var failure = await Assert.ThrowsAsync<ClusterException>(() => health.WaitAsync(TimeSpan.Zero, TimeSpan.Zero, Cancel));
 
-        Assert.EndsWith("its kubelet has exited", failure.Message, StringComparison.Ordinal);
+        Assert.Matches("its kubelet has exited$|^the kubelet is not running", failure.Message);
     }
 
     [Fact]

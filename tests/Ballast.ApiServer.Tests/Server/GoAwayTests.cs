@@ -94,8 +94,10 @@ public sealed class GoAwayTests(ApiServerFixture fixture)
 
         async Task DepartAsync()
         {
-            while ((await balancer.PostAsync("/goaway", null, Cancel)).StatusCode == HttpStatusCode.OK)
+            HttpStatusCode answer;
+            while ((answer = (await balancer.PostAsync("/goaway", null, Cancel)).StatusCode) == HttpStatusCode.OK)
                 await Task.Delay(60, Cancel);
+            Assert.Equal(HttpStatusCode.TooManyRequests, answer);
         }
 
         async Task WriteAsync(string user)
