@@ -37,6 +37,19 @@ public sealed class PageTests : IDisposable
         Assert.Equal(('\uFEFF', text.ReplaceLineEndings("\r\n")), (text[0], text));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_page_keeps_its_encoding(bool isUtf16)
+    {
+        Encoding encoding = isUtf16 ? Encoding.Unicode : new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+        File.WriteAllText(_file, Text, encoding);
+
+        new Page(_file).Write([], null);
+
+        Assert.StartsWith(isUtf16 ? "\uFEFF# Costs" : "# Costs", encoding.GetString(File.ReadAllBytes(_file)), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_row_stays_if_upstream_could_not_be_measured()
     {

@@ -21,7 +21,7 @@ internal sealed partial class Page(string file)
             throw new WorkloadException($"--page: {file} is not a file");
         // Now, and not after minutes of measuring.
         File.OpenHandle(file, FileMode.Open, FileAccess.ReadWrite).Dispose();
-        var tables = Section().Matches(File.ReadAllText(file).ReplaceLineEndings("\n")).Select(m => m.Groups["name"].Value);
+        var tables = Section().Matches(Read().Text).Select(m => m.Groups["name"].Value);
         if (works.Select(w => w.Table).OfType<string>().Except(tables).FirstOrDefault() is { } missing)
             throw new WorkloadException($"{file} has no place for a table: add the lines <!-- bench: {missing} --> and <!-- /bench -->");
     }
@@ -30,10 +30,8 @@ internal sealed partial class Page(string file)
     /// <param name="machine">Where they were measured; null to keep what the page says.</param>
     public void Write(IReadOnlyList<Result> results, string? machine)
     {
-        // A byte order mark is kept as a character.
-        var text = Encoding.UTF8.GetString(File.ReadAllBytes(file));
-        var lineEnding = text.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : "\n";
-        File.WriteAllText(file, Section().Replace(text.ReplaceLineEndings("\n"), Renewed).ReplaceLineEndings(lineEnding));
+        var (text, lineEnding, encoding) = Read();
+        File.WriteAllText(file, Section().Replace(text, Renewed).ReplaceLineEndings(lineEnding), encoding);
 
         string Renewed(Match section)
         {
@@ -46,6 +44,14 @@ internal sealed partial class Page(string file)
             };
             return $"<!-- bench: {name} -->\n\n{body}\n\n<!-- /bench -->";
         }
+    }
+
+    /// <summary>The text with LF, and how it was saved.</summary>
+    private (string Text, string LineEnding, Encoding Encoding) Read()
+    {
+        using var reader = new StreamReader(file, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
+        var text = reader.ReadToEnd();
+        return (text.ReplaceLineEndings("\n"), text.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : "\n", reader.CurrentEncoding);
     }
 
     private static string Table(string[] columns, string old, IEnumerable<Result> results, Func<Result, string[]?> cells)
