@@ -15,7 +15,7 @@ public sealed class UpgradeRehearsalTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("ballast-it-").FullName;
 
-    public static TheoryData<int> Formats => [.. Release.Formats];
+    public static TheoryData<string> Formats => [.. Release.Formats];
 
     /// <summary>The TMPDIR of the command.</summary>
     private string Temporary => Directory.CreateDirectory(Path.Combine(_folder, "tmp")).FullName;
@@ -83,7 +83,7 @@ public sealed class UpgradeRehearsalTests : IDisposable
     [Theory]
     [MemberData(nameof(Formats))]
     [Trait("Category", "Long")]
-    public async Task The_backup_of_a_release_breaks_nothing(int format)
+    public async Task The_backup_of_a_release_breaks_nothing(string format)
     {
         var run = await RehearseAsync(await BackupOfAsync(format));
 
@@ -177,7 +177,7 @@ public sealed class UpgradeRehearsalTests : IDisposable
     private static string Beside(string name, [CallerFilePath] string source = "") => Path.Combine(Path.GetDirectoryName(source)!, name);
 
     /// <returns>The options that name it.</returns>
-    private async Task<string[]> BackupOfAsync(int format)
+    private async Task<string[]> BackupOfAsync(string format)
     {
         (await Shell.RunAsync("tar", ["-xzf", new Release(format).FileOf("stored.tar.gz"), "-C", _folder])).MustSucceed();
         return ["--target", Path.Combine(_folder, "backups"), "--key", Path.Combine(_folder, "backup.key")];

@@ -3,12 +3,13 @@ using Ballast.Integration.Tests.Documents;
 namespace Ballast.Integration.Tests.Releases;
 
 /// <summary>What <c>eng/record-release</c> has recorded of a released build.</summary>
-internal sealed record Release(int Format)
+/// <param name="Format">Its number. A later release of the same format adds its version: <c>5-0.7.1</c>.</param>
+internal sealed record Release(string Format)
 {
     private static string Records => Path.Combine(ConsoleCommand.Root(), "tests/Ballast.Integration.Tests/Releases");
 
-    public static IEnumerable<int> Formats =>
-        Directory.GetDirectories(Records, "format-*").Select(f => int.Parse(f[(f.LastIndexOf('-') + 1)..], null)).Order();
+    public static IEnumerable<string> Formats =>
+        Directory.GetDirectories(Records, "format-*").Select(f => Path.GetFileName(f)["format-".Length..]).Order();
 
     /// <summary>Where its cluster was, so that the files are opened as they were written.</summary>
     public string Home => $"/tmp/ballast-format-{Format}";

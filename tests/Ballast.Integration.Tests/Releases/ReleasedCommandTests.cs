@@ -7,11 +7,11 @@ namespace Ballast.Integration.Tests.Releases;
 [Trait("Category", "Correctness")]
 public sealed class ReleasedCommandTests
 {
-    public static TheoryData<int> Formats => [.. Release.Formats];
+    public static TheoryData<string> Formats => [.. Release.Formats];
 
     [Theory]
     [MemberData(nameof(Formats))]
-    public void Every_released_command_flag_and_choice_is_still_there(int format)
+    public void Every_released_command_flag_and_choice_is_still_there(string format)
     {
         var root = CommandTree.For([]);
         var commands = new Release(format).Read("commands.txt").ToList();

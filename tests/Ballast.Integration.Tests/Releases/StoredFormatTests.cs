@@ -10,11 +10,11 @@ public sealed class StoredFormatTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
-    public static TheoryData<int> Formats => [.. Release.Formats];
+    public static TheoryData<string> Formats => [.. Release.Formats];
 
     [Theory]
     [MemberData(nameof(Formats))]
-    public async Task A_released_cluster_starts_upgrades_and_goes_back_to_its_backup(int format)
+    public async Task A_released_cluster_starts_upgrades_and_goes_back_to_its_backup(string format)
     {
         var release = new Release(format);
         await using var cluster = await OpenAsync(release);
