@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.Admin.Configuration;
 using Ballast.Client;
+using Ballast.Client.Fencing;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;
@@ -70,7 +71,7 @@ public static class NodeMarks
         );
 
     private static bool IsAutomatic(string key) =>
-        key is ClusterFileHost.ZoneLabel or NodeRoles.ControlPlaneLabel
+        key is ClusterFileHost.ZoneLabel or NodeRoles.ControlPlaneLabel or FencingMarks.Fenced
         || key.Split('/') is ["kubernetes.io" or "beta.kubernetes.io" or "node.kubernetes.io" or "node.cloudprovider.kubernetes.io", _];
 
     private static List<V1Taint> WantedTaints(V1Node node, ClusterFileHost host)

@@ -14,6 +14,12 @@ public sealed record FencingPromise(string Id, IReadOnlyList<KubeletAddress> Pee
 {
     public const string Annotation = "ballast.dev/fencing-promise";
 
+    /// <summary>
+    /// The key of the taint by which its kubelet knows that it is fenced. Those up to 0.7 name none, and would overlook any key but
+    /// <see cref="FencingMarks.OutOfService"/>: they would start pods again that already run elsewhere.
+    /// </summary>
+    public string Taint { get; init; } = FencingMarks.Fenced;
+
     /// <summary>Half of the peers: with the node itself, a majority.</summary>
     public int VouchesNeeded => Math.Max(1, (Peers.Count + 1) / 2);
 
@@ -30,11 +36,13 @@ public sealed record FencingPromise(string Id, IReadOnlyList<KubeletAddress> Pee
         {
             if (
                 text is null
-                || JsonSerializer.Deserialize<Stored>(text, JsonSerializerOptions.Web) is not ({ } id, { } peers, [_, ..] pods)
+                || JsonSerializer.Deserialize<Stored>(text, JsonSerializerOptions.Web) is not ({ } id, { } peers, [_, ..] pods, var taint)
             )
                 return null;
             List<KubeletAddress> known = [.. peers.Select(KubeletAddress.Parse).OfType<KubeletAddress>().DistinctBy(peer => peer.Node)];
-            return known.Count == peers.Length && known.Count <= FencingMarks.MostPeers ? new(id, known, pods) : null;
+            return known.Count == peers.Length && known.Count <= FencingMarks.MostPeers
+                ? new(id, known, pods) { Taint = taint == FencingMarks.Fenced ? taint : FencingMarks.OutOfService }
+                : null;
         }
         catch (JsonException)
         {
@@ -43,7 +51,7 @@ public sealed record FencingPromise(string Id, IReadOnlyList<KubeletAddress> Pee
     }
 
     public override string ToString() =>
-        JsonSerializer.Serialize(new Stored(Id, [.. Peers.Select(peer => $"{peer}")], [.. Pods]), JsonSerializerOptions.Web);
+        JsonSerializer.Serialize(new Stored(Id, [.. Peers.Select(peer => $"{peer}")], [.. Pods], Taint), JsonSerializerOptions.Web);
 
-    private sealed record Stored(string? Id, string[]? Peers, string[]? Pods);
+    private sealed record Stored(string? Id, string[]? Peers, string[]? Pods, string? Taint);
 }

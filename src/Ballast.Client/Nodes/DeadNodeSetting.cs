@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Ballast.Client.Nodes;
 
-/// <summary>The field <c>evictDeadNodes</c>: whether the pods of a node that nobody reaches are replaced at once.</summary>
+/// <summary>The field <c>evictDeadNodes</c>: whether the stateless pods of a node that nobody reaches are replaced at once.</summary>
 public static class DeadNodeSetting
 {
     public const string Field = "evictDeadNodes";

@@ -16,7 +16,6 @@ namespace Ballast.ControllerManager.AttachDetach;
 public sealed class AttachDetachController : IController
 {
     private const string ManagedNode = "volumes.kubernetes.io/controller-managed-attach-detach";
-    private const string OutOfService = "node.kubernetes.io/out-of-service";
 
     /// <summary>A lost node cannot report that it has unmounted a volume. After this long the volume is force-detached.</summary>
     private static readonly TimeSpan ForceAfter = TimeSpan.FromMinutes(6);
@@ -326,7 +325,7 @@ public sealed class AttachDetachController : IController
         );
     }
 
-    private static bool IsOutOfService(V1Node? node) => node?.Spec?.Taints?.Any(t => t.Key == OutOfService) == true;
+    private static bool IsOutOfService(V1Node? node) => node?.Spec?.Taints?.Any(FencingMarks.IsOutOfService) == true;
 
     /// <summary>A node that has fenced itself has stopped only some pods. Its others may run, whatever their last status says.</summary>
     private bool NeedsVolumes(V1Pod pod) =>

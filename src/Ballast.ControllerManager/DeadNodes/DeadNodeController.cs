@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
@@ -12,25 +11,19 @@ namespace Ballast.ControllerManager.DeadNodes;
 
 /// <summary>
 /// Marks a node as dead when its Lease is late, this process has not reached its host for eight seconds, and <see cref="Witnesses"/>
-/// confirm that. Other controllers then taint it and evict its pods. It is a guess: nothing that must run only once rests on it.
+/// confirm that. Those of its pods that may run twice are then evicted. It is a guess: nothing that must run only once rests on it.
 /// </summary>
 internal sealed class DeadNodeController : IController
 {
-    /// <summary>Up to this size, the knocking begins before a Lease is due, so that the verdict is ready when it is late.</summary>
-    private const int SmallCluster = 250;
-
-    /// <summary>
-    /// A node that renews this often in a row while nobody reaches it is behind a firewall or NAT, so knocking says nothing about it.
-    /// Once is not enough: it may have died right after that renewal.
-    /// </summary>
-    private const int Hidden = 2;
-
     private const string Reason = "its lease is late, and neither the control plane nor its peers reach it";
 
     private static readonly TimeSpan Alone = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan KnockTimeout = Alone + KubeletClient.WitnessTimeout;
     private static readonly TimeSpan Lateness = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan BetweenKnocks = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>Long enough to see a node renew twice.</summary>
+    private static readonly TimeSpan Turn = TimeSpan.FromSeconds(40);
 
     private readonly ControllerContext _context;
     private readonly NodeAccess _access;
@@ -39,7 +32,9 @@ internal sealed class DeadNodeController : IController
     private readonly LeaseSilences _leases;
     private readonly NodeCases _cases;
     private readonly ILogger _logger;
-    private readonly ConcurrentDictionary<string, int> _renewedUnreached = [];
+    private readonly Reachability _reachability;
+    private readonly DisruptionBrake _brake;
+    private readonly long _started;
 
     public DeadNodeController(ControllerContext context, NodeAccess access)
     {
@@ -50,7 +45,14 @@ internal sealed class DeadNodeController : IController
         _configuration = configuration.Store;
         _leases = new(context, access.Manager);
         _cases = new(context.Time, _logger);
+        (_reachability, _brake, _started) = (new(context), new(context.Options), context.Time.GetTimestamp());
     }
+
+    /// <summary>Up to this size, the knocking begins before a Lease is due, so that the verdict is ready when it is late.</summary>
+    public int SmallCluster { get; init; } = 250;
+
+    /// <summary>In a larger cluster, about so many nodes take turns at that, which shows whether they can be reached at all.</summary>
+    private int NodesATurn => SmallCluster * 2 / 5;
 
     private bool IsOn => DeadNodeSetting.In(_configuration.Get("kube-system", "kubeadm-config")) == true;
 
@@ -65,52 +67,78 @@ internal sealed class DeadNodeController : IController
     private void Pass(CancellationToken cancel)
     {
         var nodes = IsOn ? _nodes.List() : [];
+        var isLarge = nodes.Count > SmallCluster;
         _leases.KeepOnly(_nodes);
-        foreach (var gone in _renewedUnreached.IsEmpty ? [] : _renewedUnreached.Keys.Except(nodes.Select(node => node.Uid())))
-            _renewedUnreached.TryRemove(gone, out _);
+        _reachability.KeepOnly(nodes);
+        _brake.Observe(nodes, node => !node.IsReady || (isLarge ? IsLate(_leases.Observe(node.Name())) : _reachability.IsLost(node)));
         foreach (var node in nodes)
         {
-            if (
-                _leases.Observe(node.Name()) is { } lease
-                && !node.IsDead
-                && IsDue(lease, nodes.Count)
-                && KubeletAddress.Of(node) is { } address
-            )
-                _cases.Open(node.Name(), () => InvestigateAsync(node, address, lease, cancel), cancel);
+            if (_leases.Observe(node.Name()) is not { } lease || !MayBeFoundDead(node) || KubeletAddress.Of(node) is not { } address)
+                continue;
+            // Nobody knocks at all nodes of a large cluster, so only a second period shows how many were lost with this one.
+            var deadline = lease.Period * (isLarge ? 2 : 1) + Lateness;
+            var isDue = IsWatched(node, nodes.Count)
+                ? Age(lease) >= lease.Period + Lateness - KnockTimeout
+                : Age(lease) >= deadline - KnockTimeout && Reachability.IsProven(node);
+            if (isDue)
+                _cases.Open(node.Name(), () => InvestigateAsync(node, address, lease, deadline, cancel), cancel);
         }
     }
 
-    /// <summary>A new leader goes by the wall clocks to begin at once. If they are wrong, the knocking still takes its time.</summary>
-    private bool IsDue(SeenLease lease, int nodes) =>
-        _context.Time.GetElapsedTime(lease.Seen) + lease.Age
-        >= lease.Period + Lateness - (nodes <= SmallCluster ? KnockTimeout : TimeSpan.Zero);
+    /// <summary>One that shuts down has ended its pods itself. One that is Unknown has been given up, here or as upstream does.</summary>
+    private static bool MayBeFoundDead(V1Node node) => !node.IsUnknown && !node.IsShuttingDown;
 
-    private async Task InvestigateAsync(V1Node node, KubeletAddress address, SeenLease lease, CancellationToken cancel)
+    private bool IsWatched(V1Node node, int nodes) =>
+        nodes <= SmallCluster
+        || ((uint)node.Uid().GetHashCode(StringComparison.Ordinal) + (long)(_context.Time.GetElapsedTime(_started) / Turn))
+            % (nodes / NodesATurn)
+            == 0;
+
+    /// <summary>A new leader goes by the wall clocks to begin at once. If they are wrong, the knocking still takes its time.</summary>
+    private TimeSpan Age(SeenLease lease) => _context.Time.GetElapsedTime(lease.Seen) + lease.Age;
+
+    private bool IsLate(SeenLease? lease) => lease is not null && Age(lease) >= lease.Period + Lateness;
+
+    private async Task InvestigateAsync(V1Node node, KubeletAddress address, SeenLease lease, TimeSpan deadline, CancellationToken cancel)
     {
-        if (!await IsOutOfReachAsync(node, address, cancel))
-            _renewedUnreached.TryRemove(node.Uid(), out _);
-        else if (!await _leases.IsUnchangedAsync(node.Name(), lease, cancel))
-            _renewedUnreached.AddOrUpdate(node.Uid(), 1, (_, times) => Math.Min(times + 1, Hidden));
-        else if (IsOn && _renewedUnreached.GetValueOrDefault(node.Uid()) < Hidden)
-            await GiveUpAsync(node, cancel);
+        if (await IsOutOfReachAsync(node, address, cancel))
+        {
+            if (!await _leases.IsUnchangedAsync(node.Name(), lease, cancel))
+                await _reachability.RenewedUnreachedAsync(node, cancel);
+            else if (IsOn && Age(lease) >= deadline)
+                await GiveUpAsync(node, cancel);
+        }
         await Task.Delay(BetweenKnocks, _context.Time, cancel);
     }
 
     private async Task<bool> IsOutOfReachAsync(V1Node node, KubeletAddress address, CancellationToken cancel)
     {
-        if (await _access.Kubelets.KnockAsync(address, Alone, cancel))
-            return false;
-        var own = _access.Kubelets.KnockAsync(address, KubeletClient.WitnessTimeout, cancel);
-        var confirmed = Witnesses.Of(node, _nodes.List(), Random.Shared).ConfirmAsync(address, _access.Kubelets, cancel);
-        return await Task.WhenAll(own, confirmed) is [false, true];
+        if (!await _access.Kubelets.KnockAsync(address, Alone, cancel))
+        {
+            _reachability.Unanswered(node);
+            if (!Reachability.IsProven(node))
+                return false;
+            var own = _access.Kubelets.KnockAsync(address, KubeletClient.WitnessTimeout, cancel);
+            var confirmed = Witnesses.Of(node, _nodes.List(), Random.Shared).ConfirmAsync(address, _access.Kubelets, cancel);
+            if (await Task.WhenAll(own, confirmed) is [false, var isConfirmed])
+                return isConfirmed;
+        }
+        await _reachability.AnsweredAsync(node, address, cancel);
+        return false;
     }
 
     private async Task GiveUpAsync(V1Node judged, CancellationToken cancel)
     {
         var nodes = _context.Client.Resources<V1Node>();
         var node = await nodes.GetAsync(null, judged.Name(), cancel);
-        if (node.Uid() != judged.Uid() || KubeletAddress.Of(node) != KubeletAddress.Of(judged))
+        if (node.Uid() != judged.Uid() || KubeletAddress.Of(node) != KubeletAddress.Of(judged) || !MayBeFoundDead(node))
             return;
+        if (_brake.Holds(node))
+        {
+            const string Held = "NodeEviction is held back: too many nodes are lost at once";
+            _context.Events.Event(node, EventType.Warning, "RemediationDisrupted", Held);
+            return;
+        }
         if (await _access.Gate.TryBeginAsync(RemediationKind.NodeEviction, node.Reference, Reason, cancel) != RemediationDecision.Allowed)
             return;
         _logger.LogInformation("Node {Node} is dead: {Reason}", node.Name(), Reason);

@@ -18,6 +18,8 @@ namespace Ballast.ControllerManager.Fencing;
 internal sealed class FencingController : IController
 {
     private const string Concerned = "fencing";
+    private const string BesideEtcd =
+        "A pod that has opted in to fencing runs beside etcd. If the node is cut off, its watchdog may reset it, and the member with it";
 
     private readonly ControllerContext _context;
     private readonly Store<V1Node> _nodes;
@@ -109,6 +111,8 @@ internal sealed class FencingController : IController
         await _context.Client.Resources<V1Node>().MergePatchAsync(null, node.Name(), patch, cancel);
         if (peers == "")
             _context.Events.Event(node, EventType.Warning, "FencingUnavailable", "The node cannot be fenced: no other worker is ready");
+        else if (peers is not null && _podsByNode[node.Name()].Any(FencingMarks.IsEtcd))
+            _context.Events.Event(node, EventType.Warning, "FencingBesideEtcd", BesideEtcd);
     }
 
     private bool IsPaused() =>

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ControllerManager.Fencing;
 
 /// <summary>
-/// Writes the taint <c>node.kubernetes.io/out-of-service</c>. Its effect is NoSchedule, because NoExecute would override the pods' own
-/// tolerations for a node that is unreachable. Each write is a compare-and-swap on the Node that it was decided on.
+/// Writes the taint that says that a node is fenced. Its effect is NoSchedule, because NoExecute would override the pods' own tolerations
+/// for a node that is unreachable. Each write is a compare-and-swap on the Node that it was decided on.
 /// </summary>
 internal sealed class OutOfService(ControllerContext context, IRemediationGate gate)
 {
@@ -36,11 +36,12 @@ internal sealed class OutOfService(ControllerContext context, IRemediationGate g
         if (!node.IsUnknown)
             node = await _nodes.UpdateStatusAsync(node.AsUnknown(context.Now), cancel);
         var taints = node.Spec?.Taints ?? [];
-        if (taints.Any(taint => taint is { Key: FencingMarks.OutOfService, Effect: Taints.NoSchedule }))
+        var key = how == FencingMarks.SelfFenced && FencingPromise.Of(node) is { } promise ? promise.Taint : FencingMarks.OutOfService;
+        if (taints.Any(taint => taint.Key == key && taint.Effect == Taints.NoSchedule))
             return; // An administrator was faster.
         var taint = new V1Taint
         {
-            Key = FencingMarks.OutOfService,
+            Key = key,
             Value = how,
             Effect = Taints.NoSchedule,
             TimeAdded = context.Now,
@@ -51,8 +52,8 @@ internal sealed class OutOfService(ControllerContext context, IRemediationGate g
 
     public async Task EndAsync(V1Node node, CancellationToken cancel)
     {
-        var how = FencingMarks.FenceOf(node);
-        await WriteAsync(node, [.. node.Spec.Taints.Where(taint => taint.Key != FencingMarks.OutOfService || taint.Value != how)], cancel);
+        var fence = node.Spec.Taints.First(FencingMarks.IsFence);
+        await WriteAsync(node, [.. node.Spec.Taints.Where(taint => !ReferenceEquals(taint, fence))], cancel);
         Tell(node, "NodeBackInService", $"Node {node.Name()} is back, and nothing is left of the pods that were fenced");
     }
 

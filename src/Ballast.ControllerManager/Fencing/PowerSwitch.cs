@@ -18,7 +18,7 @@ internal sealed class PowerSwitch(ControllerContext context, NodeAccess access, 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(10);
 
-    /// <summary>The taint comes only when the node is dead, or when the limits of its zone allow that its pods are evicted.</summary>
+    /// <summary>Only when the node is dead, or when the limits of its zone allow that its pods are evicted.</summary>
     public bool IsDue(V1Node node, SeenLease lease) =>
         IsBeingEvicted(node) && context.Time.GetElapsedTime(lease.Seen) + lease.Age > lease.Period;
 
@@ -48,7 +48,8 @@ internal sealed class PowerSwitch(ControllerContext context, NodeAccess access, 
         );
     }
 
-    private static bool IsBeingEvicted(V1Node node) => node.IsUnknown && node.NoExecuteTaints.Any(taint => taint.Key == Taints.Unreachable);
+    private static bool IsBeingEvicted(V1Node node) =>
+        node.IsDead || (node.IsUnknown && node.NoExecuteTaints.Any(taint => taint.Key == Taints.Unreachable));
 
     /// <summary>Null if the machine is off.</summary>
     private async Task<string?> FailureAsync(string node, FencingSettings settings, CancellationToken cancel)

@@ -28,9 +28,9 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan longestPause)
     {
         var renewed = lease?.Spec?.RenewTime;
         if (!_seen.TryGetValue(node.Metadata.Name, out var seen) || seen.Uid != node.Metadata.Uid)
-            seen = new(node.Metadata.Uid, renewed, Heartbeats(node), _listened);
-        else if (renewed != seen.Renewed || !seen.Heartbeats.SequenceEqual(Heartbeats(node)))
-            seen = new(seen.Uid, renewed, Heartbeats(node), _listened);
+            seen = new(node.Metadata.Uid, renewed, Heartbeat(node), _listened);
+        else if (renewed != seen.Renewed || seen.Heartbeat != Heartbeat(node))
+            seen = new(seen.Uid, renewed, Heartbeat(node), _listened);
         _seen[node.Metadata.Name] = seen;
     }
 
@@ -49,8 +49,8 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan longestPause)
 
     public void Forget(string node) => _seen.Remove(node);
 
-    /// <summary>The kubelet writes these; our own writes leave them as they are.</summary>
-    private static DateTime?[] Heartbeats(V1Node node) => [.. (node.Status?.Conditions ?? []).Select(c => c.LastHeartbeatTime)];
+    /// <summary>The kubelet writes it; our own writes leave it as it is. Other conditions may be other programs'.</summary>
+    private static DateTime? Heartbeat(V1Node node) => node.Condition("Ready")?.LastHeartbeatTime;
 
-    private sealed record Seen(string Uid, DateTime? Renewed, DateTime?[] Heartbeats, TimeSpan At, DateTime? Confirmed = null);
+    private sealed record Seen(string Uid, DateTime? Renewed, DateTime? Heartbeat, TimeSpan At, DateTime? Confirmed = null);
 }

@@ -158,16 +158,15 @@ public sealed class NodeLifecycleController : IController
 
     /// <summary>
     /// What the node itself says is enough for the taints that keep new pods away: a node that was uncordoned takes pods at once.
-    /// Nor does a node that was given up on wait for the next round.
+    /// Nor do the pods of a node that was given up on stay in their Services until the next round.
     /// </summary>
     private async Task TaintChangedAsync(string name, CancellationToken cancel)
     {
         if (_nodes.Store.Get("", name) is not { } node)
             return;
+        await _taints.WriteAsync(node, n => Taints.WithNoSchedule(n, _context.Now), cancel);
         if (node.IsGivenUp && !_zones.IsNoneReady)
-            await MarkPodsNotReadyAsync(await TaintAsync(node, cancel), [], cancel);
-        else
-            await _taints.WriteAsync(node, n => Taints.WithNoSchedule(n, _context.Now), cancel);
+            await MarkPodsNotReadyAsync(node, [], cancel);
     }
 
     private void NoteComingAndGoing(IReadOnlyList<V1Node> nodes)
@@ -243,8 +242,8 @@ public sealed class NodeLifecycleController : IController
             return null;
         if (node.NoExecuteTaints.Any(t => t.Key is Taints.NotReady or Taints.Unreachable))
             return key;
-        // The remediation gate has limited those already.
-        if (!node.IsGivenUp && !_zones.TryTake(node))
+        // The taint starts the clocks of all pods, so it comes no sooner than upstream's.
+        if ((node.IsGivenUp && _health.SilenceOf(node) <= _context.Options.NodeMonitorGracePeriod) || !_zones.TryTake(node))
             return null;
         _metrics.Evictions.WithLabels(ZoneEvictions.ZoneOf(node)).Inc();
         return key;

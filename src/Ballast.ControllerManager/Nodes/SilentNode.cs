@@ -17,7 +17,12 @@ internal static class SilentNode
 
         public bool IsDead => node.Condition("Ready") is { Status: "Unknown", Reason: Dead };
 
-        /// <summary>More than silence speaks against it, so its pods need not wait.</summary>
+        /// <summary>Its kubelet has said so, as Ballast's and upstream's do in a graceful node shutdown.</summary>
+        public bool IsShuttingDown =>
+            node.Condition("Ready") is { Status: "False", Message: { } why }
+            && why.Contains("node is shutting down", StringComparison.Ordinal);
+
+        /// <summary>More than silence speaks against it, so it became Unknown before its grace period was over.</summary>
         public bool IsGivenUp => node.IsDead || (node.IsUnknown && FencingMarks.FenceOf(node) is not null);
 
         /// <summary>Fencing has made sure that this pod of the node does not run.</summary>

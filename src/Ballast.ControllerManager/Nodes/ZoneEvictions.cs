@@ -44,18 +44,19 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
     /// </summary>
     public bool IsNoneReady { get; private set; }
 
-    /// <param name="nodes">
-    /// All nodes. Control plane nodes do not count: their heartbeats say nothing about connectivity to the others, and they
-    /// take no evicted pods.
-    /// </param>
+    /// <summary>Control planes do not count: their heartbeats say nothing of the others' network, and they take no pods.</summary>
+    public static IReadOnlyList<V1Node> Counted(IReadOnlyList<V1Node> nodes) =>
+        nodes.Where(n => !n.IsReserved && n.GetLabel("node.kubernetes.io/exclude-disruption") is null).ToList() is [_, ..] workers
+            ? workers
+            : nodes;
+
     /// <param name="isHeard">
     /// False for a node that has been silent for longer than usual, though not for long enough to be judged: nodes that are cut off
     /// together are lost together.
     /// </param>
     public void Observe(IReadOnlyList<V1Node> nodes, Func<V1Node, bool> isHeard)
     {
-        var workers = nodes.Where(n => !n.IsReserved && n.GetLabel("node.kubernetes.io/exclude-disruption") is null).ToList();
-        var counted = workers.Count > 0 ? workers : nodes;
+        var counted = Counted(nodes);
         IsNoneReady = !counted.Any(n => n.IsReady);
         _zones = counted
             .GroupBy(ZoneOf)
@@ -64,7 +65,7 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
                 g =>
                 {
                     var (ready, all) = (g.Count(n => n.IsReady && isHeard(n)), g.Count());
-                    return (StateOf(ready, all - ready), all);
+                    return (StateOf(ready, all - ready, options), all);
                 }
             );
         if (IsMasterDisruption)
@@ -92,7 +93,7 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
             _ => options.NodeEvictionRate,
         };
 
-    private ZoneState StateOf(int ready, int notReady) =>
+    public static ZoneState StateOf(int ready, int notReady, ControllerManagerOptions options) =>
         ready == 0 && notReady > 0 ? ZoneState.FullDisruption
         : notReady > 2 && (double)notReady / (ready + notReady) >= options.UnhealthyZoneThreshold ? ZoneState.PartialDisruption
         : ZoneState.Normal;

@@ -71,7 +71,7 @@ public sealed class PodGarbageCollector : IController
 
     private void Notice(V1Node? node)
     {
-        if (node?.Spec?.Taints?.Any(t => t.Key == FencingMarks.OutOfService) == true)
+        if (node?.Spec?.Taints?.Any(FencingMarks.IsOutOfService) == true)
             _outOfService.Queue.Add(node.Name());
     }
 

@@ -11,7 +11,7 @@ namespace Ballast.ControllerManager.TaintEviction;
 /// </summary>
 internal sealed class DefaultTolerations(ControllerContext context)
 {
-    private static readonly V1Taint Unreachable = new() { Key = Taints.Unreachable, Effect = Taints.NoExecute };
+    public static readonly V1Taint Unreachable = new() { Key = Taints.Unreachable, Effect = Taints.NoExecute };
 
     private readonly Store<V1ReplicaSet> _replicaSets = context.Informers.For<V1ReplicaSet>().Store;
     private readonly Store<V1StatefulSet> _statefulSets = context.Informers.For<V1StatefulSet>().Store;
@@ -36,15 +36,7 @@ internal sealed class DefaultTolerations(ControllerContext context)
     }
 
     private V1PodTemplateSpec? TemplateOf(V1Pod pod) =>
-        pod.GetController() switch
-        {
-            { Kind: "ReplicaSet" } owner => Find(_replicaSets, pod, owner)?.Spec?.Template,
-            { Kind: "StatefulSet" } owner => Find(_statefulSets, pod, owner)?.Spec?.Template,
-            { Kind: "Job" } owner => Find(_jobs, pod, owner)?.Spec?.Template,
-            _ => null,
-        };
-
-    private static T? Find<T>(Store<T> store, V1Pod pod, V1OwnerReference owner)
-        where T : class, IKubernetesObject<V1ObjectMeta> =>
-        store.Get(pod.Namespace(), owner.Name) is { } found && found.Uid() == owner.Uid ? found : null;
+        _replicaSets.ControllerOf(pod)?.Spec?.Template
+        ?? _statefulSets.ControllerOf(pod)?.Spec?.Template
+        ?? _jobs.ControllerOf(pod)?.Spec?.Template;
 }

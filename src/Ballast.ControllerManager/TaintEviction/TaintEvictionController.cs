@@ -10,12 +10,14 @@ using k8s.Models;
 namespace Ballast.ControllerManager.TaintEviction;
 
 /// <summary>
-/// Deletes pods from nodes whose NoExecute taints they do not tolerate, when their <c>tolerationSeconds</c> are over. On a node that is
-/// dead, and for a pod that is fenced, only its own tolerations count.
+/// Deletes pods from nodes whose NoExecute taints they do not tolerate, when their <c>tolerationSeconds</c> are over. A pod that is
+/// fenced, or may leave a dead node early, does not wait for the taint <c>unreachable</c>, and only its own tolerations count.
 /// </summary>
 public sealed class TaintEvictionController : IController
 {
     private const int Workers = 8;
+
+    private static readonly TimeSpan LookForNodeEvery = TimeSpan.FromSeconds(10);
 
     private readonly EvictionMetrics _metrics;
     private readonly ControllerContext _context;
@@ -24,6 +26,7 @@ public sealed class TaintEvictionController : IController
     private readonly Informer<V1Node> _nodes;
     private readonly IIndex<V1Pod> _podsByNode;
     private readonly DefaultTolerations _defaults;
+    private readonly EarlyEviction _early;
     private readonly ControllerLoop<ObjectKey> _loop;
 
     /// <summary>Since when each pod's time has been running; by uid.</summary>
@@ -37,7 +40,7 @@ public sealed class TaintEvictionController : IController
         _pods = context.Informers.For<V1Pod>();
         _nodes = context.Informers.For<V1Node>();
         _podsByNode = _pods.ByNode;
-        _defaults = new(context);
+        (_defaults, _early) = (new(context), new(context));
         _loop = context.Loop<ObjectKey>("taint_eviction", SyncAsync);
         _pods.AddHandler(EnqueueBound, OnPodUpdated, p => _since.TryRemove(p.Metadata.Uid, out _));
         _nodes.AddHandler(EnqueuePodsOf, OnNodeUpdated);
@@ -53,13 +56,17 @@ public sealed class TaintEvictionController : IController
 
     private void OnPodUpdated(V1Pod old, V1Pod now)
     {
-        if (old.Spec.NodeName != now.Spec.NodeName || !Json.Same(old.Spec.Tolerations, now.Spec.Tolerations))
+        if (
+            old.Spec.NodeName != now.Spec.NodeName
+            || !Json.Same(old.Spec.Tolerations, now.Spec.Tolerations)
+            || old.GetLabel(EarlyEviction.Label) != now.GetLabel(EarlyEviction.Label)
+        )
             EnqueueBound(now);
     }
 
     private void OnNodeUpdated(V1Node old, V1Node now)
     {
-        if (!Json.Same(old.Spec?.Taints, now.Spec?.Taints) || old.IsDead != now.IsDead)
+        if (!Json.Same(old.Spec?.Taints, now.Spec?.Taints) || old.IsDead != now.IsDead || old.IsGivenUp != now.IsGivenUp)
             EnqueuePodsOf(now);
     }
 
@@ -74,7 +81,12 @@ public sealed class TaintEvictionController : IController
         if (_pods.Store.Get(key) is not { } pod || pod.IsTerminating || _nodes.Store.Get("", pod.Spec.NodeName ?? "") is not { } node)
             return;
         var taints = node.NoExecuteTaints.ToList();
-        var tolerations = taints.Count > 0 && IsLost(pod, node) ? await _defaults.OwnAsync(pod, cancel) : pod.Spec.Tolerations;
+        var tolerations = pod.Spec.Tolerations;
+        if (GoesEarly(pod, node))
+        {
+            taints.Add(DefaultTolerations.Unreachable);
+            tolerations = await _defaults.OwnAsync(pod, cancel);
+        }
         var limit = Taints.Tolerated(taints, tolerations, out var forever);
         if (taints.Count == 0 || forever)
         {
@@ -91,8 +103,20 @@ public sealed class TaintEvictionController : IController
         await EvictAsync(pod, _context.Now + remaining, cancel);
     }
 
-    /// <summary>Nobody would replace a pod without a controller, so that one may as well wait for its node.</summary>
-    private static bool IsLost(V1Pod pod, V1Node node) => (node.IsDead && pod.GetController() is not null) || node.HasFenced(pod);
+    private bool GoesEarly(V1Pod pod, V1Node node)
+    {
+        if (node.IsUnknown && node.HasFenced(pod))
+            return true;
+        // A DaemonSet's pod, for one, stays whatever happens.
+        if (!node.IsDead || pod.IsTerminal || Taints.Tolerated([DefaultTolerations.Unreachable], pod.Spec.Tolerations, out _) is null)
+            return false;
+        if (_early.ObstacleFor(pod) is not { } obstacle)
+            return true;
+        _context.Events.Event(pod, EventType.Normal, "NoEarlyEviction", $"The pod waits for its dead node {node.Name()}: {obstacle}");
+        if (obstacle == EarlyEviction.NoOtherNode)
+            _loop.Queue.AddAfter(ObjectKey.Of(pod), LookForNodeEvery);
+        return false;
+    }
 
     private async Task EvictAsync(V1Pod pod, DateTime due, CancellationToken cancel)
     {

@@ -148,7 +148,7 @@ public sealed class AttachDetachTests : IAsyncDisposable
         {
             new
             {
-                key = FencingMarks.OutOfService,
+                key = FencingMarks.Fenced,
                 value = FencingMarks.SelfFenced,
                 effect = "NoSchedule",
             },

@@ -3,6 +3,7 @@ using Ballast.Client.Nodes;
 using Ballast.Client.Remediation;
 using Ballast.ControllerManager.DeadNodes;
 using Ballast.ControllerManager.Nodes;
+using Ballast.ControllerManager.Pods;
 using Ballast.ControllerManager.TaintEviction;
 using Ballast.ControllerManager.Tests.Nodes;
 using k8s.Models;
@@ -12,6 +13,7 @@ namespace Ballast.ControllerManager.Tests.DeadNodes;
 public sealed class DeadNodeTests : IAsyncDisposable
 {
     private readonly FailingNodes _nodes = new();
+    private int _smallCluster = 250;
 
     private FakeHosts Hosts => _nodes.Hosts;
 
@@ -42,7 +44,8 @@ public sealed class DeadNodeTests : IAsyncDisposable
 
         static void OfAnOperator(V1Pod pod, string field)
         {
-            pod.Metadata.OwnerReferences[0].Kind = "Database";
+            (pod.Metadata.OwnerReferences[0].Kind, pod.Metadata.OwnerReferences[0].Uid) = ("Database", "of-a-database");
+            pod.Metadata.Labels[EarlyEviction.Label] = "true";
             var fields = JsonSerializer.Deserialize<JsonElement>($$"""{"f:spec": {"{{field}}": {} } }""");
             pod.Metadata.ManagedFields = [new() { Manager = "operator", FieldsV1 = fields }];
         }
@@ -64,6 +67,8 @@ public sealed class DeadNodeTests : IAsyncDisposable
     public async Task A_new_leader_does_not_wait_for_another_lease()
     {
         await ArrangeAsync("true");
+        var reached = $$"""{"metadata": {"annotations": {"{{Reachability.Annotation}}": "192.0.2.2:10250"} } }""";
+        await _nodes.Cluster.Client.Resources<V1Node>().MergePatchAsync(null, "w1-a", reached, Cluster.Cancel);
         Hosts.Gone = ["w1-a"];
         await _nodes.PassAsync(5);
         await RunAsync();
@@ -101,7 +106,89 @@ public sealed class DeadNodeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_node_that_nobody_ever_reaches_is_not_dead_when_its_lease_is_late()
+    public async Task The_taint_that_evicts_all_other_pods_comes_when_upstreams_does()
+    {
+        await _nodes.AddPodAsync("hasty", "w1-a", FailingNodes.Unreachable(0), pod => pod.Metadata.OwnerReferences = null);
+        await StartAsync();
+        Hosts.Gone = ["w1-a"];
+        await _nodes.PassAsync(13);
+        await UntilLeavingAsync("web");
+        await _nodes.PassAsync(32);
+        Assert.Equal([Taints.NoSchedule], (await _nodes.NodeAsync("w1-a")).Spec.Taints.Select(taint => taint.Effect));
+        Assert.False((await _nodes.Cluster.GetAsync<V1Pod>("hasty")).IsReady);
+        await _nodes.PassAsync(17);
+        await UntilLeavingAsync("hasty", "web");
+    }
+
+    [Theory]
+    [InlineData("w4-a w5-b w6-c", "w1-a w2-b w4-a w5-b")] // two zones of three
+    [InlineData("w4-a w5-b w6-c w7-b w8-c w9-a", "w1-a w4-a w9-a w2-b w5-b")] // the others still confirm
+    [InlineData("w4-a w5-a w6-a w7-b w8-b w9-c w10-c", "w1-a w4-a w5-a")] // most of one zone
+    public async Task No_node_is_dead_if_many_are_lost_at_once_even_while_they_return_one_by_one(string more, string lost)
+    {
+        await _nodes.AddNodesAsync(more.Split());
+        await StartAsync();
+        Hosts.Gone = [.. lost.Split()];
+        await _nodes.PassAsync(20);
+        Assert.Contains(_nodes.Cluster.Events.All, e => e.StartsWith("Warning RemediationDisrupted", StringComparison.Ordinal));
+        Hosts.Gone = ["w1-a"];
+        await _nodes.PassAsync(25);
+        Assert.Empty(Hosts.Remediations);
+        Assert.Empty(await _nodes.LeavingAsync());
+
+        Hosts.Gone = [];
+        await _nodes.PassAsync(15);
+        Hosts.Gone = ["w1-a"];
+        await _nodes.PassAsync(13);
+        await UntilLeavingAsync("web");
+    }
+
+    [Fact]
+    public async Task A_node_that_has_shut_down_cleanly_is_never_dead()
+    {
+        await StartAsync();
+        var ready = """{"status": {"conditions": [{"type": "Ready", "status": "False", "message": "node is shutting down"}]}}""";
+        await _nodes.Cluster.Client.Resources<V1Node>().MergePatchAsync(null, "w1-a", ready, Cluster.Cancel, "status");
+        Hosts.Gone = ["w1-a"];
+        await _nodes.PassAsync(90);
+        Assert.Empty(Hosts.Remediations);
+        Assert.Equal("NodeStatusUnknown", (await _nodes.NodeAsync("w1-a")).Condition("Ready")!.Reason);
+    }
+
+    [Theory]
+    [InlineData(250)]
+    [InlineData(3)]
+    public async Task A_node_behind_NAT_is_not_dead_for_a_leader_that_has_never_seen_it_renew(int smallCluster)
+    {
+        _smallCluster = smallCluster;
+        await ArrangeAsync("true");
+        Hosts.Gone = ["w1-a"];
+        await RunAsync();
+        await _nodes.PassAsync(45);
+        Assert.Empty(Hosts.Remediations);
+        Assert.Empty(await _nodes.LeavingAsync());
+    }
+
+    [Theory]
+    [InlineData("w1-a", true)]
+    [InlineData("w1-a w4-a w2-b w5-b", false)]
+    public async Task A_large_cluster_learns_in_turns_which_nodes_answer_and_waits_for_a_second_lease(string lost, bool isDead)
+    {
+        _smallCluster = 5;
+        await _nodes.AddNodesAsync("w4-a", "w5-b", "w6-c");
+        await StartAsync();
+        await _nodes.PassAsync(120);
+        Assert.All(await _nodes.Cluster.ListAsync<V1Node>(null), node => Assert.True(Reachability.IsProven(node)));
+
+        Hosts.Gone = [.. lost.Split()];
+        await _nodes.PassAsync(17);
+        Assert.Empty(Hosts.Remediations);
+        await _nodes.PassAsync(20);
+        await UntilLeavingAsync(isDead ? ["web"] : []);
+    }
+
+    [Fact]
+    public async Task A_node_that_nobody_reaches_any_more_is_not_dead_when_its_lease_is_late()
     {
         await StartAsync();
         _nodes.BehindFirewall.Add("w1-a");
@@ -110,6 +197,7 @@ public sealed class DeadNodeTests : IAsyncDisposable
         _nodes.Overloaded.Add("w1-a");
         await _nodes.PassAsync(25);
         Assert.Empty(Hosts.Remediations);
+        Assert.Contains(_nodes.Cluster.Events.All, e => e.StartsWith("Warning DeadNodeDetectionOff", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -159,12 +247,8 @@ public sealed class DeadNodeTests : IAsyncDisposable
         _nodes.Cluster.RunAsync(
             c => new NodeLifecycleController(c),
             c => new TaintEvictionController(c),
-            c => new DeadNodeController(c, Hosts.Access(c.Client))
+            c => new DeadNodeController(c, Hosts.Access(c.Client)) { SmallCluster = _smallCluster }
         );
 
-    private async Task UntilLeavingAsync(params string[] pods)
-    {
-        await _nodes.Cluster.UntilAsync(async () => (await _nodes.LeavingAsync()).Length >= pods.Length, "the pods to leave");
-        Assert.Equal(pods, await _nodes.LeavingAsync());
-    }
+    private Task UntilLeavingAsync(params string[] pods) => _nodes.UntilLeavingAsync(pods);
 }

@@ -58,14 +58,42 @@ public sealed class FencingTests : IAsyncDisposable
         await _nodes.PassAsync(4);
 
         await UntilPodsAsync("hasty", "patient", "unpromised");
-        Assert.Equal(FencingMarks.SelfFenced, await FenceAsync());
+        Assert.Empty(await _nodes.LeavingAsync());
+        Assert.Equal(["ballast.dev/fenced=self-fenced"], await FencesAsync());
         Assert.Equal([$"NodeFencing {Node}"], Hosts.Remediations);
 
         Hosts.Gone = [];
         await _nodes.PassAsync(15);
         Assert.Equal(FencingMarks.SelfFenced, await FenceAsync());
-        await AnnotateAsync(new("2", [], []));
+        await AnnotateAsync(new FencingPromise("2", [], []));
         await PassUntilAsync(node => FencingMarks.FenceOf(node) is null);
+    }
+
+    [Fact]
+    public async Task A_kubelet_of_an_earlier_release_gets_the_only_taint_that_it_knows()
+    {
+        await StartAsync("true");
+        await PromiseAsync();
+        var promise = JsonNode.Parse((await _nodes.NodeAsync(Node)).GetAnnotation(FencingPromise.Annotation))!.AsObject();
+        Assert.True(promise.Remove("taint"));
+        await AnnotateAsync(promise.ToJsonString());
+
+        Hosts.Gone = [Node];
+        await PassUntilAsync(node => FencingMarks.FenceOf(node) is not null);
+        Assert.Equal(["node.kubernetes.io/out-of-service=self-fenced"], await FencesAsync());
+        await UntilPodsAsync();
+    }
+
+    [Fact]
+    public async Task A_pod_that_opts_in_beside_etcd_is_warned_of()
+    {
+        var etcd = Make.Pod("etcd", "etcd", "kube-system");
+        (etcd.Spec.NodeName, etcd.Metadata.Labels["component"]) = (Node, "etcd");
+        await _nodes.CreateAsync(etcd);
+        await _nodes.AddPodAsync("apart", "w2-b", change: OptIn);
+        await StartAsync("true");
+        await PassUntilAsync(node => FencingMarks.PeersOf(node).Count > 0);
+        Assert.Single(_nodes.Cluster.Events.All, e => e.StartsWith("Warning FencingBesideEtcd", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -199,24 +227,33 @@ public sealed class FencingTests : IAsyncDisposable
     {
         var peers = FencingMarks.PeersOf(await _nodes.NodeAsync(Node));
         await AnnotateAsync(
-            new("1", peers, [.. (await _nodes.Cluster.ListAsync<V1Pod>()).Where(FencingMarks.HasOptedIn).Select(pod => pod.Uid())])
+            new FencingPromise(
+                "1",
+                peers,
+                [.. (await _nodes.Cluster.ListAsync<V1Pod>()).Where(FencingMarks.HasOptedIn).Select(pod => pod.Uid())]
+            )
         );
         _nodes.EveryTick = () =>
             _isRefused |= !Hosts.IsGone(Node) && peers.Where(peer => Hosts.VouchersOf(peer.Node).Vouch(Node)).ToList() is [];
         await _nodes.PassAsync(6);
     }
 
-    private Task<V1Node> AnnotateAsync(FencingPromise promise) =>
+    private Task<V1Node> AnnotateAsync(FencingPromise promise) => AnnotateAsync($"{promise}");
+
+    private Task<V1Node> AnnotateAsync(string promise) =>
         _nodes
             .Cluster.Client.Resources<V1Node>()
             .MergePatchAsync(
                 null,
                 Node,
-                new { metadata = new { annotations = new JsonObject { [FencingPromise.Annotation] = $"{promise}" } } },
+                new { metadata = new { annotations = new JsonObject { [FencingPromise.Annotation] = promise } } },
                 Cluster.Cancel
             );
 
     private async Task<string?> FenceAsync() => FencingMarks.FenceOf(await _nodes.NodeAsync(Node));
+
+    private async Task<IEnumerable<string>> FencesAsync() =>
+        (await _nodes.NodeAsync(Node)).Spec.Taints.Where(t => t.Key != Taints.Unreachable).Select(t => $"{t.Key}={t.Value}");
 
     private Task PassUntilAsync(Func<V1Node, bool> holds) =>
         _nodes.Cluster.UntilAsync(

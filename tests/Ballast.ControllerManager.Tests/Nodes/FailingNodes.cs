@@ -77,10 +77,17 @@ internal sealed class FailingNodes : IAsyncDisposable
 
     /// <summary>A pod of a ReplicaSet, as admission leaves it.</summary>
     /// <param name="written">What its template has; null for nothing.</param>
-    public async Task<V1Pod> AddPodAsync(string name, string node, V1Toleration? written = null, Action<V1Pod>? change = null)
+    public async Task<V1Pod> AddPodAsync(
+        string name,
+        string node,
+        V1Toleration? written = null,
+        Action<V1Pod>? change = null,
+        Action<V1ReplicaSet>? changeSet = null
+    )
     {
         var set = Make.ReplicaSet(name, 1);
         set.Spec.Template.Spec.Tolerations = written is null ? null : [written];
+        changeSet?.Invoke(set);
         set = await CreateAsync(set);
         var pod = Make.Pod(name, name);
         pod.Metadata.OwnerReferences =
@@ -118,9 +125,15 @@ internal sealed class FailingNodes : IAsyncDisposable
     public async Task<string[]> LeavingAsync() =>
         [.. (await Cluster.ListAsync<V1Pod>()).Where(pod => pod.DeletionTimestamp() is not null).Select(pod => pod.Name()).Order()];
 
+    public async Task UntilLeavingAsync(params string[] pods)
+    {
+        await Cluster.UntilAsync(async () => (await LeavingAsync()).Length >= pods.Length, "the pods to leave");
+        Assert.Equal(pods, await LeavingAsync());
+    }
+
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 
-    private Task<T> CreateAsync<T>(T item)
+    public Task<T> CreateAsync<T>(T item)
         where T : class, k8s.IKubernetesObject<V1ObjectMeta> => Cluster.Client.Resources<T>().CreateAsync(item, Cluster.Cancel);
 
     private async Task RenewAsync(string node)

@@ -27,9 +27,10 @@ A dead node is given up:
         addresses: [{type: InternalIP, address: 192.0.2.1}]
         daemonEndpoints: {kubeletEndpoint: {Port: 10250}}
   - create nodes/dead: *host
+  - patch nodes/dead: {metadata: {annotations: {ballast.dev/reachable-at: "192.0.2.1:10250"}}}
   nodeLeases: [create leases/dead: {spec: {}}]
   outcome:
-  - until nodes/dead: {status: {conditions: [{reason: NodeDead}, {}, {}, {}]}, spec: {taints: [{effect: NoSchedule}, {effect: NoExecute}]}}
+  - until nodes/dead: {status: {conditions: [{reason: NodeDead}, {}, {}, {}]}, spec: {taints: [{effect: NoSchedule}]}}
 
 A node whose promise has run out is put out of service:
   controllers: [node-fencing]
@@ -41,10 +42,10 @@ A node whose promise has run out is put out of service:
       spec: {}
       status: {addresses: [{type: InternalIP, address: 192.0.2.1}], daemonEndpoints: {kubeletEndpoint: {Port: 10250}}}
   - create nodes/dead:
-      metadata: {annotations: {ballast.dev/fencing-promise: '{"id": "1", "peers": ["well=192.0.2.1:10250"], "pods": ["a"]}'}}
+      metadata: {annotations: {ballast.dev/fencing-promise: '{"id": "1", "peers": ["well=192.0.2.1:10250"], "pods": ["a"], "taint": "ballast.dev/fenced"}'}}
       spec: {}
   nodeLeases: [create leases/dead: {spec: {}}]
-  outcome: [until nodes/dead: {spec: {taints: [{key: node.kubernetes.io/out-of-service, value: self-fenced}]}}]
+  outcome: [until nodes/dead: {spec: {taints: [{key: ballast.dev/fenced, value: self-fenced}]}}]
 
 A namespace is furnished:
   controllers: [serviceaccount, root-ca-cert-publisher, serviceaccount-token]

@@ -109,8 +109,10 @@ public sealed class NodeFenceTests : IAsyncDisposable
         Assert.Equal((null, null, true), (await StoredAsync(), _host.Deadline, _host.Runs));
     }
 
-    [Fact]
-    public async Task A_node_that_boots_and_finds_itself_fenced_starts_none_of_those_pods_and_says_when_it_is_clean()
+    [Theory]
+    [InlineData(FencingMarks.Fenced)]
+    [InlineData(FencingMarks.OutOfService)]
+    public async Task A_node_that_boots_and_finds_itself_fenced_starts_none_of_those_pods_and_says_when_it_is_clean(string key)
     {
         var node = NewNode();
         node.SetAnnotation(FencingPromise.Annotation, $"{new FencingPromise("1", FencingMarks.PeersOf(node), [Pod])}");
@@ -118,7 +120,7 @@ public sealed class NodeFenceTests : IAsyncDisposable
         [
             new()
             {
-                Key = FencingMarks.OutOfService,
+                Key = key,
                 Value = FencingMarks.SelfFenced,
                 Effect = "NoSchedule",
             },
