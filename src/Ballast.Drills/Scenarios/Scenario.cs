@@ -44,6 +44,7 @@ public abstract class Scenario
         new CertificatesExpiring(),
         new BackupDamaged(),
         new WorkerLost(),
+        new WorkerCutOff(),
         new ZoneLost(),
         .. WriterFenced.Each,
         new ControlPlanesAway(),

@@ -19,6 +19,17 @@ public sealed class HasteDrillTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_worker_that_is_cut_off_loses_only_its_stateless_pods()
+    {
+        await using var cluster = await UpAsync(TestCluster.Program, controlPlanes: 1);
+
+        var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(5), "drill", "worker-cut-off");
+
+        output.WriteLine(drill.Output + drill.Error);
+        Assert.Contains("1 passed, 0 failed, 0 skipped", drill.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_round_of_a_soak_passes_and_measures_every_component()
     {
         await using var cluster = await TestCluster.UpAsync("--network", "namespaces");

@@ -53,8 +53,14 @@ internal sealed record Mutant(string Project, string Source, string Original, st
             ["one knock"] = new(
                 "Ballast.ControllerManager",
                 "DeadNodes/DeadNodeController.cs",
-                "await IsOutOfReachAsync(node, address, cancel)",
-                "!await _access.Kubelets.KnockAsync(address, TimeSpan.FromMilliseconds(500), cancel)"
+                "if (await IsOutOfReachAsync(node, address, cancel))",
+                "deadline = default; if (!await _access.Kubelets.KnockAsync(address, TimeSpan.FromMilliseconds(500), cancel))"
+            ),
+            ["every pod goes early"] = new(
+                "Ballast.ControllerManager",
+                "TaintEviction/EarlyEviction.cs",
+                "return \"it does not belong to a ReplicaSet\";",
+                "return null;"
             ),
             ["peers ignored"] = new("Ballast.Client", "Fencing/SelfFence.cs", ">= promise.VouchesNeeded", "< 0"),
             ["other bytes stored"] = new(

@@ -80,6 +80,11 @@ public sealed class MutantTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Category", "Long")]
+    public Task A_controller_that_evicts_all_pods_of_a_dead_node_is_caught_by_a_short_outage() =>
+        AssertCaughtAsync("every pod goes early", controlPlanes: 1, "worker-cut-off", "no hasty actions", "-job-");
+
+    [Fact]
+    [Trait("Category", "Long")]
     public Task A_node_that_ignores_its_peers_is_caught_while_the_control_planes_are_away() =>
         AssertCaughtAsync("peers ignored", controlPlanes: 1, "control-planes-away", "no hasty actions", "bystander");
 
