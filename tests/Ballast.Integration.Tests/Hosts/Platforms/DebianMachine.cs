@@ -20,20 +20,35 @@ internal sealed class DebianMachine(string name, string root, RoutedNetwork netw
             for file in cpuset.cpus cpuset.mems; do cat "$tree/$file" >"$group/$file"; done
           echo $$ >"$group/cgroup.procs"
         done
-        mkdir -p "$folder/upper" "$folder/work" "$folder/root"
-        mount -t overlay overlay -o "lowerdir=$root,upperdir=$folder/upper,workdir=$folder/work" "$folder/root"
+        disk=$folder
+        if [ -e "$folder/disk.img" ]; then
+          disk=$folder/disk
+          mkdir -p "$disk"
+          # By default ext4 hides a missing sync: it writes a file out when that is renamed over another.
+          mount -t ext4 -o loop,noauto_da_alloc "$folder/disk.img" "$disk"
+          [ -d "$disk/upper" ] || cp -a "$folder/upper" "$disk"
+        fi
+        mkdir -p "$disk/upper" "$disk/work" "$folder/root"
+        mount -t overlay overlay -o "lowerdir=$root,upperdir=$disk/upper,workdir=$disk/work" "$folder/root"
         echo "$name" >"$folder/root/etc/hostname"
         printf '127.0.0.1 localhost\n' >"$folder/root/etc/hosts"
         printf 'nameserver %s\n' "$4" >"$folder/root/etc/resolv.conf"
         # Containers write to an overlay, and that cannot be on another one.
-        [ -d "$folder/lib" ] || cp -a "$folder/root/var/lib" "$folder/lib"
+        [ -d "$disk/lib" ] || cp -a "$folder/root/var/lib" "$disk/lib"
         # nspawn makes the cgroups and the network's settings read-only. The rest of /proc/sys is the shared kernel's, and stays so.
         SYSTEMD_SECCOMP=0 exec systemd-nspawn --quiet --register=no --keep-unit --capability=all --drop-capability=CAP_SYS_TIME \
-          --directory="$folder/root" --bind="$folder/lib:/var/lib" --machine="$(basename "$folder")" --hostname="$name" \
+          --directory="$folder/root" --bind="$disk/lib:/var/lib" --machine="$(basename "$folder")" --hostname="$name" \
           --resolv-conf=off --link-journal=no --console=pipe sh -ec '
             mount --bind /proc/sys/net /proc/sys/net
             for tree in /proc/sys/net $(findmnt -nlo TARGET -t cgroup,cgroup2); do mount -o remount,bind,rw $tree; done
             exec /lib/systemd/systemd'
+        """;
+
+    /// <summary>On any other file system this would take down the real machine's disk, so it asks about the folder that it is in.</summary>
+    private const string StopDisk = """
+        cd "$1"
+        [ "$(cat "/sys/dev/block/$(stat -c %Hd:%Ld .)/loop/backing_file")" = "$2" ]
+        xfs_io -x -c shutdown .
         """;
 
     private const string Logs = """
@@ -51,6 +66,18 @@ internal sealed class DebianMachine(string name, string root, RoutedNetwork netw
     public string Address => RoutedNetwork.Address(zone, number);
 
     private Cgroup Group => new("/" + Path.GetFileName(_folder));
+
+    private string Image => Path.Combine(_folder, "disk.img");
+
+    /// <summary>Before its first boot: it gets a file system of its own, for <see cref="LoseUnsyncedDataAsync"/>.</summary>
+    public async Task AddDiskAsync() =>
+        (await Shell.RunAsync("mke2fs", ["-q", "-t", "ext4", "-J", "size=16", "-E", "lazy_journal_init", Image, "32G"])).MustSucceed();
+
+    /// <summary>Its disk takes no more writes, not even those that wait in the page cache. Switch it off next.</summary>
+    public async Task LoseUnsyncedDataAsync() =>
+        (await Shell.RunAsync("sh", ["-ec", StopDisk, "sh", PathOf("/var/lib"), Image])).MustSucceed();
+
+    public Task SetLinkAsync(bool isUp) => network.SetPortAsync(number, isUp);
 
     public async Task SwitchOnAsync()
     {
@@ -76,7 +103,7 @@ internal sealed class DebianMachine(string name, string root, RoutedNetwork netw
     /// <summary>It has shut itself down, for a reboot too, which only a test can complete.</summary>
     public bool HasHalted => _nspawn is { HasExited: true };
 
-    /// <summary>As when its power is cut: every process ends at once.</summary>
+    /// <summary>As when its power is cut: every process ends at once. Only the page cache survives.</summary>
     public async Task SwitchOffAsync()
     {
         if (_nspawn is null)

@@ -69,6 +69,10 @@ internal sealed class RoutedNetwork : IAsyncDisposable
         return $"/run/netns/{machine}";
     }
 
+    /// <summary>Switches a machine's port of the switch on or off. Its own interface loses the carrier, and keeps its addresses.</summary>
+    public async Task SetPortAsync(int number, bool isUp) =>
+        (await Shell.RunAsync("ip", ["-n", _router, "link", "set", $"port{number}", isUp ? "up" : "down"])).MustSucceed();
+
     /// <summary>Runs a program of this machine on the router.</summary>
     public Task<ShellResult> RunAsync(string program, string[] arguments, string? input = null) =>
         Shell.RunAsync("nsenter", [$"--net=/run/netns/{_router}", program, .. arguments], input: input);

@@ -19,6 +19,9 @@ internal sealed class SshDatacenter : IAsyncDisposable
     /// <summary>Where the laptop's commands run, and their home.</summary>
     public string Folder => Site.Folder;
 
+    /// <summary>The machines that are added from now on can lose what they have not synced.</summary>
+    public bool HasVolatileDisks { get; set; }
+
     public string KnownHosts => Path.Combine(Folder, "known_hosts");
 
     private string Key => Path.Combine(Folder, "id_ed25519");
@@ -52,7 +55,11 @@ internal sealed class SshDatacenter : IAsyncDisposable
     {
         DebianMachine[] added = [.. machines.Select(machine => Site.Rack(machine.Name, machine.Zone))];
         foreach (var machine in added)
+        {
             Know(machine, await ProvisionAsync(machine));
+            if (HasVolatileDisks)
+                await machine.AddDiskAsync();
+        }
         await Task.WhenAll(added.Select(machine => machine.SwitchOnAsync()));
         return added;
     }
