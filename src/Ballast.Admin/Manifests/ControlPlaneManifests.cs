@@ -7,7 +7,7 @@ namespace Ballast.Admin.Manifests;
 
 /// <summary>The static pods of one control-plane host: which flags each component is started with.</summary>
 /// <param name="hostName">The host's name.</param>
-/// <param name="address">The host's address. Components bind only to it, except unauthenticated endpoints, which use loopback.</param>
+/// <param name="address">The host's address. Components bind to it; unauthenticated endpoints use loopback, and etcd both.</param>
 /// <param name="version">The image version.</param>
 public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAddress address, string version)
 {
@@ -22,6 +22,9 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
 
     public int ApiPort { get; init; } = ApiServerPort.Default;
 
+    /// <summary>Also loopback, as with kubeadm: every guide uses that. Hosts that share it have only their own address.</summary>
+    private IEnumerable<IPAddress> EtcdListeners => new[] { Host.LoopbackOf(address), address }.Distinct();
+
     /// <summary>A member of the quorum.</summary>
     /// <param name="members">Every member's name and peer URL, this one's included.</param>
     /// <param name="state">Whether the members bootstrap together or this one joins an existing cluster.</param>
@@ -33,7 +36,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 "etcd",
                 $"--name={hostName}",
                 $"--data-dir={paths.EtcdData}",
-                $"--listen-client-urls=https://{address.WithPort(2379)}",
+                $"--listen-client-urls={string.Join(',', EtcdListeners.Select(listener => $"https://{listener.WithPort(2379)}"))}",
                 $"--advertise-client-urls=https://{address.WithPort(2379)}",
                 $"--listen-peer-urls=https://{address.WithPort(2380)}",
                 $"--initial-advertise-peer-urls=https://{address.WithPort(2380)}",

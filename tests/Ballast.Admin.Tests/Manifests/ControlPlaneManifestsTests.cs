@@ -37,12 +37,22 @@ public sealed class ControlPlaneManifestsTests
             _manifests.Etcd([("control-plane-1", "https://10.0.0.11:2380"), ("control-plane-2", "https://10.0.0.12:2380")]).Render()
         );
         var command = pod.Spec.Containers[0].Command;
-        Assert.Contains("--listen-client-urls=https://10.0.0.11:2379", command);
+        Assert.Contains("--listen-client-urls=https://127.0.0.1:2379,https://10.0.0.11:2379", command);
         Assert.Contains("--client-cert-auth=true", command);
         Assert.Contains("--peer-client-cert-auth=true", command);
         Assert.Contains("--initial-cluster=control-plane-1=https://10.0.0.11:2380,control-plane-2=https://10.0.0.12:2380", command);
         Assert.Contains("--data-dir=/var/lib/etcd", command);
     }
+
+    [Theory]
+    [InlineData("127.0.3.11", "https://127.0.3.11:2379")] // it shares 127.0.0.1 with the other hosts
+    [InlineData("127.0.0.1", "https://127.0.0.1:2379")]
+    [InlineData("fd00::11", "https://127.0.0.1:2379,https://[fd00::11]:2379")]
+    public void Etcd_listens_on_the_loopback_address_that_is_its_own(string address, string urls) =>
+        Assert.Contains(
+            $"--listen-client-urls={urls}",
+            new ControlPlaneManifests(new("/"), "cp1", System.Net.IPAddress.Parse(address), "1").Etcd([]).Command
+        );
 
     [Fact]
     public void Controller_manager_and_scheduler_elect_a_leader()

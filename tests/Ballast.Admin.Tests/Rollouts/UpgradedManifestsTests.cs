@@ -55,6 +55,16 @@ public sealed class UpgradedManifestsTests : IDisposable
     }
 
     [Fact]
+    public void An_etcd_member_of_an_earlier_release_begins_to_listen_on_loopback()
+    {
+        new HostFiles(Cluster, Host, TimeProvider.System).Etcd([("cp1", "https://10.0.0.11:2380")]);
+        var wanted = File.ReadAllText(Host.Paths.Manifest("etcd"));
+        var earlier = wanted.Replace("https://127.0.0.1:2379,", "", StringComparison.Ordinal);
+        Assert.NotEqual(wanted, earlier);
+        Assert.Equal(wanted, Upgraded(Cluster).Of("etcd", earlier));
+    }
+
+    [Fact]
     public void A_backup_controller_keeps_its_schedule_and_gets_the_new_program()
     {
         var settings = new BackupSettings("0 */6 * * *", 7, "/mnt/backups");

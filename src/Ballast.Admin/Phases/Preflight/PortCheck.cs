@@ -26,11 +26,11 @@ public sealed class PortCheck : IPreflightCheck
                     ),
                     .. Taken(
                         context.Host.Loopback,
-                        [HostBalancer.StatusPort, .. context.HasEtcd ? [ControlPlaneManifests.EtcdMetricsPort] : Array.Empty<int>()]
+                        [HostBalancer.StatusPort, .. context.HasEtcd ? [2379, ControlPlaneManifests.EtcdMetricsPort] : Array.Empty<int>()]
                     ),
                     .. KubeProxyPhase.IsFor(context) ? OfProxy(context.Host) : [],
                 ];
-        return Task.FromResult(findings);
+        return Task.FromResult<IReadOnlyList<PreflightFinding>>([.. findings.DistinctBy(finding => finding.Check)]);
     }
 
     private static IEnumerable<PreflightFinding> OfProxy(Host host) =>
