@@ -11,16 +11,23 @@ namespace Ballast.Admin.Hosts;
 public static class EtcdDataFolders
 {
     private const string Member = "member";
+    private const string Inside = "etcd";
 
     /// <param name="what"><c>before-20261125T060000000Z</c>.</param>
     public static string Beside(HostPaths host, string what) =>
-        (IsMountPoint(host.EtcdData) ? Path.Combine(host.EtcdData, "etcd") : host.EtcdData) + "." + what;
+        (IsMountPoint(host.EtcdData) ? Path.Combine(host.EtcdData, Inside) : host.EtcdData) + "." + what;
 
     /// <summary>The time, as it is in the folders' names.</summary>
     public static string Moment(TimeProvider time) => time.GetUtcNow().ToString("yyyyMMdd'T'HHmmssfff'Z'", CultureInfo.InvariantCulture);
 
     /// <summary>Whether there is any data.</summary>
     public static bool HasData(string folder) => Directory.Exists(Path.Combine(folder, Member));
+
+    /// <summary>What is in etcd's folder, but for what is there only because the folder is a disk of its own.</summary>
+    internal static IEnumerable<FileSystemInfo> ContentOf(string folder) =>
+        from entry in Directory.Exists(folder) ? new DirectoryInfo(folder).GetFileSystemInfos() : []
+        where entry is not DirectoryInfo || !(entry.Name == "lost+found" || entry.Name.StartsWith($"{Inside}.", StringComparison.Ordinal))
+        select entry;
 
     /// <summary>The data itself.</summary>
     public static string DataIn(string folder) => Path.Combine(folder, Member);
@@ -36,5 +43,6 @@ public static class EtcdDataFolders
         FolderSync.After(DataIn(from));
     }
 
-    private static bool IsMountPoint(string folder) => DriveInfo.GetDrives().Any(d => d.Name == folder);
+    /// <summary>Also if it is a link to another disk.</summary>
+    private static bool IsMountPoint(string folder) => MountPoints.Of(folder) != MountPoints.Of(Path.GetDirectoryName(folder)!);
 }

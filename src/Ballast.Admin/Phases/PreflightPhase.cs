@@ -14,6 +14,8 @@ public sealed class PreflightPhase : IPhase
         new PackagedEtcdCheck(),
         new KubeletDropInCheck(),
         new FirewalldCheck(),
+        new BridgeNetfilterCheck(),
+        new ProcessorCheck(),
         new SwapCheck(),
         new NameResolutionCheck(),
         new VirtualAddressCheck(),
@@ -49,17 +51,9 @@ public sealed class PreflightPhase : IPhase
     /// <summary>Runs the checks, and installs nothing. An error that the host's settings ignore is a warning.</summary>
     public static async Task<IReadOnlyList<PreflightFinding>> FindAsync(PhaseContext context, CancellationToken cancel)
     {
-        var ignored = context.Settings.IgnorePreflightErrors;
         var findings = new List<PreflightFinding>();
         foreach (var check in Checks)
             findings.AddRange(await check.RunAsync(context, cancel));
-        return findings.ConvertAll(finding =>
-            ignored.Contains(finding.Check, StringComparer.OrdinalIgnoreCase) || ignored.Contains("all")
-                ? finding with
-                {
-                    IsError = false,
-                }
-                : finding
-        );
+        return findings.ConvertAll(finding => finding.Ignoring(context.Settings.IgnorePreflightErrors));
     }
 }

@@ -1,5 +1,4 @@
 using Ballast.Admin.Files;
-using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.SelfRepair;
 
@@ -9,25 +8,9 @@ internal sealed class DataDisk(string folder)
     /// <summary>etcd reserves two files of 64 MiB for its log.</summary>
     private const long Reserve = 256L << 20;
 
-    public string MountPoint
-    {
-        get
-        {
-            var real = Libc.RealPath(Nearest, 0) + "/";
-            return MountTable.All.Where(m => real.StartsWith(m.TrimEnd('/') + "/", StringComparison.Ordinal)).MaxBy(m => m.Length) ?? "/";
-        }
-    }
+    public string MountPoint => MountPoints.Of(folder);
 
-    private string Nearest
-    {
-        get
-        {
-            var existing = Path.GetFullPath(folder);
-            while (!Directory.Exists(existing))
-                existing = Path.GetDirectoryName(existing)!;
-            return existing;
-        }
-    }
+    private string Nearest => MountPoints.Nearest(folder);
 
     /// <exception cref="ClusterException">It has no room for another database of this size, or cannot be written.</exception>
     public void RequireRoomFor(long databaseBytes)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 
 namespace Ballast.Admin.Phases.Preflight;
@@ -23,17 +24,12 @@ internal sealed class ExistingDataCheck : IPreflightCheck
                 ),
             ]);
         var data = context.Paths.EtcdData;
-        if (
-            context.HasEtcd
-            && Directory.Exists(data)
-            && Directory.EnumerateFileSystemEntries(data).Any()
-            && !File.Exists(context.Paths.Manifest("etcd"))
-        )
+        if (context.HasEtcd && EtcdDataFolders.ContentOf(data).Any() && !File.Exists(context.Paths.Manifest("etcd")))
             findings.Add(
                 new(
                     "DirAvailable--var-lib-etcd",
                     true,
-                    $"{data} is not empty, but this host has no etcd member: move the folder away, or run ballast reset"
+                    $"{data} is not empty, but this host has no etcd member: move its content away, or run ballast reset"
                 )
             );
         foreach (var file in new[] { "admin.conf", "kubelet.conf" }.Select(context.Paths.Kubeconfig).Where(File.Exists))
