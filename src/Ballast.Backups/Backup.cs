@@ -12,7 +12,7 @@ namespace Ballast.Backups;
 /// backup never collide.
 /// </summary>
 /// <param name="Version">The manifest format version: 1.</param>
-/// <param name="Name"><c>snapshot-20261125T060000Z</c>: names sort chronologically.</param>
+/// <param name="Name"><c>snapshot-20261125T060000Z</c>, and <c>-of-0123abcd</c> after a copy's. Names sort chronologically.</param>
 /// <param name="Time">When the snapshot was taken. The name has the time that it was due.</param>
 /// <param name="Member">The etcd member that it came from.</param>
 /// <param name="Revision">The store's revision.</param>
@@ -73,7 +73,7 @@ public sealed partial record Backup(
         }
     }
 
-    [GeneratedRegex(@"^(snapshot-\d{8}T\d{6}Z)(?:\.json|\.proof\.json|-[0-9a-f]{8}\.(?:db|pki))$")]
+    [GeneratedRegex(@"^(snapshot-\d{8}T\d{6}Z(?:-of-[0-9a-f]{8})?)(?:\.json|\.proof\.json|-[0-9a-f]{8}\.(?:db|pki))$")]
     private static partial Regex FileName();
 }
 

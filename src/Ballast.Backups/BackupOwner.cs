@@ -1,3 +1,4 @@
+using System.Text;
 using Ballast.Admin;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
@@ -6,16 +7,22 @@ using Ballast.Etcd;
 namespace Ballast.Backups;
 
 /// <summary>
-/// A cluster, as far as it tells its own backups from those that an earlier cluster has left in the same target. It is known by its
-/// namespace kube-system, which a restore brings back and a new cluster makes anew.
+/// A cluster, as far as it tells its own backups from those of others in the same target. It is known by the UID of the namespace
+/// kube-system that it was made with. If another cluster's snapshot has replaced that, a key beside the API's objects remembers it.
 /// </summary>
 /// <param name="Uid">Null where it cannot be read; every backup then counts as the cluster's.</param>
 public sealed record BackupOwner(string? Uid, DateTimeOffset Created)
 {
     public static BackupOwner Unknown { get; } = new(null, default);
 
-    /// <summary>Earlier builds named no cluster in a backup. None is older than its cluster.</summary>
-    public bool Owns(Backup backup) => Uid is null || (backup.Cluster is null ? backup.Time >= Created : backup.Cluster == Uid);
+    /// <summary>Its data came from another cluster, which may still run and write to the same target.</summary>
+    public bool IsCopy { get; init; }
+
+    /// <summary>Earlier builds named no cluster in a backup. None is older than its cluster, and none is a copy's.</summary>
+    public bool Owns(Backup backup) => Uid is null || (backup.Cluster is null ? !IsCopy && backup.Time >= Created : backup.Cluster == Uid);
+
+    /// <summary>A copy has the schedule of its original, so it needs other names: the last writer of a manifest would win.</summary>
+    internal string NameAt(DateTimeOffset due) => Backup.NameAt(due) + (IsCopy ? $"-of-{Uid![..8]}" : "");
 
     /// <summary>Needs no API and no quorum. <see cref="Unknown"/> if no member answers in time, or this is no control plane.</summary>
     public static async Task<BackupOwner> OfAsync(HostPaths controlPlane, TimeSpan within, TimeProvider time, CancellationToken cancel)
@@ -37,6 +44,25 @@ public sealed record BackupOwner(string? Uid, DateTimeOffset Created)
 
     /// <param name="prefix">Where the API servers keep their objects.</param>
     internal static async Task<BackupOwner> ReadAsync(IKeyValues keys, string prefix, CancellationToken cancel) =>
+        await keys.GetAsync(KeyFor(prefix), cancel, serializable: true) is { } kept
+            ? new(Encoding.UTF8.GetString(kept.Value.Span), default) { IsCopy = true }
+            : await OfNamespaceAsync(keys, prefix, cancel);
+
+    /// <summary>Makes the data of a snapshot this cluster's, before it is restored. Nobody else may write to that store.</summary>
+    internal async Task AdoptAsync(IKeyValues keys, string prefix, CancellationToken cancel)
+    {
+        if (Uid is null)
+            return;
+        if (await keys.GetAsync(KeyFor(prefix), cancel) is { } other)
+            await keys.DeleteIfModRevisionAsync(KeyFor(prefix), other.ModRevision, cancel);
+        if ((await OfNamespaceAsync(keys, prefix, cancel)).Uid != Uid)
+            await keys.CreateAsync(KeyFor(prefix), Encoding.UTF8.GetBytes(Uid), 0, cancel);
+    }
+
+    /// <summary>Several clusters can share an etcd.</summary>
+    private static string KeyFor(string prefix) => $"ballast/cluster/{prefix.Trim('/')}";
+
+    private static async Task<BackupOwner> OfNamespaceAsync(IKeyValues keys, string prefix, CancellationToken cancel) =>
         await keys.GetAsync($"{prefix.TrimEnd('/')}/namespaces/kube-system", cancel, serializable: true) is { } stored
         && StoredValue.Parse(stored.Value)?["metadata"] is { } metadata
             ? new((string?)metadata["uid"], (DateTimeOffset?)metadata["creationTimestamp"] ?? default)

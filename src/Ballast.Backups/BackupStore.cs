@@ -43,10 +43,12 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
 
     /// <summary>The one of this name, or else the newest.</summary>
     /// <param name="proven">Whether the newest must have its proof.</param>
-    /// <exception cref="ClusterException">There is none.</exception>
+    /// <exception cref="ClusterException">There is none; or none is named, and they are of several clusters.</exception>
     public async Task<Backup> ChooseAsync(string? name, bool proven, CancellationToken cancel)
     {
         var all = await ListAsync(cancel);
+        if (name is null)
+            RequireOneCluster(all, "name the backup that you mean: --backup NAME");
         var wanted =
             name is not null ? $"backup {name}"
             : proven ? "proven backup"
@@ -55,6 +57,22 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
             ?? throw new ClusterException($"there is no {wanted} in {Description}")
             {
                 Hint = all.Count == 0 ? "name the folder or bucket that has the files snapshot-*.json" : $"--backup {all[^1].Name}",
+            };
+    }
+
+    /// <summary>The newest backup may be that of a copy, or of an empty cluster that was made after a disaster.</summary>
+    /// <param name="all">The backups of this target.</param>
+    /// <param name="hint">How to name a cluster.</param>
+    /// <exception cref="ClusterException">They are of several clusters.</exception>
+    public void RequireOneCluster(IReadOnlyList<StoredBackup> all, string hint)
+    {
+        if (BackupClusters.Of(all) is { Count: > 1 } clusters)
+            throw new ClusterException(
+                $"{Description} has backups of {clusters.Count} clusters, whose newest are: {BackupClusters.Describe(clusters)}",
+                2
+            )
+            {
+                Hint = hint,
             };
     }
 

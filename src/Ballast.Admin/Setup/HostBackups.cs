@@ -27,6 +27,9 @@ public sealed class HostBackups(HostPaths host)
         var changed = Write(BackupSettings.KeyOn(host), key);
         if (s3Credentials is not null)
             changed |= Write(BackupSettings.S3CredentialsOn(host), s3Credentials);
+        // Also on a control plane that takes no backup until it leads.
+        if (settings.IsFolder)
+            new BackupMount(host, settings.Target).Record();
         files.BackupControllerKubeconfig();
         // Write the manifest last, so that the files it references exist.
         return changed | Write(host.Manifest(BackupSettings.Component), manifest);

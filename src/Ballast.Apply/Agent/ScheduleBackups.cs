@@ -44,7 +44,7 @@ internal sealed record AwaitBackup(TimeSpan Timeout) : Request<BackupVerdict>
     protected override async Task<BackupVerdict> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         var settings = BackupSettings.Find(agent.Paths) ?? throw new ClusterException("this control plane takes no backups");
-        using var target = BackupTarget.Open(settings.Target, new HostBackups(agent.Paths).S3CredentialsFile);
+        using var target = BackupTarget.Open(settings.Target, new HostBackups(agent.Paths).S3CredentialsFile, agent.Paths);
         var (store, poll) = (new BackupStore(target, agent.Time), new Poll(PollEvery, Timeout, agent.Time));
         var owner = await BackupOwner.OfAsync(agent.Paths, TimeSpan.FromSeconds(10), agent.Time, cancel);
         do

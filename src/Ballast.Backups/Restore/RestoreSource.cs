@@ -40,12 +40,16 @@ internal sealed class RestoreSource : IAsyncDisposable
         var source = await OpenAsync(await ScratchEtcd.FromSnapshotAsync(file, workFolder, time, cancel), prefix, workFolder, cancel);
         try
         {
-            return source.Identity.RefusalFor(await present(cancel), caFile) is not { } foreign
-                ? source
-                : throw new ClusterException($"{file} cannot be used: {foreign}")
+            var here = await present(cancel);
+            if (source.Identity.RefusalFor(here, caFile) is { } foreign)
+                throw new ClusterException($"{file} cannot be used: {foreign}")
                 {
                     Hint = "use a snapshot of this cluster, or put that cluster's pki folder in place first; nothing was touched",
                 };
+            // A cluster stays the owner of its own backups, and never becomes that of another's. On new machines it is a new one.
+            if (here is not null && here.Owner.Uid != source.Identity.Owner.Uid)
+                await source.GiveToAsync(here.Owner, prefix, cancel);
+            return source;
         }
         catch
         {
@@ -94,4 +98,10 @@ internal sealed class RestoreSource : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _scratch.DisposeAsync();
+
+    private async Task GiveToAsync(BackupOwner owner, string prefix, CancellationToken cancel)
+    {
+        await _scratch.Client.Maintenance.DisarmAsync(_scratch.Endpoint, cancel);
+        await owner.AdoptAsync(_scratch.Client.KeyValues, prefix, cancel);
+    }
 }

@@ -11,6 +11,9 @@ namespace Ballast.Backups.Restore;
 /// <param name="Authorities">The fingerprints of the cluster's CAs, as pods are told to trust them; none where that cannot be read.</param>
 internal sealed record StoreIdentity(string Registry, long Objects, string? Uid, IReadOnlySet<string> Authorities)
 {
+    /// <summary>Whose its backups are.</summary>
+    public BackupOwner Owner { get; init; } = BackupOwner.Unknown;
+
     /// <summary>Asks any member, also one without a quorum.</summary>
     /// <param name="keys">The store.</param>
     /// <param name="prefix">Where the API servers keep their objects in it.</param>
@@ -25,7 +28,10 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
             objects.Count,
             (string?)system?["metadata"]?["uid"],
             (string?)root?["data"]?["ca.crt"] is { } pem ? Fingerprints(pem) : new HashSet<string>()
-        );
+        )
+        {
+            Owner = await BackupOwner.ReadAsync(keys, prefix, cancel),
+        };
 
         async Task<JsonNode?> DocumentAsync(string key) =>
             await keys.GetAsync(key, cancel, serializable: true) is { } found ? StoredValue.Parse(found.Value) : null;

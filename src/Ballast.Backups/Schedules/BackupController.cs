@@ -58,7 +58,7 @@ internal sealed class BackupController(
         catch (Exception failed) when (failed is ClusterException or EtcdException or IOException or UnauthorizedAccessException)
         {
             cancel.ThrowIfCancellationRequested();
-            reports.Failed(Backup.NameAt(due), failed.Message);
+            reports.Failed(_owner.NameAt(due), failed.Message);
             return false;
         }
     }
@@ -87,12 +87,12 @@ internal sealed class BackupController(
     /// <summary>Null if the backup is there. An earlier cluster may have used its name: it then takes the next free second.</summary>
     private async Task<string?> NameToTakeAsync(DateTimeOffset due, CancellationToken cancel)
     {
-        for (; await store.FindAsync(Backup.NameAt(due), cancel) is { } found; due = due.AddSeconds(1))
+        for (; await store.FindAsync(_owner.NameAt(due), cancel) is { } found; due = due.AddSeconds(1))
         {
             if (_owner.Owns(found.Backup))
                 return null;
         }
-        return Backup.NameAt(due);
+        return _owner.NameAt(due);
     }
 
     private async Task TakeAsync(string name, CancellationToken cancel)

@@ -48,7 +48,7 @@ public static class BackupControllerCommand
             await using var process = new ElectedProcess(settings.Election, client, context);
 
             var isOwn = flags.OwnTarget.Value;
-            using var target = new GuardedTarget(BackupTarget.Open(flags.Target.Value, flags.S3Credentials.Value), () =>
+            using var target = new GuardedTarget(BackupTarget.Open(flags.Target.Value, flags.S3Credentials.Value, host), () =>
                 isOwn || process.MayAct
             );
             using var etcd = new EtcdClient(flags.Etcd, context.Time);

@@ -73,14 +73,17 @@ public sealed class ScheduledBackups(IHostSet hostSet, TimeProvider time)
         });
 
     /// <summary>Validates the inputs and creates the target folder.</summary>
-    private static void Check(BackupSettings settings, string keyFile, string? s3Credentials)
+    private void Check(BackupSettings settings, string keyFile, string? s3Credentials)
     {
         BackupKey.Read(keyFile);
         if (s3Credentials is null && !settings.IsFolder && S3Address.Parse(settings.Target).Profile is { } profile)
             throw new ClusterException($"the profile {profile} needs its file: --s3-credentials FILE", 2);
         BackupTarget.Open(settings.Target, s3Credentials).Dispose();
-        if (settings.IsFolder)
-            AtomicFile.Folder(settings.Target);
+        if (!settings.IsFolder)
+            return;
+        foreach (var mount in ControlPlanes.Select(host => new BackupMount(host.Paths, settings.Target)))
+            mount.Require();
+        AtomicFile.Folder(settings.Target);
     }
 
     /// <summary>The backup-controller lacks the operator's variables and home folder, so without a file only the role is left.</summary>

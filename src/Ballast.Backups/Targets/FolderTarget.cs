@@ -1,11 +1,13 @@
 using System.Security.Cryptography;
 using Ballast.Admin;
 using Ballast.Admin.Files;
+using Ballast.Admin.Setup;
 
 namespace Ballast.Backups.Targets;
 
 /// <summary>A local folder, or one mounted on several hosts.</summary>
-internal sealed class FolderTarget(string folder) : IBackupTarget
+/// <param name="mount">Null where the folder is not that of a control plane's schedule.</param>
+internal sealed class FolderTarget(string folder, BackupMount? mount) : IBackupTarget
 {
     private const string Unfinished = ".part";
 
@@ -30,6 +32,7 @@ internal sealed class FolderTarget(string folder) : IBackupTarget
     public Task WriteAsync(string name, Stream content, CancellationToken cancel) =>
         Refused(async () =>
         {
+            mount?.Record();
             AtomicFile.Folder(folder);
             var temporary = Path.Combine(folder, $".{name}.{Guid.NewGuid():N}{Unfinished}");
             try
@@ -114,6 +117,7 @@ internal sealed class FolderTarget(string folder) : IBackupTarget
     {
         try
         {
+            mount?.Require();
             return await work();
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)

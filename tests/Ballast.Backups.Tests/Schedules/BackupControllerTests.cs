@@ -82,6 +82,32 @@ public sealed class BackupControllerTests : IDisposable
         Assert.Contains($"stored {left.Count - 1}", _reports.Told);
     }
 
+    [Theory]
+    [InlineData("production")]
+    [InlineData(null)] // as earlier builds wrote it
+    public async Task A_copy_takes_backups_under_names_of_its_own_and_prunes_only_those(string? original)
+    {
+        BackupOwner[] owners = [new(original, Noon.AddDays(-1)), new("0123abcd-ffff", default) { IsCopy = true }];
+        foreach (var (owner, keep) in new[] { (owners[0], 5), (owners[1], 1) })
+        {
+            for (var hour = 0; hour < 2; hour++)
+            {
+                _reports.Clear();
+                _work.Owner = owner;
+                await using (Lead(keep, new(Noon.AddHours(hour))))
+                    await Eventually.TrueAsync(
+                        () => _reports.Told.Any(t => t.StartsWith("stored", StringComparison.Ordinal)),
+                        "a round ends"
+                    );
+            }
+        }
+
+        Assert.Equal(
+            ["snapshot-20261125T120000Z", "snapshot-20261125T130000Z", "snapshot-20261125T130000Z-of-0123abcd"],
+            (await _store.ListAsync(Cancel)).Select(backup => backup.Name)
+        );
+    }
+
     /// <summary>Wherever a leader dies, the next one goes on from there.</summary>
     [Theory]
     [InlineData("take", "take 120000|take 120000|prove 120000")]

@@ -1,4 +1,6 @@
 using Ballast.Admin;
+using Ballast.Admin.Files;
+using Ballast.Admin.Hosts;
 using Ballast.Backups.Targets;
 
 namespace Ballast.Backups.Tests.Targets;
@@ -49,6 +51,41 @@ public sealed class FolderTargetTests : BackupTargetContract, IDisposable
         Assert.StartsWith($"the backup target {Folder} cannot be used: ", refused.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_folder_is_not_made_while_the_mount_is_missing_that_fstab_has_for_it()
+    {
+        var (host, nas) = (new HostPaths(_folder.Path), Path.Combine(_folder.Path, "my nas"));
+        var line = $"nas:/etcd\t{_folder.Path}/my\\040nas nfs nofail 0 0\n";
+        AtomicFile.Write(Path.Combine(host.Root, "etc/fstab"), $"/dev/sda1 / ext4\n# {line}\n/swap none swap\n{line}", AtomicFile.Public);
+
+        var refused = await Assert.ThrowsAsync<ClusterException>(() => WriteOnAsync(host, $"{nas}/backups"));
+
+        Assert.Contains($"cannot be used: {nas} is not mounted", refused.Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(nas));
+        await WriteOnAsync(host, $"{nas}2/backups");
+    }
+
+    [Fact]
+    public async Task The_mount_of_a_folder_is_recorded_and_has_to_be_there_from_then_on()
+    {
+        var (host, shared) = (new HostPaths(_folder.Path), $"/dev/shm/ballast-{Guid.NewGuid():N}");
+        var record = Path.Combine(host.Kubernetes, "backup/mount.json");
+        await WriteOnAsync(host, shared);
+        Directory.Delete(shared, recursive: true);
+        var text = await File.ReadAllTextAsync(record, Cancel);
+        await File.WriteAllTextAsync(record, text.Replace("\"/dev/shm\"", $"\"{shared}\"", StringComparison.Ordinal), Cancel);
+
+        var refused = await Assert.ThrowsAsync<ClusterException>(() => WriteOnAsync(host, shared));
+
+        Assert.EndsWith(
+            $"{shared} is not mounted; mount it, or if it is gone for good, delete {record}",
+            refused.Message,
+            StringComparison.Ordinal
+        );
+        Assert.False(Directory.Exists(shared));
+        await WriteOnAsync(host, Folder);
+    }
+
     [Theory]
     [InlineData(
         "backups",
@@ -65,4 +102,10 @@ public sealed class FolderTargetTests : BackupTargetContract, IDisposable
         Assert.Equal(message, Assert.Throws<ClusterException>(() => BackupTarget.Open(target, null)).Message);
 
     public void Dispose() => _folder.Dispose();
+
+    private static async Task WriteOnAsync(HostPaths host, string folder)
+    {
+        using var target = BackupTarget.Open(folder, null, host);
+        await target.WriteAsync("a", new MemoryStream([1]), Cancel);
+    }
 }

@@ -50,7 +50,7 @@ internal sealed class BackupTargetSelection
         if (Named(result) is { } named)
             return BackupTarget.Open(named, Credentials(result));
         return _scope.Find(result)?.First is { } first && BackupSettings.Find(first) is { } settings
-            ? BackupTarget.Open(settings.Target, Credentials(result) ?? BackupSettings.S3CredentialsOn(first))
+            ? BackupTarget.Open(settings.Target, Credentials(result) ?? BackupSettings.S3CredentialsOn(first), first)
             : throw new ClusterException("no backups are scheduled, so --target has to say where they are", 2)
             {
                 Hint =

@@ -44,7 +44,7 @@ internal static class SnapshotListCommand
     /// <param name="Verdict">proven, failed, or unproven.</param>
     /// <param name="Reason">What was compared, or what was wrong.</param>
     /// <param name="ProvenAt">When it was restored.</param>
-    /// <param name="Cluster">The UID of its cluster's namespace kube-system.</param>
+    /// <param name="Cluster">The UID of the namespace kube-system that its cluster was made with.</param>
     private sealed record Row(
         string Name,
         DateTimeOffset Time,

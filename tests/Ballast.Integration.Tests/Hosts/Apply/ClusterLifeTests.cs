@@ -93,14 +93,24 @@ public sealed class ClusterLifeTests
         var before = (await laptop.KubectlAsync(Container), await worker.MustAsync("pgrep -xf 'sleep 31536000'"));
         await FetchNewBackupAsync(laptop, [plane, plane]);
         await plane.SwitchOffAsync();
-        await laptop.DescribeAsync([.. await laptop.MachinesAsync("cp2"), worker]);
+        var successor = (await laptop.MachinesAsync("cp2"))[0];
+        await laptop.DescribeAsync([successor, worker]);
 
         await laptop.ApplyAsync("--restore-from backups --backup-key backup.key");
 
         Assert.Equal("cp2 w1", await laptop.NodesAsync());
         Assert.Contains("v1.36.", await laptop.KubectlAsync("get --raw /version"), StringComparison.Ordinal);
         Assert.Equal(before, (await laptop.KubectlAsync(Container), await worker.MustAsync("pgrep -xf 'sleep 31536000'")));
+        await IsAnotherClusterToTheBackupsAsync(laptop, successor);
         laptop.Site.HasPassed = true;
+    }
+
+    private static async Task IsAnotherClusterToTheBackupsAsync(SshDatacenter laptop, DebianMachine plane)
+    {
+        await laptop.MustAsync($"cp -a {plane.PathOf("/var/backups/etcd")}/. backups");
+        var refused = await laptop.RunAsync("ballast apply -f cluster.yaml --restore-from backups --backup-key backup.key");
+        laptop.Site.Tell(refused.Error);
+        Assert.Matches(@"has backups of 2 clusters, whose newest are: .*snapshot-\w+-of-[0-9a-f]{8} \(proven", refused.Error);
     }
 
     /// <summary>From the control plane that was replaced, with the key of one that was not.</summary>
