@@ -69,6 +69,7 @@ internal static class CommandTree
         ["install-packages"] = () => InstallPackagesCommand.Create(),
         ["watchdog"] = () => WatchdogCommand.Create(),
         ["stop-host"] = () => StopHostCommand.Create(),
+        ["remove-pods"] = () => RemovePodsCommand.Create(),
     };
 
     /// <summary>The tree, as far as <paramref name="args"/> need it: only help, completion and typos need all of it.</summary>

@@ -83,13 +83,15 @@ public sealed partial class HostContainerd(HostPaths paths)
     /// <exception cref="IOException">The kernel has not yet let go of a process that was killed.</exception>
     public void PowerOff()
     {
+        var kubelet = new KubeletMounts(paths);
         // The kubelet's doing, for CSI drivers. This takes the mounts inside it along.
-        if (paths.Root != "/" && MountTable.IsBoundToItself(paths.KubeletData))
+        if (paths.Root != "/" && !kubelet.HasDisks && MountTable.IsBoundToItself(paths.KubeletData))
             MountTable.Unmount(paths.KubeletData);
         if (!WasStarted)
             return;
-        foreach (var folder in new[] { State, Data, paths.KubeletData })
+        foreach (var folder in new[] { State, Data })
             MountTable.UnmountBelow(folder);
+        kubelet.UnmountAllButDisks();
         if (SystemdUnit.IsUsedOn(paths))
             Systemctl.Run("stop", PodsSlice);
         foreach (var group in Pods)

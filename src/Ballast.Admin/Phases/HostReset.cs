@@ -4,7 +4,6 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
-using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
 using k8s.Autorest;
@@ -13,7 +12,7 @@ using k8s.Models;
 namespace Ballast.Admin.Phases;
 
 /// <summary>
-/// Removes a host from its cluster: removes its etcd member, stops its processes, deletes its node, then deletes its files. This order
+/// Removes a host from its cluster: removes its etcd member, stops its pods and processes, deletes its node, then its files. This order
 /// makes an interrupted reset safe to rerun. Works on whatever is left of a host.
 /// </summary>
 public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
@@ -31,12 +30,18 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
     /// <summary>The fence of a caller that holds the change lock.</summary>
     public WriteFence? Fence { get; init; }
 
+    /// <summary>The caller deletes the Node once this has succeeded. So it does not succeed, even with force, while pods may run.</summary>
+    public bool LeavesNodeToCaller { get; init; }
+
+    /// <summary>Full path of the ballast executable.</summary>
+    public string Program { get; init; } = Environment.ProcessPath!;
+
     /// <summary>
     /// Runs under the change lock. Proceeds without it if the API is down (nobody can hold it then) or on a worker, which may not take it.
     /// </summary>
-    /// <param name="force">Continue even if the quorum cannot spare the member or is unreachable.</param>
+    /// <param name="force">Continue even if the quorum cannot spare the member or is unreachable, or the pods cannot be stopped.</param>
     /// <returns>False if there was nothing to reset.</returns>
-    /// <exception cref="ClusterException">The quorum would be lost, or another host is being changed.</exception>
+    /// <exception cref="ClusterException">The quorum would be lost, pods may still run, or another host is being changed.</exception>
     public async Task<bool> RunAsync(bool force, CancellationToken cancel)
     {
         if (IsClean && new HostProcesses(paths).List().Count == 0)
@@ -64,6 +69,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
                 : null;
         if ((api is not null || paths.RunsOnlyEtcd) && EtcdFlag("--name") is { } member)
             await steps.RunAsync("Leave the etcd quorum", token => LeaveQuorumAsync(api, member, force, token), cancel);
+        var mayPodsRun = !await RemovePodsAsync(force && !LeavesNodeToCaller, cancel);
         await steps.RunAsync(
             "Stop the kubelet and everything it runs",
             async token =>
@@ -77,22 +83,50 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         );
         if (HostProxy.CleanUp(paths) is { } failure)
             steps.Warn($"{failure}; try again with: ballast kube-proxy --cleanup");
-        await steps.RunAsync("Remove the node", token => RemoveNodeAsync(api, token), cancel);
+        if (!mayPodsRun && !LeavesNodeToCaller)
+            await steps.RunAsync("Remove the node", token => RemoveNodeAsync(api, token), cancel);
         await steps.RunAsync("Delete the files", _ => Task.FromResult(DeleteFiles()), cancel);
         return true;
     }
 
     private bool IsClean =>
-        new[] { paths.Kubernetes, paths.EtcdData, paths.KubeletData }.All(folder =>
-            !Directory.Exists(folder)
-            || Deletable(folder).All(e => e is DirectoryInfo inner && !inner.EnumerateFiles("*", SearchOption.AllDirectories).Any())
-        );
+        new[] { paths.Kubernetes, paths.EtcdData, paths.KubeletData }
+            .Where(Directory.Exists)
+            .SelectMany(Deletable)
+            .All(e => e is DirectoryInfo inner && !inner.EnumerateFiles("*", SearchOption.AllDirectories).Any());
 
     /// <summary>Applications' data stays, so a node that joins again under its name has its volumes back.</summary>
-    private string LocalVolumes => Path.Combine(paths.KubeletData, LocalPath.Folder);
+    private string LocalVolumes => new KubeletMounts(paths).LocalVolumes;
 
     private IEnumerable<FileSystemInfo> Deletable(string folder) =>
-        new DirectoryInfo(folder).EnumerateFileSystemInfos().Where(e => e.FullName != Path.GetFullPath(LocalVolumes));
+        folder == paths.EtcdData
+            ? EtcdDataFolders.ContentOf(folder)
+            : new DirectoryInfo(folder).EnumerateFileSystemInfos().Where(e => e.FullName != Path.GetFullPath(LocalVolumes));
+
+    /// <summary>Without its Node, a StatefulSet's pod would start elsewhere while the old one writes.</summary>
+    /// <returns>False if pods may still run.</returns>
+    private async Task<bool> RemovePodsAsync(bool force, CancellationToken cancel)
+    {
+        try
+        {
+            if (!paths.RunsOnlyEtcd)
+                await steps.RunAsync("Stop and remove the pods", RemoveAsync, cancel);
+            return true;
+        }
+        catch (ClusterException failed) when (force)
+        {
+            steps.Warn($"{failed.Message}; reboot this machine before you delete its Node");
+            return false;
+        }
+
+        async Task<string> RemoveAsync(CancellationToken token) =>
+            await new HostPods(paths, Program, time).RemoveAsync(token) is not { } failure
+                ? ""
+                : throw new ClusterException($"containers may still run, so the Node is kept ({failure})")
+                {
+                    Hint = "start or repair the container runtime; if it is gone for good, reboot and run: ballast reset --force",
+                };
+    }
 
     private async Task<string> LeaveQuorumAsync(ApiClient? api, string member, bool force, CancellationToken cancel)
     {
@@ -202,7 +236,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
 
     private string DeleteFiles()
     {
-        MountTable.UnmountBelow(paths.KubeletData);
+        new KubeletMounts(paths).UnmountAllButDisks();
         new HostContainerd(paths).Delete();
         foreach (
             var folder in new[]

@@ -1,6 +1,7 @@
 using Ballast.Admin;
 using Ballast.Admin.Phases;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.Laboratory.Network;
 using k8s.Autorest;
@@ -62,12 +63,20 @@ internal sealed class ClusterScaling(ClusterDirectory directory, string program,
     private async Task RemoveAsync(ClusterSpec spec, ClusterHost host, WriteFence fence, CancellationToken cancel)
     {
         using var api = ClientFactory.Create(Kubeconfig(spec), "ballast", fence);
-        if (await api.Resources<V1Node>().FindAsync(null, host.Name, cancel) is not null)
+        if (await api.Resources<V1Node>().FindAsync(null, host.Name, cancel) is { } node)
+        {
+            var volumes = await api.Resources<V1PersistentVolume>().ListAsync(ListScope.All, cancel);
+            if (NodeData.LocalVolumes(node, volumes.Items) is [_, ..] local)
+                steps.Warn($"the data of these local volumes is deleted with {host.Name}: {string.Join(", ", local)}");
             await steps.RunAsync($"Drain {host.Name}", token => DrainAsync(api, host, token), cancel);
-        await new HostReset(directory.Paths(host), steps, time) { Kubeconfig = Kubeconfig(spec), Fence = fence }.TakeOutAsync(
-            force: false,
-            cancel
-        );
+        }
+        var reset = new HostReset(directory.Paths(host), steps, time)
+        {
+            Kubeconfig = Kubeconfig(spec),
+            Fence = fence,
+            Program = program,
+        };
+        await reset.TakeOutAsync(force: false, cancel);
     }
 
     /// <summary>After a drain that fails or is interrupted, the user may well decide to keep the host.</summary>

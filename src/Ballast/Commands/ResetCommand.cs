@@ -11,7 +11,7 @@ internal static class ResetCommand
 {
     public static Command Create()
     {
-        var command = new Command("reset", "Remove this machine from its cluster: its etcd member, node, processes and data.").WithExamples(
+        var command = new Command("reset", "Remove this machine from its cluster: its etcd member, pods, node and data.").WithExamples(
             "ballast reset --yes",
             "ballast reset --yes --force      # the rest of the cluster is gone for good",
             "ballast reset -f cluster.yaml      # the whole cluster, from all of its machines"
@@ -20,7 +20,8 @@ internal static class ResetCommand
         var yes = new Option<bool>("-y", "--yes") { Description = "Do not ask." };
         var force = new Option<bool>("-f", "--force")
         {
-            Description = "Continue even if etcd would lose its quorum without this member, or cannot be asked.",
+            Description =
+                "Continue even if etcd would lose its quorum without this member or cannot be asked, or if the pods cannot be stopped.",
         };
         command.Options.Add(root);
         command.Options.Add(yes);

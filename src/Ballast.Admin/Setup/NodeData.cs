@@ -1,0 +1,33 @@
+using k8s.Models;
+
+namespace Ballast.Admin.Setup;
+
+/// <summary>What the removal of a node puts at risk.</summary>
+public static class NodeData
+{
+    private const string Hostname = "kubernetes.io/hostname";
+
+    /// <summary>The volumes that only this node can reach: <c>pvc-1f2e (claim shop/data-db-0)</c>.</summary>
+    public static IReadOnlyList<string> LocalVolumes(V1Node node, IEnumerable<V1PersistentVolume> volumes) =>
+        [
+            .. from volume in volumes
+            where volume.Spec.NodeAffinity?.Required?.NodeSelectorTerms is [_, ..] terms && terms.All(term => IsOnly(node, term))
+            select volume.Name() + (volume.Spec.ClaimRef is { } claim ? $" (claim {claim.NamespaceProperty}/{claim.Name})" : ""),
+        ];
+
+    /// <summary>Whether a replacement must wait until this pod has stopped: it has an identity, or storage that others can reach.</summary>
+    public static bool MustNotRunTwice(V1Pod pod) =>
+        pod.Status?.Phase is not ("Succeeded" or "Failed")
+        && (
+            pod.OwnerReferences()?.Any(owner => owner.Kind == "StatefulSet") == true
+            || pod.Spec.Volumes?.Any(v => v is { PersistentVolumeClaim: not null } or { Nfs: not null } or { Iscsi: not null }) == true
+        );
+
+    /// <summary>Local CSI drivers have labels of their own, with the node's name.</summary>
+    private static bool IsOnly(V1Node node, V1NodeSelectorTerm term) =>
+        (term.MatchExpressions ?? []).Any(rule =>
+            rule is { OperatorProperty: "In", Values: [var only] }
+            && only == node.GetLabel(rule.Key)
+            && (rule.Key == Hostname || only == node.Name())
+        ) || (term.MatchFields ?? []).Any(rule => rule is { OperatorProperty: "In", Values: [var only] } && only == node.Name());
+}
