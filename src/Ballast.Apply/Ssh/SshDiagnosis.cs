@@ -59,7 +59,11 @@ internal sealed class SshDiagnosis(string host, string ssh)
     public SshException NoRoot(string reason) =>
         new(
             SshFailure.Sudo,
-            $"the SSH user cannot become root on {host} ({reason}). Ballast asks for no password: install sudo and allow it with "
-                + "\"USER ALL=(ALL) NOPASSWD: ALL\" in /etc/sudoers.d, or set ssh.user to root"
+            $"the SSH user cannot become root on {host} ({reason}). {SudoRemedy(reason)} in /etc/sudoers.d, or set ssh.user to root"
         );
+
+    private static string SudoRemedy(string reason) =>
+        reason.Contains("must have a tty", StringComparison.Ordinal)
+            ? "Ballast runs commands without a terminal: allow that with \"Defaults:USER !requiretty\""
+            : "Ballast asks for no password: install sudo and allow it with \"USER ALL=(ALL) NOPASSWD: ALL\"";
 }

@@ -176,6 +176,7 @@ public sealed class SshHostTests(TestSshd sshd) : IClassFixture<TestSshd>, IAsyn
 
     [Theory]
     [InlineData("asked", SshFailure.Sudo, "(sudo: a password is required). Ballast asks for no password")]
+    [InlineData("seated", SshFailure.Sudo, "to run sudo). Ballast runs commands without a terminal: allow that with \"Defaults:USER !req")]
     [InlineData("barred", SshFailure.Login, "cp1 runs no command (This account is currently not available.)")]
     [InlineData("stranger", SshFailure.Login, "cp1 accepts none of your keys (stranger@127.0.0.1: Permission denied (publickey).)")]
     internal Task A_user_who_cannot_work_there_is_told_why(string user, SshFailure failure, string reason) =>

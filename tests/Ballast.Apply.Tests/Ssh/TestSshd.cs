@@ -27,12 +27,14 @@ public sealed class TestSshd : IAsyncLifetime
         ops:*:2001:65534::$1/home:/bin/bash
         csh:*:2002:65534::$1/home:/usr/bin/tcsh
         asked:*:2003:65534::$1/home:/bin/sh
+        seated:*:2005:65534::$1/home:/bin/sh
         barred:*:2004:65534::$1/home:/usr/sbin/nologin
         END
         cat >sudoers <<END
         Defaults !fqdn, !pam_acct_mgmt, !pam_session, !pam_setcred, !syslog, use_pty, logfile=$1/sudo.log, loglinelen=0
         Defaults secure_path=/usr/sbin:/usr/bin
-        ops, csh ALL=(ALL) NOPASSWD: ALL
+        Defaults:seated requiretty
+        ops, csh, seated ALL=(ALL) NOPASSWD: ALL
         asked ALL=(ALL) ALL
         END
         chmod 440 sudoers

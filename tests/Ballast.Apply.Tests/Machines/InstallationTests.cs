@@ -1,0 +1,47 @@
+using System.Net;
+using Ballast.Admin;
+using Ballast.Admin.Configuration;
+using Ballast.Apply.Machines;
+using Ballast.Apply.Ssh;
+using Ballast.Apply.Tests.Ssh;
+
+namespace Ballast.Apply.Tests.Machines;
+
+/// <summary>The sshd has mounts of its own.</summary>
+public sealed class InstallationTests(TestSshd sshd) : IClassFixture<TestSshd>, IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_folder_from_which_nothing_may_run_is_named_before_anything_is_uploaded()
+    {
+        var entry = new ClusterFileHost
+        {
+            Address = IPAddress.Loopback,
+            Ssh = new("127.0.0.1") { User = "root", Port = sshd.Port },
+        };
+        await using var host = await SshHost.ConnectAsync(entry, sshd.Options(_folder.Path), Cancel);
+        var machine = new Machine(host, (_, warning) => Assert.Fail(warning));
+        await machine.ShellAsync("mkdir -p /run/systemd/system; mount -t tmpfs -o noexec opt /opt", [], Cancel);
+        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "VERSION"), "1.0.0", Cancel);
+        var installation = new Installation(machine, new(_folder.Path, []));
+        var uploads = 0;
+
+        var refusal = await Assert.ThrowsAsync<ClusterException>(PrepareAsync);
+
+        Assert.StartsWith(
+            "/opt is mounted noexec, so ballast cannot run from /opt/ballast: run mount -o remount,exec /opt",
+            refusal.Message,
+            StringComparison.Ordinal
+        );
+        await machine.ShellAsync("mount -o remount,exec /opt", [], Cancel);
+        await PrepareAsync();
+        Assert.Equal(1, uploads);
+
+        Task PrepareAsync() => installation.PrepareAsync(_ => Task.FromResult(++uploads), Cancel);
+    }
+}
