@@ -7,7 +7,7 @@ public sealed record ApplyOptions(string ProgramFolder)
 {
     public bool DryRun { get; init; }
 
-    /// <summary>Remove the hosts that the file does not have.</summary>
+    /// <summary>Remove the hosts that the file does not have, and the objects with data that its manifests do not have.</summary>
     public bool Prune { get; init; }
 
     /// <summary>How many hosts are prepared at once, and how many workers join at once.</summary>

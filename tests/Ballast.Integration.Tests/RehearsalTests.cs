@@ -61,6 +61,7 @@ public sealed class RehearsalTests : IDisposable
     {
         var file = Write("cluster.yaml", Cluster);
         Write("apps/map.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: from-the-file}\n");
+        Write("apps/shop.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n");
         await using var cluster = await TestCluster.UpAsync("-f", file, "--network", "namespaces");
         const string Columns = @"{range .items[*]}{.metadata.name} {.status.capacity.pods} [{.spec.taints[*].key}]{""\n""}{end}";
         Assert.Equal(
@@ -97,6 +98,7 @@ public sealed class RehearsalTests : IDisposable
         }
 
         Write("apps/map.yaml", "");
+        Write("apps/shop.yaml", "");
         Write(
             "cluster.yaml",
             Cluster.Replace("\"3\"", "\"4\"", StringComparison.Ordinal).Replace("name: pi", "name: nano", StringComparison.Ordinal)
@@ -104,6 +106,8 @@ public sealed class RehearsalTests : IDisposable
         var changed = await cluster.UpAgainAsync("-f", file);
         Assert.Contains("not rehearsed: ssh", changed.Error, StringComparison.Ordinal);
         Assert.Contains("configmap/from-the-file in default pruned", changed.Output, StringComparison.Ordinal);
+        Assert.Contains("namespace/shop has left the manifests, but is kept", changed.Error, StringComparison.Ordinal);
+        Assert.Contains("namespace/shop pruned", (await cluster.UpAgainAsync("-f", file, "--prune")).Output, StringComparison.Ordinal);
         Assert.Equal(["anna", "bert", "nano"], (await cluster.StatusAsync())["etcd"]!.AsArray().Select(member => $"{member!["name"]}"));
 
         var exported = (await cluster.BallastAsync("config", "export")).MustSucceed().Output;

@@ -8,15 +8,20 @@ internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests
 {
     private static readonly string[] SystemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 
-    /// <returns>What was pruned, and the kinds of what has to wait.</returns>
-    public async Task<(List<ManifestChange> Pruned, ApplySetParent Kept)> RunAsync(
+    /// <summary>No later run can bring back what goes with one of these.</summary>
+    private static readonly string[] KindsWithData = ["Namespace", ServedKinds.Definition, "PersistentVolumeClaim", "PersistentVolume"];
+
+    public bool PrunesData { get; init; }
+
+    /// <returns>What was pruned or kept for its data, and where members remain for a later run.</returns>
+    public async Task<(List<ManifestChange> Changes, ApplySetParent Remaining)> RunAsync(
         ApplySetParent parent,
         IReadOnlyList<ManifestChange> applied,
         bool dryRun,
         CancellationToken cancel
     )
     {
-        var (pruned, kept) = (new List<ManifestChange>(), new HashSet<string>());
+        var (changes, remaining) = (new List<ManifestChange>(), new List<ManifestChange>());
         var wanted = applied.Select(change => (change.Kind, change.Namespace, change.Name)).ToHashSet();
         foreach (var kind in parent.Kinds.OrderByDescending(ManifestSet.StageOf).ThenBy(kind => kind, StringComparer.Ordinal))
         {
@@ -40,13 +45,19 @@ internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests
                 if (await DependentAsync(change, applied, cancel) is { } dependent)
                 {
                     steps.Warn($"{kind} {change.Name} has left the manifests, but is not pruned: {dependent} would go with it");
-                    kept.Add(kind);
+                    remaining.Add(change);
+                }
+                else if (!PrunesData && KindsWithData.Contains(kind))
+                {
+                    changes.Add(change with { Action = ManifestAction.Kept });
+                    remaining.Add(change);
                 }
                 else if (dryRun || await served.Client.TryDeleteAsync(change.Namespace, change.Name, member.Uid(), cancel, "Background"))
-                    pruned.Add(change);
+                    changes.Add(change);
             }
         }
-        return (pruned, new(kept, new HashSet<string>()));
+        var namespaces = remaining.Select(member => member.Namespace).OfType<string>();
+        return (changes, new(remaining.Select(member => member.Kind).ToHashSet(), namespaces.ToHashSet()));
     }
 
     /// <summary>Controllers copy labels, as from a Service to its Endpoints. A copy is no member.</summary>

@@ -7,6 +7,9 @@ public enum ManifestAction
     Created,
     Configured,
     Pruned,
+
+    /// <summary>It has left the manifests, but data would go with it.</summary>
+    Kept,
 }
 
 /// <summary>What became, or would become, of one object.</summary>
@@ -20,8 +23,16 @@ public sealed record ManifestChange(string Kind, string? Namespace, string Name,
     public static string Summary(IEnumerable<ManifestChange> changes) =>
         string.Join(", ", changes.CountBy(change => change.Action).Select(count => $"{count.Value} {Word(count.Key)}"));
 
+    /// <summary>A sentence for each object that was kept.</summary>
+    public static IEnumerable<string> Warnings(IEnumerable<ManifestChange> changes) =>
+        from change in changes
+        where change.Action == ManifestAction.Kept
+        select $"{change.Subject} has left the manifests, but is kept: --prune deletes it, and its data with it";
+
     /// <summary><c>deployment.apps/web in shop created</c>.</summary>
-    public override string ToString() => $"{Kind.ToLowerInvariant()}/{Name}{(Namespace is null ? "" : $" in {Namespace}")} {Word(Action)}";
+    public override string ToString() => $"{Subject} {Word(Action)}";
+
+    private string Subject => $"{Kind.ToLowerInvariant()}/{Name}{(Namespace is null ? "" : $" in {Namespace}")}";
 
     private static string Word(ManifestAction action) => action.ToString().ToLowerInvariant();
 }

@@ -33,6 +33,9 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
     /// <summary>How long an object may wait for its kind, or for a webhook that is just starting.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(2);
 
+    /// <summary><c>--prune</c>: also deletes namespaces, definitions, claims and volumes. Otherwise they stay in the set.</summary>
+    public bool PrunesData { get; init; }
+
     /// <param name="dryRun">Has the API check every object, and changes nothing.</param>
     /// <param name="cancel">Cancels the operation; a later run continues.</param>
     /// <returns>Every object, also the unchanged ones.</returns>
@@ -48,10 +51,11 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
                 await before.Union(wanted).WriteAsync(api, cancel);
             var applied = await ApplyAsync(dryRun, cancel);
             manifests.Check(exitCode: 1, dryRun ? null : "the other objects are applied, and nothing is pruned until all are");
-            var (pruned, kept) = await new ApplySetPruning(_kinds, manifests, steps).RunAsync(before, applied, dryRun, cancel);
+            var pruning = new ApplySetPruning(_kinds, manifests, steps) { PrunesData = PrunesData };
+            var (left, remaining) = await pruning.RunAsync(before, applied, dryRun, cancel);
             if (!dryRun)
-                await wanted.Union(kept).WriteAsync(api, cancel);
-            return [.. applied, .. pruned];
+                await wanted.Union(remaining).WriteAsync(api, cancel);
+            return [.. applied, .. left];
         });
 
     /// <summary>Whether there is nothing to apply, and nothing that could be pruned.</summary>

@@ -2,14 +2,21 @@ using Ballast.Admin.ApplySets;
 
 namespace Ballast.Apply.Agent;
 
-/// <summary>Applies the file's manifests, and prunes what has left them. The answer is what has changed, or would.</summary>
+/// <summary>Applies the file's manifests, and prunes what has left them.</summary>
 /// <param name="Files">The text of each, by its path on the operator's machine.</param>
-internal sealed record ApplyManifests(IReadOnlyList<KeyValuePair<string, string>> Files, bool DryRun) : Request<IReadOnlyList<string>>
+/// <param name="Prune">Whether objects go too that take data along.</param>
+internal sealed record ApplyManifests(IReadOnlyList<KeyValuePair<string, string>> Files, bool DryRun, bool Prune) : Request<ManifestOutcome>
 {
-    protected override async Task<IReadOnlyList<string>> RunAsync(HostAgent agent, CancellationToken cancel)
+    protected override async Task<ManifestOutcome> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
-        var changes = await new ManifestSet(api, ManifestFiles.Parse(Files), agent.Steps, agent.Time).RunAsync(DryRun, cancel);
-        return [.. changes.Where(change => change.Action != ManifestAction.Unchanged).Select(change => change.ToString())];
+        var set = new ManifestSet(api, ManifestFiles.Parse(Files), agent.Steps, agent.Time) { PrunesData = Prune };
+        var all = await set.RunAsync(DryRun, cancel);
+        var changed = all.Where(change => change.Action is not (ManifestAction.Unchanged or ManifestAction.Kept));
+        return new([.. changed.Select(change => change.ToString())], [.. ManifestChange.Warnings(all)]);
     }
 }
+
+/// <param name="Changes">What has changed, or would.</param>
+/// <param name="Warnings">What is kept, although it has left the manifests.</param>
+internal sealed record ManifestOutcome(IReadOnlyList<string> Changes, IReadOnlyList<string> Warnings);

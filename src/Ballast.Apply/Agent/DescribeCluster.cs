@@ -25,7 +25,10 @@ internal sealed record DescribeCluster(ClusterDocuments Cluster, bool HasEtcdHos
         var current = await ClusterObjects.ConfigurationAsync(api, cancel);
         var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items;
         var members = current.ExternalEtcd is null || HasEtcdHosts ? await MembersAsync(agent, cancel) : [];
-        var hosts = await Task.WhenAll(nodes.Select(node => HostOfAsync(node, members, cancel)));
+        var volumes = (await api.Resources<V1PersistentVolume>().ListAsync(ListScope.All, cancel)).Items;
+        var hosts = await Task.WhenAll(
+            nodes.Select(async node => await WithDataAsync(await HostOfAsync(node, members, cancel), node, volumes, api, cancel))
+        );
         var role = current.ExternalEtcd is null ? ClusterFileRole.Witness : ClusterFileRole.Etcd;
         var alone = members.Where(member => hosts.All(host => host.Member?.Id != member.Id));
         return Compared(
@@ -80,6 +83,22 @@ internal sealed record DescribeCluster(ClusterDocuments Cluster, bool HasEtcdHos
             ),
             member is null ? null : FactsOf(member)
         );
+    }
+
+    private static async Task<KnownHost> WithDataAsync(
+        KnownHost host,
+        V1Node node,
+        IEnumerable<V1PersistentVolume> volumes,
+        ApiClient api,
+        CancellationToken cancel
+    )
+    {
+        var facts = host.Node! with { LocalVolumes = NodeData.LocalVolumes(node, volumes) };
+        if (facts.IsAlive)
+            return host with { Node = facts };
+        var pods = await api.Resources<V1Pod>().ListAsync(new(FieldSelector: $"spec.nodeName={host.Name}"), cancel);
+        var stateful = pods.Items.Where(NodeData.MustNotRunTwice).Select(pod => $"{pod.Namespace()}/{pod.Name()}");
+        return host with { Node = facts with { StatefulPods = [.. stateful] } };
     }
 
     private static MemberFacts FactsOf(MemberStatus member) => new(member.Id, member.Healthy, member.Learner);

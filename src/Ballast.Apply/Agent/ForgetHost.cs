@@ -2,6 +2,7 @@ using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Phases;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Apply.Facts;
@@ -19,6 +20,14 @@ internal sealed record DrainNode(string Node) : Request<string>
         using var api = agent.Api();
         return await new NodeDrain(api, Node, agent.Time).RunAsync(Timeout, cancel);
     }
+}
+
+/// <summary>What <c>reset</c> does, but for the Node. It fails while a pod may still run.</summary>
+/// <param name="Force">Whether its etcd member need not be able to leave.</param>
+internal sealed record ResetHost(bool Force) : Request<bool>
+{
+    protected override Task<bool> RunAsync(HostAgent agent, CancellationToken cancel) =>
+        new HostReset(agent.Paths, agent.Steps, agent.Time) { LeavesNodeToCaller = true }.RunAsync(Force, cancel);
 }
 
 /// <summary>Takes what is left of a machine out of the cluster. A member that is healthy by now is never removed.</summary>

@@ -56,10 +56,13 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 }
 
 [JsonDerivedType(typeof(InspectHost), nameof(InspectHost))]
+[JsonDerivedType(typeof(HoldPorts), nameof(HoldPorts))]
+[JsonDerivedType(typeof(TryPorts), nameof(TryPorts))]
 [JsonDerivedType(typeof(DescribeCluster), nameof(DescribeCluster))]
 [JsonDerivedType(typeof(InviteHosts), nameof(InviteHosts))]
 [JsonDerivedType(typeof(RevokeToken), nameof(RevokeToken))]
 [JsonDerivedType(typeof(DrainNode), nameof(DrainNode))]
+[JsonDerivedType(typeof(ResetHost), nameof(ResetHost))]
 [JsonDerivedType(typeof(ForgetHost), nameof(ForgetHost))]
 [JsonDerivedType(typeof(LabelNodes), nameof(LabelNodes))]
 [JsonDerivedType(typeof(ConfigureKubelet), nameof(ConfigureKubelet))]

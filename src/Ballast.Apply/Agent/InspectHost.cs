@@ -102,10 +102,8 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
             Discovered = new(cluster.Server, ""),
             JoinToken = BootstrapToken.Generate(),
         };
-        var findings = (await PreflightPhase.FindAsync(context, cancel))
-            .Where(finding => finding.Check != "EtcdVersion" || !facts.MissingPackages.Contains("etcd-server"))
-            .ToLookup(finding => finding.IsError, finding => $"[{finding.Check}] {finding.Sentence}");
-        return facts with { Problems = [.. findings[true]], Warnings = [.. findings[false]] };
+        var findings = await PreflightPhase.FindAsync(context, cancel);
+        return facts.With(findings.Where(finding => finding.Check != "EtcdVersion" || !facts.MissingPackages.Contains("etcd-server")));
     }
 
     /// <summary>What <c>upgrade plan</c> would find.</summary>

@@ -40,6 +40,13 @@ internal sealed record KnownHost(string Name, string Address, ClusterFileRole Ro
 /// <param name="IsAlive">It is Ready and its kubelet answers. Ready alone lasts for 50 s after its machine has died.</param>
 /// <param name="IsUpgrading">An upgrade has cordoned it, and has not finished.</param>
 /// <param name="Managed">Those of its labels and taints that came from the file.</param>
-internal sealed record NodeFacts(bool IsAlive, bool IsUpgrading, NodeMetadata Metadata, NodeMetadata Managed);
+internal sealed record NodeFacts(bool IsAlive, bool IsUpgrading, NodeMetadata Metadata, NodeMetadata Managed)
+{
+    /// <summary>The volumes that only it can reach.</summary>
+    public IReadOnlyList<string> LocalVolumes { get; init; } = [];
+
+    /// <summary>Those of its pods that must not run twice. They are looked up only if it is not alive.</summary>
+    public IReadOnlyList<string> StatefulPods { get; init; } = [];
+}
 
 internal sealed record MemberFacts(string Id, bool IsHealthy, bool IsLearner);

@@ -1,5 +1,6 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Phases.Preflight;
 
 namespace Ballast.Apply.Facts;
 
@@ -45,6 +46,12 @@ internal sealed record HostFacts
     public bool IsEmpty => Setup is null && Authorities.Count == 0 && Unfinished == Unfinished.Nothing;
 
     public bool IsFinished => Setup is not null && Unfinished == Unfinished.Nothing;
+
+    public HostFacts With(IEnumerable<PreflightFinding> findings)
+    {
+        var sentences = findings.ToLookup(finding => finding.IsError, finding => $"[{finding.Check}] {finding.Sentence}");
+        return this with { Problems = [.. Problems, .. sentences[true]], Warnings = [.. Warnings, .. sentences[false]] };
+    }
 }
 
 internal sealed record JoinedAs(string Name, string Address, ClusterFileRole Role);

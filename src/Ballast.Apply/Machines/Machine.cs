@@ -54,6 +54,15 @@ internal sealed class Machine(IHost host, Action<string, string> warn)
         where TAnswer : notnull =>
         JsonSerializer.Deserialize<TAnswer>(await RunAsync([HostAgent.Command], JsonSerializer.Serialize<Request>(request), cancel))!;
 
+    /// <summary>For a request that changes nothing, and has to go on while others are answered.</summary>
+    /// <exception cref="ClusterException">The request has failed.</exception>
+    public async Task<TAnswer> AskBesideAsync<TAnswer>(Request<TAnswer> request, CancellationToken cancel)
+        where TAnswer : notnull
+    {
+        var command = new ProcessSpec(Program, HostAgent.Command) { Input = JsonSerializer.Serialize<Request>(request) };
+        return JsonSerializer.Deserialize<TAnswer>(await RunAsync(command, cancel))!;
+    }
+
     /// <returns>Its output.</returns>
     /// <exception cref="ClusterException">It has failed.</exception>
     public async Task<string> ShellAsync(string script, IReadOnlyList<string> arguments, CancellationToken cancel)
@@ -81,10 +90,12 @@ internal sealed class Machine(IHost host, Action<string, string> warn)
             : WriteAsync(UnfinishedWork.FileOn(host.Paths), $"{work}\n", AtomicFile.Public, cancel);
 
     /// <summary>A command of a killed run takes a moment to end. Under this lock, the next one waits for it.</summary>
-    private async Task<string> RunAsync(IReadOnlyList<string> arguments, string input, CancellationToken cancel)
+    private Task<string> RunAsync(IReadOnlyList<string> arguments, string input, CancellationToken cancel) =>
+        RunAsync(new ProcessSpec("flock", ["--no-fork", $"{Scratch}.command", Program, .. arguments]) { Input = input }, cancel);
+
+    private async Task<string> RunAsync(ProcessSpec command, CancellationToken cancel)
     {
-        var command = new ProcessSpec("flock", ["--no-fork", $"{Scratch}.command", Program, .. arguments]);
-        var result = await host.RunAsync(command with { Input = input, Timeout = CommandTimeout }, cancel);
+        var result = await host.RunAsync(command with { Timeout = CommandTimeout }, cancel);
         var lines = result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         foreach (var line in lines.Where(line => line.StartsWith("! ", StringComparison.Ordinal)))
             warn(Name, line[2..]);

@@ -30,6 +30,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
         {
             survey = await WithClusterAsync(survey with { Hosts = await InspectAsync(fleet.Hosts, cancel) }, cancel);
             survey = survey with { Hosts = [.. survey.Hosts.Zip(fleet.Hosts, (host, way) => Named(host, way, survey.Cluster))] };
+            survey = survey with { Hosts = await new PortSurvey(_file, fleet, inputs.Options.Parallel).RunAsync(survey, cancel) };
             if (survey.Prune)
                 survey = survey with { Others = await InspectAsync(await fleet.ConnectAsync([.. Unlisted(survey)], cancel), cancel) };
         });
@@ -112,10 +113,8 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
     {
         try
         {
-            return cluster with
-            {
-                ManifestChanges = await controlPlane.AskAsync(new ApplyManifests(inputs.Manifests, DryRun: true), cancel),
-            };
+            var outcome = await controlPlane.AskAsync(new ApplyManifests(inputs.Manifests, DryRun: true, inputs.Options.Prune), cancel);
+            return cluster with { ManifestChanges = outcome.Changes, Warnings = [.. cluster.Warnings, .. outcome.Warnings] };
         }
         catch (ClusterException refused)
         {

@@ -16,6 +16,7 @@ internal sealed class Planner
     private readonly List<PlanStep> _steps = [];
     private readonly List<string> _problems = [];
     private readonly List<string> _warnings = [];
+    private readonly List<string> _kept = [];
 
     private Planner(Survey survey)
     {
@@ -56,9 +57,10 @@ internal sealed class Planner
         ConfigureKubelets(ClusterFileRole.Worker);
         _steps.AddRange(backups.Steps());
         Manifests();
+        WarnOfLocalVolumes();
         CheckQuorum();
         CheckRotation();
-        return new(_problems.Count > 0 ? [] : _steps, _problems, _warnings, [.. Skipped()]) { Backups = backups.Wanted };
+        return new(_problems.Count > 0 ? [] : _steps, _problems, _warnings, [.. Skipped(), .. _kept]) { Backups = backups.Wanted };
     }
 
     private void Add(SurveyedHost host, StepAction action, string description) => _steps.Add(new(host.Name, action, description));
@@ -121,8 +123,10 @@ internal sealed class Planner
                         Known = known,
                     }
                 );
-            else if (machine?.Facts is not null || !known.IsAlive)
-                Forget(known, machine?.Facts is null ? "it cannot be reached" : "its machine has left");
+            else if (machine?.Facts is not null)
+                Forget(known, "its machine has left");
+            else if (!known.IsAlive)
+                ForgetUnreached(known);
             else
                 _problems.Add(
                     $"{known.Name} is to be removed and still runs, but cannot be reset ({machine?.Error}): describe the way to "
@@ -132,6 +136,29 @@ internal sealed class Planner
 
         bool IsOwn(HostFacts facts) => facts.Authorities.Intersect(_survey.Cluster!.Authorities).Any();
     }
+
+    /// <summary>It may only be cut off. Without its Node, its pods would start elsewhere while the old ones write.</summary>
+    private void ForgetUnreached(KnownHost known)
+    {
+        if (known.Node is { StatefulPods: [_, ..] pods })
+        {
+            _kept.Add(
+                $"{known.Name} keeps its Node: it cannot be reached, so {string.Join(", ", pods)} may still run there; once the machine "
+                    + $"is off: kubectl delete node {known.Name}"
+            );
+            known = known with { Node = null };
+        }
+        if (known is not { Node: null, Member: null })
+            Forget(known, "it cannot be reached");
+    }
+
+    private void WarnOfLocalVolumes() =>
+        _warnings.AddRange(
+            from step in _steps
+            where step.Known?.Node?.LocalVolumes is [_, ..]
+            select $"{step.Host} has local volumes, whose data stays on that machine and whose pods can start on no other: "
+                + string.Join(", ", step.Known!.Node!.LocalVolumes)
+        );
 
     private void Create()
     {

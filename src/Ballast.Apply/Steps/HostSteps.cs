@@ -56,8 +56,7 @@ internal sealed class HostSteps(Inputs inputs, Fleet fleet, Survey survey)
     {
         if (known.Node is { IsAlive: true })
             await fleet.ControlPlane!.AskAsync(new DrainNode(known.Name), cancel);
-        string[] force = known.Member is { IsHealthy: false } ? ["--force"] : [];
-        await fleet[known.Name].Machine.RunAsync(["reset", "--yes", .. force], cancel);
+        await fleet[known.Name].Machine.AskAsync(new ResetHost(Force: known.Member is { IsHealthy: false }), cancel);
         await ForgetAsync(known, cancel);
     }
 

@@ -45,9 +45,7 @@ internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan
             StepAction.ConfigureKubelet => EachAsync(stage, 1, s => _hosts.ConfigureKubeletAsync(s.Host, cancel)),
             StepAction.Label => LabelAsync(stage, cancel),
             StepAction.Backups => ScheduleBackupsAsync(stage, cancel),
-            StepAction.Manifests => EachAsync(stage, 1, _ =>
-                fleet.ControlPlane!.AskAsync(new ApplyManifests(inputs.Manifests, false), cancel)
-            ),
+            StepAction.Manifests => EachAsync(stage, 1, _ => ApplyManifestsAsync(cancel)),
             _ => throw new InvalidOperationException($"{stage[0].Action} has no work"),
         };
     }
@@ -102,6 +100,14 @@ internal sealed class PlanRunner(Inputs inputs, Fleet fleet, Survey survey, Plan
         var nodes = survey.Hosts.Where(host => stage.Exists(step => step.Host == host.Name)).ToDictionary(h => h.Name, h => h.Metadata);
         var all = stage is [var only] ? only : new("", StepAction.Label, $"Set the labels and taints of {stage.Count} nodes");
         return EachAsync([all], 1, _ => fleet.ControlPlane!.AskAsync(new LabelNodes(nodes), cancel));
+    }
+
+    /// <summary>The plan of a restore cannot know yet what will be kept.</summary>
+    private async Task ApplyManifestsAsync(CancellationToken cancel)
+    {
+        var outcome = await fleet.ControlPlane!.AskAsync(new ApplyManifests(inputs.Manifests, DryRun: false, survey.Prune), cancel);
+        foreach (var warning in outcome.Warnings.Except(plan.Warnings))
+            progress.Warn("", warning);
     }
 
     /// <summary>The first goes alone: it writes the schedule into the cluster, and a run that is killed finds the key there.</summary>

@@ -19,6 +19,9 @@ public sealed class RehearsalSteps(UpFile file, ClusterDirectory directory, stri
 {
     private readonly ClusterSpec _spec = directory.Load();
 
+    /// <inheritdoc cref="ManifestSet.PrunesData"/>
+    public bool PrunesData { get; init; }
+
     private LabHostSet Hosts => new(directory, program, time);
 
     /// <exception cref="ClusterException">A step has failed. Running it again continues.</exception>
@@ -91,7 +94,7 @@ public sealed class RehearsalSteps(UpFile file, ClusterDirectory directory, stri
 
     private async Task ManifestsAsync(ApiClient api, CancellationToken cancel)
     {
-        var set = new ManifestSet(api, file.Manifests, steps, time);
+        var set = new ManifestSet(api, file.Manifests, steps, time) { PrunesData = PrunesData };
         if (await set.IsEmptyAsync(cancel))
             return;
         IReadOnlyList<ManifestChange> changes = [];
@@ -102,5 +105,7 @@ public sealed class RehearsalSteps(UpFile file, ClusterDirectory directory, stri
         );
         foreach (var change in changes.Where(change => change.Action is ManifestAction.Configured or ManifestAction.Pruned))
             steps.Tell($"  {change}");
+        foreach (var warning in ManifestChange.Warnings(changes))
+            steps.Warn(warning);
     }
 }

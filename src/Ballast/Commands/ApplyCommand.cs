@@ -20,7 +20,12 @@ internal sealed class ApplyCommand
 
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Check all hosts and show the plan, but change nothing." };
 
-    private readonly Option<bool> _prune = new("--prune") { Description = "Drain and remove the hosts that the file does not have." };
+    private readonly Option<bool> _prune = new("--prune")
+    {
+        Description =
+            "Drain and remove the hosts that the file does not have. Delete the namespaces, CustomResourceDefinitions, claims and "
+            + "volumes that have left its manifests.",
+    };
 
     private readonly Option<int> _parallel = Limit(
         "--parallel",
@@ -50,7 +55,7 @@ internal sealed class ApplyCommand
 
     private readonly Option<string?> _backup = new("--backup")
     {
-        Description = "The backup to restore. Default: the newest that is proven.",
+        Description = "The backup to restore. Default: the newest that is proven, if the target has those of only one cluster.",
         HelpName = "NAME",
     };
 

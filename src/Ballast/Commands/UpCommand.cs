@@ -83,6 +83,10 @@ internal static class UpCommand
             Description = "A cluster's file to rehearse, or one with these settings. Flags override it.",
             HelpName = "FILE",
         };
+        var prune = new Option<bool>("--prune")
+        {
+            Description = "With -f: delete the namespaces, CustomResourceDefinitions, claims and volumes that have left its manifests.",
+        };
         foreach (
             var option in new Option[]
             {
@@ -104,6 +108,7 @@ internal static class UpCommand
                 tracing,
                 wait,
                 file,
+                prune,
             }
         )
             command.Options.Add(option);
@@ -112,6 +117,8 @@ internal static class UpCommand
             {
                 if (!GoDuration.TryParse(result.GetValue(wait)!, out var timeout) || timeout <= TimeSpan.Zero)
                     throw new ClusterException($"--wait {result.GetValue(wait)} is not a duration: write 120s or 5m", 2);
+                if (result.GetValue(prune) && result.GetValue(file) is null)
+                    throw new ClusterException("--prune is only for the manifests of a file: add -f FILE", 2);
                 var described = result.GetValue(file) is { } settings ? UpFile.Read(settings.FullName, InitCommand.Components) : null;
                 var (given, options) = (described?.Given.ToHashSet() ?? [], described?.Options ?? new());
                 options = options with
@@ -162,7 +169,10 @@ internal static class UpCommand
                 var up = new ClusterUp(directory, Environment.ProcessPath!, steps, TimeProvider.System);
                 var spec = await up.RunAsync(options, given, timeout, cancel);
                 if (described is not null)
-                    await new RehearsalSteps(described, directory, Environment.ProcessPath!, steps, TimeProvider.System).RunAsync(cancel);
+                    await new RehearsalSteps(described, directory, Environment.ProcessPath!, steps, TimeProvider.System)
+                    {
+                        PrunesData = result.GetValue(prune),
+                    }.RunAsync(cancel);
                 await new ClusterPrometheus(directory, TimeProvider.System).ApplyAsync(options.Monitoring, steps, cancel);
                 Tell(spec, directory, cluster.Flags(result, spec.Name), TimeProvider.System.GetElapsedTime(start));
                 return 0;

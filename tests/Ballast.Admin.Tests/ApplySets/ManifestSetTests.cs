@@ -79,7 +79,47 @@ public sealed class ManifestSetTests : IAsyncLifetime
         Assert.Empty(await RunAsync());
         Assert.Equal(2, _steps.Warnings.Count);
         Write("a/widget.yml", "");
-        Assert.Equal(made.Reverse().Select(line => line.Replace("created", "pruned", StringComparison.Ordinal)), await RunAsync());
+        Assert.Equal(
+            made.Reverse().Select(line => line.Replace("created", "pruned", StringComparison.Ordinal)),
+            await RunAsync(prune: true)
+        );
+    }
+
+    [Fact]
+    public async Task What_holds_data_is_kept_in_the_set_until_it_is_pruned_on_request()
+    {
+        const string Storage = """
+            apiVersion: v1
+            kind: PersistentVolumeClaim
+            metadata: {name: data, namespace: shop}
+            spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+            ---
+            apiVersion: v1
+            kind: PersistentVolume
+            metadata: {name: disk}
+            spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, hostPath: {path: /srv}}
+
+            """;
+        string[] objects =
+        [
+            "persistentvolume/disk",
+            "persistentvolumeclaim/data in shop",
+            "customresourcedefinition.apiextensions.k8s.io/widgets.example.com",
+            "namespace/shop",
+        ];
+        Write("all.yaml", string.Join("---\n", Shop, Definition, Storage, Map("a", "1")));
+        await RunAsync();
+        Write("all.yaml", "");
+
+        string[] first = [.. objects.Select(name => $"{name} kept"), "configmap/a in default pruned"];
+        Assert.Equivalent(first, await RunAsync(dryRun: true), strict: true);
+        Assert.Equivalent(first, await RunAsync(), strict: true);
+
+        Assert.Equal(objects.Select(name => $"{name} kept"), await RunAsync());
+        var parent = await Maps.GetAsync("kube-system", "ballast-manifests", Cancel);
+        Assert.Equal("shop", parent.GetAnnotation("applyset.kubernetes.io/additional-namespaces"));
+        Assert.Equal(objects.Select(name => $"{name} pruned"), await RunAsync(prune: true));
+        Assert.Empty(await RunAsync());
     }
 
     [Fact]
@@ -141,8 +181,9 @@ public sealed class ManifestSetTests : IAsyncLifetime
         File.WriteAllText(path, text);
     }
 
-    private async Task<IEnumerable<string>> RunAsync(bool dryRun = false) =>
-        from change in await new ManifestSet(_api, ManifestFiles.Read([_folder.Path]), _steps, TimeProvider.System).RunAsync(dryRun, Cancel)
-        where change.Action != ManifestAction.Unchanged
-        select change.ToString();
+    private async Task<IEnumerable<string>> RunAsync(bool dryRun = false, bool prune = false)
+    {
+        var set = new ManifestSet(_api, ManifestFiles.Read([_folder.Path]), _steps, TimeProvider.System) { PrunesData = prune };
+        return from change in await set.RunAsync(dryRun, Cancel) where change.Action != ManifestAction.Unchanged select change.ToString();
+    }
 }

@@ -220,6 +220,36 @@ public sealed class PlannerTests
         Assert.Equal(("id-cp1", null), (gone.Member?.Id, gone.Node));
     }
 
+    [Theory]
+    [InlineData("w2", "")]
+    [InlineData("cp2", "Forget cp2")]
+    public void A_machine_out_of_reach_keeps_its_Node_while_that_has_pods_that_must_not_run_twice(string host, string steps)
+    {
+        var survey = Five.Dead(host)
+            .InCluster(host, k => k with { Node = k.Node! with { StatefulPods = ["shop/db-0"] } })
+            .Drop(host)
+            .Pruned;
+
+        Assert.Equal(steps, survey.Steps);
+        Assert.All(survey.Plan.Steps, step => Assert.Null(step.Known!.Node));
+        Assert.StartsWith(
+            $"{host} keeps its Node: it cannot be reached, so shop/db-0 may still run there",
+            Assert.Single(survey.Plan.Skipped),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void The_local_volumes_of_a_host_that_goes_are_named()
+    {
+        var survey = Five.InCluster("w2", k => k with { Node = k.Node! with { LocalVolumes = ["pvc-1 (claim shop/data)"] } });
+
+        Assert.Empty(survey.Pruned.Plan.Warnings);
+        Assert.All([survey, survey.Dead("w2")], before =>
+            Assert.Matches(@"^w2 has local volumes, .*: pvc-1 \(claim shop/data\)$", Assert.Single(before.Drop("w2").Pruned.Plan.Warnings))
+        );
+    }
+
     [Fact]
     public void What_is_not_touched_is_said()
     {
