@@ -1,7 +1,7 @@
 namespace Ballast.Backups;
 
 /// <summary>Sorts the backups of a target by the cluster that they are of.</summary>
-public static class BackupClusters
+internal static class BackupClusters
 {
     /// <param name="all">Oldest first.</param>
     /// <returns>Each cluster's, oldest first, by its UID. That is null for one that only earlier builds have backed up.</returns>
@@ -15,7 +15,7 @@ public static class BackupClusters
     }
 
     /// <summary>Each cluster by its newest backup that is proven, or else by its newest.</summary>
-    internal static string Describe(ILookup<string?, StoredBackup> clusters) =>
+    public static string Describe(ILookup<string?, StoredBackup> clusters) =>
         string.Join(
             "; ",
             from cluster in clusters

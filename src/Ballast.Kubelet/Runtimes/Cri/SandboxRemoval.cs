@@ -17,6 +17,9 @@ public static class SandboxRemoval
     /// <exception cref="UsageException">The runtime does not answer, or a pod is left.</exception>
     public static async Task RunAsync(string socket, CancellationToken cancel)
     {
+        // gRPC would say "Cannot assign requested address (localhost:80)".
+        if (!File.Exists(socket))
+            throw new UsageException("the container runtime does not run: its socket is missing");
         using var connection = new CriConnection(socket);
         var runtime = connection.Runtime;
         try
