@@ -77,6 +77,10 @@ public static partial class KubeletDaemon
     /// <summary>Whether a host that has been set up runs real containers.</summary>
     public static bool RunsContainers(HostPaths paths) => CriSocket(paths) is not null;
 
+    /// <summary>Whether it is a kubelet that registers with an API server. Only such a one knows the signal for a shutdown.</summary>
+    internal static bool HasNode(Daemon daemon) =>
+        daemon.Name == "kubelet" && daemon.Command.Any(flag => flag.StartsWith("--kubeconfig=", StringComparison.Ordinal));
+
     internal static bool NamesCriSocket(string flag) => flag.StartsWith(SocketFlag, StringComparison.Ordinal);
 
     private static Daemon With(HostPaths paths, string program, IReadOnlyList<string> flags)

@@ -12,24 +12,42 @@ internal static class SystemdShutdown
 
     private const string UnitFile = $"/etc/systemd/system/{Unit}";
 
+    /// <summary>
+    /// By default systemd stops a slice, and every container in it, as soon as the shutdown begins. The kubelet makes its slices without
+    /// that default, but only a drop-in reaches those that an earlier release has made. A name that ends in a dash stands for all below.
+    /// </summary>
+    private static readonly string[] SliceDropIns =
+    [
+        "/etc/systemd/system/kubepods.slice.d/ballast.conf",
+        "/etc/systemd/system/kubepods-.slice.d/ballast.conf",
+    ];
+
     /// <summary>Writes the unit, or rewrites it for a new program. The caller reloads systemd.</summary>
-    public static void Write(string program) => AtomicFile.Write(UnitFile, Render(program), AtomicFile.Public);
+    public static void Write(string program)
+    {
+        AtomicFile.Write(UnitFile, Render(program), AtomicFile.Public);
+        foreach (var dropIn in SliceDropIns)
+            AtomicFile.Write(dropIn, "[Unit]\nDefaultDependencies=no\n", AtomicFile.Public);
+    }
 
     /// <summary>Stops and removes the unit, which a host of an earlier release does not have. The caller reloads systemd.</summary>
     public static void Remove()
     {
+        foreach (var dropIn in SliceDropIns.Where(File.Exists))
+            File.Delete(dropIn);
         if (!File.Exists(UnitFile))
             return;
         Systemctl.Run("stop", Unit);
         File.Delete(UnitFile);
     }
 
+    /// <summary>The kubelet and runc reach systemd over D-Bus, so that has to outlast the pods.</summary>
     public static string Render(string program) =>
         $"""
             [Unit]
             Description=static pods and containers of Ballast
             Wants=network-online.target
-            After=network-online.target remote-fs.target
+            After=network-online.target remote-fs.target dbus.service
 
             [Service]
             Type=oneshot

@@ -113,8 +113,8 @@ public sealed class SystemdUnit(Daemon daemon)
 
     private string HostUnit => daemon.IsGuest ? "" : SystemdShutdown.Unit;
 
-    /// <summary>Pods are stopped on machine shutdown, but not when only the kubelet stops.</summary>
-    private string Stopping => daemon.Command.Any(KubeletDaemon.NamesCriSocket) ? $"\nExecStop=-/bin/sh -c {Quote(ShutDownPods)}" : "";
+    /// <summary>The Node and its pods are told of the machine's shutdown, but not when only the kubelet stops.</summary>
+    private string Stopping => KubeletDaemon.HasNode(daemon) ? $"\nExecStop=-/bin/sh -c {Quote(ShutDownPods)}" : "";
 
     /// <summary>A kubelet that cannot listen exits with 1. In a unit of its own, because <c>rejoin</c> restarts this one.</summary>
     private string Rejoin => daemon.Name == "kubelet" ? $"\nExecStopPost=-/bin/sh -c {Quote(RunRejoin)} {Quote(daemon.Command[0])}" : "";

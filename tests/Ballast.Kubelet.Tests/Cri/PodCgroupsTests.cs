@@ -9,6 +9,26 @@ namespace Ballast.Kubelet.Tests.Cri;
 public sealed class PodCgroupsTests
 {
     [Theory]
+    [InlineData(125, "130000")]
+    [InlineData(120, "120000")]
+    public void A_slice_has_whole_percent_of_a_CPU_and_is_not_stopped_by_a_shutdown(long limit, string quota)
+    {
+        var call = "";
+        var driver = new SystemdDriver
+        {
+            Call = words =>
+            {
+                call = string.Join(' ', words);
+                return null;
+            },
+        };
+
+        driver.Limit(new("/kubepods.slice"), new(CpuRequest: 0, limit));
+
+        Assert.Matches($"^StartTransientUnit .* replace 5 .* CPUQuotaPerSecUSec t {quota} .* DefaultDependencies b false 0$", call);
+    }
+
+    [Theory]
     [InlineData(1, "cpu/node/kubepods/burstable/poduid-1/cpu.cfs_quota_us", "210000")]
     [InlineData(1, "cpu/node/kubepods/burstable/cpu.shares", "1126")]
     [InlineData(1, "cpu/node/kubepods/besteffort/cpu.shares", "2")]

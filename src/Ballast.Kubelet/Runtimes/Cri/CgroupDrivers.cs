@@ -46,6 +46,9 @@ internal sealed class SystemdDriver(string prefix = "cri-containerd-") : ICgroup
 {
     public string Name => "systemd";
 
+    /// <summary>Calls a method of systemd's manager, and returns why that failed.</summary>
+    public Func<string[], string?> Call { get; init; } = Busctl;
+
     /// <summary>The name of a slice spells out its ancestors, with dashes between them.</summary>
     public Cgroup Child(Cgroup parent, string name) =>
         parent.Child($"{Path.GetFileNameWithoutExtension(parent.Name)}-{name.Replace('-', '_')}.slice".TrimStart('-'));
@@ -57,20 +60,18 @@ internal sealed class SystemdDriver(string prefix = "cri-containerd-") : ICgroup
         (string Name, long? Value)[] values =
         [
             ("CPUWeight", limits.CpuWeight),
-            ("CPUQuotaPerSecUSec", limits.CpuQuota * (1_000_000 / CgroupLimits.CpuPeriod)),
+            ("CPUQuotaPerSecUSec", InWholePercent(limits.CpuQuota * (1_000_000 / CgroupLimits.CpuPeriod))),
             ("MemoryMax", limits.Memory),
             ("TasksMax", limits.Pids),
         ];
-        string[] properties =
-        [
-            $"{values.Length}",
-            .. values.SelectMany(v => new[] { v.Name, "t", $"{(ulong?)v.Value ?? ulong.MaxValue}" }),
-        ];
+        string[] properties = [.. values.SelectMany(v => new[] { v.Name, "t", $"{(ulong?)v.Value ?? ulong.MaxValue}" })];
+        // By default systemd stops a slice, and every container in it, as soon as a shutdown begins: before the kubelet has run a hook.
+        string[] whenNew = [$"{values.Length + 1}", .. properties, "DefaultDependencies", "b", "false"];
         var slice = Path.GetFileName(group.Name);
         // The first call is refused if the slice exists.
         if (
-            Call(["StartTransientUnit", "ssa(sv)a(sa(sv))", slice, "replace", .. properties, "0"]) is not null
-            && Call(["SetUnitProperties", "sba(sv)", slice, "true", .. properties]) is { } refusal
+            Call(["StartTransientUnit", "ssa(sv)a(sa(sv))", slice, "replace", .. whenNew, "0"]) is not null
+            && Call(["SetUnitProperties", "sba(sv)", slice, "true", $"{values.Length}", .. properties]) is { } refusal
         )
             throw new IOException($"systemd does not set up {slice}: {refusal}");
     }
@@ -81,8 +82,11 @@ internal sealed class SystemdDriver(string prefix = "cri-containerd-") : ICgroup
             throw new IOException($"systemd does not stop {group.Name}: {refusal}");
     }
 
+    /// <summary>systemd keeps a quota in whole percent. runc rounds that of a container up, and its pod must not have less.</summary>
+    private static long? InWholePercent(long? microseconds) => (microseconds + 9_999) / 10_000 * 10_000;
+
     /// <returns>Null, or why it failed. busctl gives up after 25 s.</returns>
-    private static string? Call(string[] method)
+    private static string? Busctl(string[] method)
     {
         string[] manager = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"];
         try

@@ -1,3 +1,4 @@
+using Ballast.Integration.Tests.Applications;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Hosts.Platforms;
@@ -42,6 +43,68 @@ public sealed class MachineCareTests
         await machine.MustAsync("ballast reset --yes");
         Assert.Empty(await machine.MustAsync("find /etc/systemd/system /etc/dpkg /etc/kubernetes -name 'ballast*' -o -name 'kubelet*'"));
         site.HasPassed = true;
+    }
+
+    [Fact]
+    public async Task A_reboot_runs_the_hooks_of_pods_and_is_reported_as_a_shutdown()
+    {
+        await using var site = await Datacenter.OfAsync(DebianRoot.Debian13);
+        var machine = await site.AddAsync("cp1", 1);
+        await machine.MustAsync("ballast init");
+        File.Copy(machine.PathOf("/etc/kubernetes/admin.conf"), $"{site.Folder}/admin.conf");
+        await ContainerCluster.WriteBusyboxAsync(machine.PathOf("/srv/busybox.tar"), ContainerCluster.Image);
+        await machine.MustAsync("ballast image load /srv/busybox.tar");
+        await site.KubectlAsync("apply --validate=false -f -", Hooked("ordinary", "") + Hooked("critical", "system-node-critical"));
+        await site.KubectlAsync("wait --namespace kube-system --for condition=Ready --timeout 2m pod/ordinary pod/critical");
+        await SlicesOutlastAShutdownAsync(machine);
+
+        await machine.RebootAsync();
+
+        Assert.Equal("ordinary hook\nordinary TERM\ncritical hook\ncritical TERM", await machine.MustAsync("cat /srv/ends"));
+        Assert.Contains("The node is shutting down", await machine.MustAsync("journalctl -u kubelet"), StringComparison.Ordinal);
+        const string Events = "get events --field-selector reason=NodeNotReady,source=kubelet -o name";
+        await TestCluster.EventuallyAsync(
+            async () => (await site.KubectlAsync(Events)).Length > 0,
+            TimeSpan.FromMinutes(3),
+            "the kubelet's own report"
+        );
+        site.HasPassed = true;
+    }
+
+    /// <summary>Its hook takes long enough for a SIGTERM of systemd to come first.</summary>
+    private static string Hooked(string name, string priorityClass) =>
+        $$"""
+            ---
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: {{name}}, namespace: kube-system}
+            spec:
+              nodeName: cp1
+              priorityClassName: "{{priorityClass}}"
+              automountServiceAccountToken: false
+              volumes: [{name: srv, hostPath: {path: /srv} }]
+              containers:
+              - name: app
+                image: {{ContainerCluster.Image}}
+                command: [sh, -c, "trap 'echo {{name}} TERM >>/srv/ends; exit' TERM; sleep 10000 & wait"]
+                volumeMounts: [{name: srv, mountPath: /srv}]
+                lifecycle: {preStop: {exec: {command: [sh, -c, "sleep 3; echo {{name}} hook >>/srv/ends"]} } }
+
+            """;
+
+    /// <summary>Also a slice as an earlier release made it, which the drop-ins have to reach.</summary>
+    private static async Task SlicesOutlastAShutdownAsync(DebianMachine machine)
+    {
+        var conflicts = await machine.MustAsync(
+            """
+            grep -qx DefaultDependencies=no /run/systemd/transient/kubepods-besteffort-pod*.slice
+            busctl --quiet call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager \
+              StartTransientUnit 'ssa(sv)a(sa(sv))' kubepods-besteffort-old.slice replace 1 CPUWeight t 1 0
+            systemctl daemon-reload
+            systemctl show -P Conflicts 'kubepods*.slice'
+            """
+        );
+        Assert.Empty(conflicts);
     }
 
     private static async Task PreflightNamesWhatIsInTheWayAsync(DebianMachine machine)
