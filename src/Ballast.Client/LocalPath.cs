@@ -10,4 +10,13 @@ public static class LocalPath
 
     /// <summary>Followed by a volume's name, an annotation that asks a Node to delete its data. The kubelet removes it when done.</summary>
     public const string DeleteAnnotation = "delete.local-path.ballast.dev/";
+
+    /// <summary>An annotation of a volume whose folder has been made. From then on a missing folder is an error.</summary>
+    public const string CreatedAnnotation = "local-path.ballast.dev/created";
+
+    /// <summary>
+    /// Followed by a volume's name, an annotation by which a Node says the same, since a kubelet may not write volumes. The provisioner
+    /// removes it once the volume has <see cref="CreatedAnnotation"/>.
+    /// </summary>
+    public const string CreatedOnNodeAnnotation = "created.local-path.ballast.dev/";
 }

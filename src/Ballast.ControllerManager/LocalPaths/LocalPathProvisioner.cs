@@ -19,18 +19,24 @@ public sealed class LocalPathProvisioner : ObjectController<V1PersistentVolumeCl
 
     private readonly Store<V1StorageClass> _classes;
     private readonly LocalPathDeleter _deleter;
+    private readonly LocalPathRecorder _recorder;
 
     public LocalPathProvisioner(ControllerContext context)
         : base(context, "local_path_claims", workers: 1)
     {
         _classes = WakeOn<V1StorageClass>(_ => Items.List().Where(IsWaiting).Select(c => ObjectKey.Of(c))).Store;
         _deleter = new(context);
+        _recorder = new(context);
     }
 
     /// <inheritdoc/>
     public override Task RunAsync(CancellationToken cancel) =>
         Supervisor.RunAsync(
-            [("local-path provisioner", base.RunAsync), ("local-path deleter", _deleter.RunAsync)],
+            [
+                ("local-path provisioner", base.RunAsync),
+                ("local-path deleter", _deleter.RunAsync),
+                ("local-path recorder", _recorder.RunAsync),
+            ],
             Context.Logs.CreateLogger<LocalPathProvisioner>(),
             cancel
         );

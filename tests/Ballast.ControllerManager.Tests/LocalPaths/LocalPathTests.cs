@@ -35,6 +35,22 @@ public sealed class LocalPathTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task That_a_folder_was_made_moves_from_its_own_node_to_the_volume()
+    {
+        var (nodes, volume) = (_cluster.Client.Resources<V1Node>(), "pvc-" + (await ClaimAsync()).Uid());
+        var note = LocalPath.CreatedOnNodeAnnotation + volume;
+        var patch = new { metadata = new { annotations = new Dictionary<string, string> { [note] = "true" } } };
+        await nodes.CreateAsync(Make.Node("other"), Cluster.Cancel);
+
+        await nodes.MergePatchAsync(null, "other", patch, Cluster.Cancel);
+        await nodes.MergePatchAsync(null, "node-1", patch, Cluster.Cancel);
+
+        await _cluster.UntilAsync(async () => (await _cluster.GetAsync<V1Node>("node-1", null)).GetAnnotation(note) is null, "the move");
+        Assert.Equal("true", (await _cluster.GetAsync<V1PersistentVolume>(volume, null)).GetAnnotation(LocalPath.CreatedAnnotation));
+        Assert.NotNull((await _cluster.GetAsync<V1Node>("other", null)).GetAnnotation(note));
+    }
+
+    [Fact]
     public async Task A_claim_that_a_folder_cannot_satisfy_is_told_why()
     {
         await ClaimAsync(mode: "ReadWriteMany");
