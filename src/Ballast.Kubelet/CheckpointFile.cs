@@ -26,12 +26,12 @@ internal static class CheckpointFile
 
     /// <summary>Null if there is no such file. A damaged one is logged and passed over: static pods must still run.</summary>
     /// <param name="use">Throws <see cref="InvalidDataException"/> or <see cref="FormatException"/> if the content makes no sense.</param>
-    public static TResult? Read<T, TResult>(string path, Func<T, TResult> use, ILogger logger)
+    public static TResult? Read<T, TResult>(string path, Func<T, TResult> use, ILogger logger, JsonSerializerOptions? options = null)
         where TResult : class
     {
         try
         {
-            return File.Exists(path) ? use(Parse<T>(File.ReadAllText(path))) : null;
+            return File.Exists(path) ? use(Parse<T>(File.ReadAllText(path), options)) : null;
         }
         catch (Exception e) when (e is JsonException or IOException or InvalidDataException or FormatException)
         {
@@ -44,5 +44,6 @@ internal static class CheckpointFile
         }
     }
 
-    public static T Parse<T>(string json) => JsonSerializer.Deserialize<T>(json, Strict) ?? throw new JsonException("it is null");
+    public static T Parse<T>(string json, JsonSerializerOptions? options = null) =>
+        JsonSerializer.Deserialize<T>(json, options ?? Strict) ?? throw new JsonException("it is null");
 }

@@ -63,7 +63,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             environment = environment with
             {
                 Resources = new(api, containers, environment),
-                Users = new(environment.Folders, statuses, options.Containers.IdsPerPod),
+                Users = new(environment.Folders, statuses, options.Containers.IdsPerPod, _logs.CreateLogger<Kubelet>()),
             };
         environment.Resources?.Devices.Plugins.Changed += _node.Announce;
         runtimes.Ordinary.ErrorChanged += _node.Announce;
@@ -126,6 +126,8 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         {
             Objects = objects ?? new NoClusterObjects(),
             Api = api,
+            NodeState = _node,
+            SyncPatience = options.SyncPatience,
             Folders = new PodFolders(options.RootFolder),
             HostPaths = new HostPaths(options.HostRoot),
             Nfs = new(options.MounterPath),
@@ -199,7 +201,7 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
 
         async Task ShutDownAsync(CancellationToken stop)
         {
-            await shutdown.RunAsync(() => reporter.HasReportedPhases && !node.IsReportedReady, stop);
+            await shutdown.RunAsync(() => reporter.HasReportedPhases && node.HasReportedShutdown, stop);
             _shutDown.SetResult();
         }
     }

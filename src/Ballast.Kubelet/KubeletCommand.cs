@@ -7,6 +7,7 @@ using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Supervision;
 using Ballast.Kubelet.Certificates;
 using Ballast.Kubelet.Configuration;
+using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.StaticPods;
 using Ballast.Kubelet.Volumes;
@@ -43,6 +44,8 @@ public static class KubeletCommand
             logger.LogWarning("{Warning}", warning);
         using var alone = RootLock.Take(options.RootFolder);
         AdjustOomScore(options.OomScoreAdj, logger);
+        if (options.HostRoot == "/" && KernelTunables.OwnsKernel("/proc/self"))
+            KernelTunables.Apply("/proc/sys", options.ProtectKernelDefaults, logger);
         // A machine's own root is shared by systemd. The hosts of `up` often run in a container, which has none.
         if (options.HostRoot != "/")
             Mounts.Share(options.RootFolder);

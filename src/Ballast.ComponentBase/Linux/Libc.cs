@@ -116,6 +116,9 @@ public static partial class Libc
     [LibraryImport("libc", EntryPoint = "sync")]
     public static partial void Sync();
 
+    [LibraryImport("libc", EntryPoint = "syncfs", SetLastError = true)]
+    public static partial int SyncFileSystem(SafeFileHandle anyFileOfIt);
+
     [LibraryImport("libc", EntryPoint = "rename", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Rename(string from, string to);
 

@@ -29,6 +29,12 @@ internal sealed class KubeletFlags(Settings settings)
         "",
         "Used to get a client certificate if --kubeconfig does not exist yet."
     );
+    private readonly Setting<bool> _protectKernel = settings.Bool(
+        "protect-kernel-defaults",
+        "protectKernelDefaults",
+        false,
+        "Warn of kernel settings that differ from what the kubelet wants, instead of changing them."
+    );
     private readonly Setting<bool> _rotate = settings.Bool(
         "rotate-certificates",
         "rotateCertificates",
@@ -267,6 +273,7 @@ internal sealed class KubeletFlags(Settings settings)
             MounterPath = NullIfEmpty(_mounter.Value),
             DefaultPodNetwork = _defaultNetwork.Value,
             BootstrapKubeconfigPath = NullIfEmpty(_bootstrapKubeconfig.Value),
+            ProtectKernelDefaults = _protectKernel.Value,
             RotateCertificates = _rotate.Value,
             SecondaryNodeIP = given.ElementAtOrDefault(1),
             ClusterDns = _clusterDns.Value,

@@ -67,6 +67,14 @@ internal sealed record KubeletOptions(
     /// <summary>What to get a client certificate with while there is no kubeconfig; null for nothing.</summary>
     public string? BootstrapKubeconfigPath { get; init; }
 
+    public static TimeSpan DefaultSyncPatience => TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a pod's sync may fail before the Node says so.</summary>
+    public TimeSpan SyncPatience { get; init; } = DefaultSyncPatience;
+
+    /// <summary>Kernel settings that differ from upstream's are reported, and not changed.</summary>
+    public bool ProtectKernelDefaults { get; init; }
+
     /// <summary>Request a new client certificate before the current one expires.</summary>
     public bool RotateCertificates { get; init; }
 

@@ -57,7 +57,7 @@ internal sealed class NodeFlags(Settings settings)
             _taints.Parse(all => all.Select(Taint).ToList()) ?? [],
             _labels.Value,
             _capacity.Value,
-            perCore > 0 ? (int)Math.Min(maxPods, (long)perCore * Environment.ProcessorCount) : maxPods,
+            perCore > 0 ? (int)Math.Min(maxPods, (long)perCore * Nodes.Machine.Cpus()) : maxPods,
             _update.OrDefault(period => period > TimeSpan.Zero, "is not positive"),
             _report.Value,
             TimeSpan.FromSeconds(_lease.Demand(seconds => seconds > 0, "must be positive"))

@@ -96,7 +96,6 @@ internal static class UnusedSettings
         new("evictionMinimumReclaim", "eviction-minimum-reclaim", "eviction stops at the threshold"),
         new("failSwapOn", "fail-swap-on", "the kubelet runs with swap", "true", "false"),
         new("failCgroupV1", "fail-cgroupv1", "the kubelet runs with cgroup v1", "true", "false"),
-        new("protectKernelDefaults", "protect-kernel-defaults", "the kubelet neither changes nor checks kernel settings", "false"),
         new("maxOpenFiles", "max-open-files", "the kubelet's unit sets the limit", "1000000", "0"),
         new("hairpinMode", "hairpin-mode", "the network plugin decides", "promiscuous-bridge", "hairpin-veth"),
         new("makeIPTablesUtilChains", "make-iptables-util-chains", NoRules, "true", "false"),

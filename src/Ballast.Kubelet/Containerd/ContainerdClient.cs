@@ -1,8 +1,11 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Cri;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using Microsoft.Win32.SafeHandles;
 using Wire = ContainerdWire;
 
 namespace Ballast.Kubelet.Containerd;
@@ -38,9 +41,20 @@ internal sealed class ContainerdClient(CriConnection cri, string? lease = null)
     /// <summary>The snapshotter that pods use. Of all versions, CRI tells it only in the name of the images' folder.</summary>
     public async Task<string> SnapshotterAsync(CancellationToken cancel)
     {
-        var disks = await cri.Images.ImageFsInfoAsync(new(), cancellationToken: cancel).Answer(cancel);
-        var folder = Path.GetFileName(disks.ImageFilesystems.FirstOrDefault()?.FsId?.Mountpoint ?? "");
+        var folder = Path.GetFileName(await ImageFolderAsync(cancel));
         return folder.StartsWith(SnapshotterFolder, StringComparison.Ordinal) ? folder[SnapshotterFolder.Length..] : "overlayfs";
+    }
+
+    /// <summary>Writes unpacked layers to the disk. containerd syncs its record of a layer, but by default not the layer's files.</summary>
+    public async Task SyncLayersAsync(CancellationToken cancel)
+    {
+        var folder = await ImageFolderAsync(cancel);
+        using var handle = new SafeFileHandle(Libc.Open(folder, Libc.O_RDONLY | Libc.O_CLOEXEC), ownsHandle: true);
+        // A snapshotter that runs as a proxy may have no such folder.
+        if (handle.IsInvalid)
+            Libc.Sync();
+        else if (Libc.SyncFileSystem(handle) != 0)
+            throw new RuntimeException($"{folder} cannot be synced: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
     /// <summary>Runs <paramref name="work"/> with a lease. Afterwards containerd collects whatever nothing refers to.</summary>
@@ -66,5 +80,11 @@ internal sealed class ContainerdClient(CriConnection cri, string? lease = null)
                 // It expires.
             }
         }
+    }
+
+    private async Task<string> ImageFolderAsync(CancellationToken cancel)
+    {
+        var disks = await cri.Images.ImageFsInfoAsync(new(), cancellationToken: cancel).Answer(cancel);
+        return disks.ImageFilesystems.FirstOrDefault()?.FsId?.Mountpoint ?? "";
     }
 }

@@ -56,6 +56,7 @@ public static class ContainerdCommand
                     };
                     if (user.Value.Length > 0)
                         settings = settings with { UserFolder = Path.GetFullPath(user.Value) };
+                    new ColdStart(settings, context.Logs.CreateLogger<ColdStart>()).Repair();
                     return Task.FromResult(Become(Program, "--config", Write(settings, context.Logs)));
                 };
             }

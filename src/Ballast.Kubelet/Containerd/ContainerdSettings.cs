@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Runtimes.Cri;
@@ -25,6 +26,9 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
 
     private string NetworkTemplate => Path.Combine(Root, TemplateName);
 
+    /// <summary>Where <c>host-local</c> keeps the addresses of pods.</summary>
+    public string AddressFolder => $"{Root}/addresses";
+
     /// <summary>The bridge of a host's pods: a name that two hosts of one machine do not share.</summary>
     public string Bridge { get; init; } = BridgeNetwork.DefaultBridge;
 
@@ -44,7 +48,7 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
         Directory.CreateDirectory(NetworkFolder);
         LinkPlugins();
         // containerd fills it in as soon as the kubelet has told it the node's ranges, unless the folder has another configuration.
-        File.WriteAllText(NetworkTemplate, new BridgeNetwork(Bridge, $"{Root}/addresses").Template());
+        File.WriteAllText(NetworkTemplate, new BridgeNetwork(Bridge, AddressFolder).Template());
         var path = Path.Combine(Root, "config.toml");
         new MergedConfiguration(path, Path.Combine(UserFolder, "conf.d"), logger).Write(Configuration());
         return path;
@@ -60,6 +64,14 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
             ? config
             : null;
     }
+
+    /// <summary>The <see cref="Root"/> of a running containerd; null unless <c>ballast containerd</c> has started it.</summary>
+    public static async Task<string?> OwnRootAsync(CriConnection connection, CancellationToken cancel) =>
+        await ReportedAsync(connection, cancel) is { } config
+        && (string?)JsonNode.Parse(config)?["cni"]?["confTemplate"] is { } template
+        && Path.GetFileName(template) == TemplateName
+            ? Path.GetDirectoryName(template)
+            : null;
 
     private static bool CanLowerOomScores
     {
@@ -118,6 +130,8 @@ internal sealed record ContainerdSettings(string Root, string State, string Sock
               sandbox_image = "{PauseImage.Reference}"
               # Where this machine does not let anyone be spared by the OOM killer, containers do without.
               restrict_oom_score_adj = {Toml(!CanLowerOomScores)}
+              # Without it, a power cut after a pull leaves layers of empty files. 1.6 does not know it.
+              image_pull_with_sync_fs = true
               # DRA drivers need it, and it is off in 1.7.
               enable_cdi = true
               # Cilium, Multus and Istio look for the network namespaces of pods in /var/run/netns.

@@ -24,7 +24,7 @@ internal sealed class LeakedShims(string socket, TimeProvider time, ILogger logg
         _lookedAt = time.GetTimestamp();
         var all = HostProcess.All().ToList();
         var children = all.ToLookup(HostProcess.ParentOf);
-        var idle = all.Where(id => IsShim(id) && children[id].All(IsWaitingInit))
+        var idle = all.Where(id => IsShim(id, socket) && children[id].All(IsWaitingInit))
             .Select(HostProcess.Find)
             .OfType<HostProcess>()
             .ToHashSet();
@@ -37,11 +37,12 @@ internal sealed class LeakedShims(string socket, TimeProvider time, ILogger logg
         _suspects = idle;
     }
 
-    private static bool IsWaitingInit(int id) =>
-        HostProcess.CommandOf(id) is [var program, "init"] && Path.GetFileName(program) is "runc" or "exe";
-
-    private bool IsShim(int id) =>
+    /// <summary>Whether the process is a shim of the containerd at this socket.</summary>
+    public static bool IsShim(int id, string socket) =>
         HostProcess.CommandOf(id) is [var program, "-namespace", ContainerdClient.Namespace, "-id", _, "-address", var address, ..]
         && Path.GetFileName(program) == "containerd-shim-runc-v2"
         && address == socket;
+
+    private static bool IsWaitingInit(int id) =>
+        HostProcess.CommandOf(id) is [var program, "init"] && Path.GetFileName(program) is "runc" or "exe";
 }

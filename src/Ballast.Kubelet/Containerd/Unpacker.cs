@@ -65,6 +65,7 @@ internal sealed class Unpacker(ContainerdClient client, string snapshotter)
             // Other images will take this snapshot by its name, so it must be what that says.
             if ((await client.Diff.ApplyAsync(request, cancellationToken: cancel).Answer(cancel)).Applied.Digest != layer.DiffId)
                 throw Damaged();
+            await client.SyncLayersAsync(cancel);
             await client
                 .Snapshots.CommitAsync(
                     new()

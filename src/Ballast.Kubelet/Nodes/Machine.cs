@@ -15,7 +15,7 @@ internal static class Machine
     {
         var capacity = new Dictionary<string, ResourceQuantity>
         {
-            ["cpu"] = new(Environment.ProcessorCount.ToString(CultureInfo.InvariantCulture)),
+            ["cpu"] = new(Cpus().ToString(CultureInfo.InvariantCulture)),
             ["ephemeral-storage"] = new($"{new DriveInfo(rootFolder).TotalSize / KiB}Ki"),
             ["hugepages-1Gi"] = new("0"),
             ["hugepages-2Mi"] = new("0"),
@@ -28,6 +28,10 @@ internal static class Machine
             capacity[resource] = new(amount);
         return capacity;
     }
+
+    /// <summary>All that are online. The kubelet's own affinity, as <c>isolcpus</c> or systemd narrow it, does not bind pods.</summary>
+    public static int Cpus(string online = "/sys/devices/system/cpu/online") =>
+        CpuManager.CpuSet.Parse(ReadLine(online)).Length is > 0 and var count ? count : Environment.ProcessorCount;
 
     public static (long Available, long Capacity) Pids
     {

@@ -38,7 +38,8 @@ internal sealed class NodeReporter(
     /// <summary>The Node as last seen; null until it is registered.</summary>
     public V1Node? Node => _node;
 
-    public bool IsReportedReady => _node?.Status?.Conditions?.Any(c => c is { Type: "Ready", Status: "True" }) == true;
+    public bool HasReportedShutdown =>
+        _node?.Status?.Conditions?.Any(c => c is { Type: "Ready", Message: NodeStatusBuilder.ShuttingDown }) == true;
 
     /// <summary>Raised after the Node was registered.</summary>
     public event Action? Registered;

@@ -40,12 +40,19 @@ internal sealed class NodeShutdown(
             signal.TrySetResult();
         });
         await signal.Task.WaitAsync(cancel);
-        if (options.ShutdownGracePeriod == TimeSpan.Zero)
-            return;
-        logger.LogInformation("The node is shutting down, terminating its pods");
+        await ShutDownAsync(isReported, cancel);
+    }
+
+    /// <summary>The Node says so even if its pods are left alone: that is how the control plane tells a shutdown from a death.</summary>
+    public async Task ShutDownAsync(Func<bool> isReported, CancellationToken cancel)
+    {
         node.BeginShutdown();
-        await EndAsync(critical: false, options.ShutdownGracePeriod - options.ShutdownGracePeriodCriticalPods, cancel);
-        await EndAsync(critical: true, options.ShutdownGracePeriodCriticalPods, cancel);
+        if (options.ShutdownGracePeriod > TimeSpan.Zero)
+        {
+            logger.LogInformation("The node is shutting down, terminating its pods");
+            await EndAsync(critical: false, options.ShutdownGracePeriod - options.ShutdownGracePeriodCriticalPods, cancel);
+            await EndAsync(critical: true, options.ShutdownGracePeriodCriticalPods, cancel);
+        }
         await new Poll(PollEvery, Margin, time).UntilAsync(isReported, cancel);
     }
 

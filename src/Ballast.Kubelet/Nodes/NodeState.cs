@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Ballast.Kubelet.Nodes;
 
 /// <summary>What keeps the node from taking pods. Safe for concurrent use.</summary>
@@ -7,6 +9,9 @@ internal sealed class NodeState
     public const string DiskPressure = "DiskPressure";
     public const string PidPressure = "PIDPressure";
 
+    private const int NamedPods = 5;
+
+    private readonly ConcurrentDictionary<string, string> _syncFailures = new();
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The types of the pressure conditions that hold.</summary>
@@ -14,6 +19,16 @@ internal sealed class NodeState
 
     /// <summary>Which manifests have no effect, and why; empty if all have.</summary>
     public string IgnoredManifests { get; private set; } = "";
+
+    /// <summary>Which pods the node keeps failing to sync, and why; empty for none.</summary>
+    public string SyncFailures
+    {
+        get
+        {
+            var all = _syncFailures.Values.Order(StringComparer.Ordinal).ToList();
+            return string.Join("; ", all.Take(NamedPods)) + (all.Count > NamedPods ? $"; and {all.Count - NamedPods} more" : "");
+        }
+    }
 
     public bool IsShuttingDown { get; private set; }
 
@@ -35,6 +50,16 @@ internal sealed class NodeState
             return;
         IgnoredManifests = all;
         Announce();
+    }
+
+    /// <param name="sentence">Null once the pod's sync no longer fails.</param>
+    public void SetSyncFailure(string podUid, string? sentence)
+    {
+        // Other words for the same pod wait for the next round: an error may name a new id at every attempt.
+        if (sentence is null ? _syncFailures.TryRemove(podUid, out _) : _syncFailures.TryAdd(podUid, sentence))
+            Announce();
+        else if (sentence is not null)
+            _syncFailures[podUid] = sentence;
     }
 
     public void BeginShutdown()

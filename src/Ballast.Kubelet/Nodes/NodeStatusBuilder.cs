@@ -19,6 +19,9 @@ internal sealed class NodeStatusBuilder(
     /// <summary>Tells a cloud controller manager which of the machine's addresses to prefer.</summary>
     public const string ProvidedIPAnnotation = "alpha.kubernetes.io/provided-node-ip";
 
+    /// <summary>Upstream's message of the condition Ready during a graceful shutdown.</summary>
+    public const string ShuttingDown = "node is shutting down";
+
     /// <summary>The value of that annotation; null for none.</summary>
     public string? ProvidedIPs => options.Node is { HasExternalCloud: true, IsIPGiven: true } ? string.Join(',', options.NodeIPs) : null;
 
@@ -159,21 +162,34 @@ internal sealed class NodeStatusBuilder(
                 ("KubeletHasInsufficientPID", "kubelet has insufficient PID available"),
                 ("KubeletHasSufficientPID", "kubelet has sufficient PID available")
             ),
-            .. StaticPodIgnored(previous),
-            (state.IsShuttingDown ? "node is shutting down" : runtime.Error) is { } error
+            .. Trouble(
+                previous,
+                "StaticPodIgnored",
+                ("KubeletIgnoresManifest", state.IgnoredManifests),
+                ("KubeletRunsAllManifests", "every manifest has its effect")
+            ),
+            .. Trouble(
+                previous,
+                "PodSyncFailing",
+                ("KubeletCannotSyncPods", state.SyncFailures),
+                ("KubeletSyncsAllPods", "no pod is held up by the node")
+            ),
+            (state.IsShuttingDown ? ShuttingDown : runtime.Error) is { } error
                 ? Condition(previous, "Ready", false, "KubeletNotReady", error)
                 : Condition(previous, "Ready", true, "KubeletReady", "kubelet is posting ready status"),
         ];
 
     /// <summary>Not one of upstream's conditions, so only a node that has ever had the trouble carries it.</summary>
-    private V1NodeCondition[] StaticPodIgnored(V1NodeStatus? previous)
-    {
-        const string Type = "StaticPodIgnored";
-        return state.IgnoredManifests is { Length: > 0 } why ? [Condition(previous, Type, true, "KubeletIgnoresManifest", why)]
-            : previous?.Conditions?.Any(c => c.Type == Type) == true
-                ? [Condition(previous, Type, false, "KubeletRunsAllManifests", "every manifest has its effect")]
-            : [];
-    }
+    /// <param name="trouble">Its message is empty if there is none.</param>
+    private V1NodeCondition[] Trouble(
+        V1NodeStatus? previous,
+        string type,
+        (string Reason, string Message) trouble,
+        (string Reason, string Message) isFine
+    ) =>
+        trouble.Message.Length > 0 ? [Condition(previous, type, true, trouble.Reason, trouble.Message)]
+        : previous?.Conditions?.Any(c => c.Type == type) == true ? [Condition(previous, type, false, isFine.Reason, isFine.Message)]
+        : [];
 
     private V1NodeCondition Pressure(
         V1NodeStatus? previous,

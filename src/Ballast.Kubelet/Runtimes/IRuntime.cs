@@ -110,6 +110,12 @@ internal sealed class RuntimeException(string message, Exception? inner = null) 
 {
     /// <summary>The runtime itself is down. Its containers may well be running.</summary>
     public bool IsOutage { get; init; }
+
+    /// <summary>It comes from what the pod asks for, and says nothing about the node's health.</summary>
+    public bool IsPodsOwn { get; private init; }
+
+    /// <summary>The same, as the pod's own.</summary>
+    public RuntimeException AsPodsOwn() => new(Message, InnerException) { IsOutage = IsOutage, IsPodsOwn = true };
 }
 
 /// <param name="Static">The pod comes from a manifest file, and is removed with that file.</param>
@@ -232,6 +238,19 @@ internal sealed record Container(
     string Message = ""
 )
 {
+    /// <summary>Upstream's reason for a container whose end nobody has seen.</summary>
+    public const string StatusUnknown = "ContainerStatusUnknown";
+
+    /// <summary>As one that has failed, with upstream's exit code: it may have run, and must not pass for a success.</summary>
+    public Container AsLost() =>
+        this with
+        {
+            State = ContainerState.Exited,
+            ExitCode = 137,
+            Reason = StatusUnknown,
+            Message = "The runtime does not know what has become of the container",
+        };
+
     /// <summary>Which image it was made from, by its content. Null if there are no images.</summary>
     public string? ImageID { get; init; }
 

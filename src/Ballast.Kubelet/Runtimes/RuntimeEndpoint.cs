@@ -69,7 +69,7 @@ internal static class RuntimeEndpoint
                 LogLinks = options.LogLinksFolder is { } links ? new(links) : null,
                 Pull = options.ImagePullNetns is { } netns ? new NamespacedPulls(connection, netns, options.HostRoot).PullAsync : null,
             },
-            cancel => PauseImage.EnsureAsync(connection, cancel),
+            new ImageRepair(connection, logs.CreateLogger<ImageRepair>()).PrepareAsync,
             time,
             logs.CreateLogger<CriRuntime>()
         );

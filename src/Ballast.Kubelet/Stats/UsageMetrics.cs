@@ -39,7 +39,7 @@ internal static class UsageMetrics
             .Add("container_network_transmit_bytes_total", "Bytes sent by the pod", links, n => n.TxBytes)
             .Add("container_network_transmit_errors_total", "Errors while sending", links, n => n.TxErrors)
             .AddCgroups(summary)
-            .Add("machine_cpu_cores", "Logical processors of the machine", node, _ => Environment.ProcessorCount)
+            .Add("machine_cpu_cores", "Logical processors of the machine", node, _ => Nodes.Machine.Cpus())
             .Add("machine_memory_bytes", "Memory of the machine", node, _ => Machine.TotalMemory)
             .ToString();
     }

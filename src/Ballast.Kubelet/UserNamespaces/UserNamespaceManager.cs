@@ -15,7 +15,7 @@ internal sealed record IdMapping(long HostId, long Length, long ContainerId = 0)
 /// pod's folder, so the range goes with that. Safe for concurrent use.
 /// </summary>
 /// <param name="etc">Has <c>subuid</c> and <c>subgid</c>.</param>
-internal sealed class UserNamespaceManager(PodFolders folders, PodStatuses statuses, long idsPerPod, string etc = "/etc")
+internal sealed class UserNamespaceManager(PodFolders folders, PodStatuses statuses, long idsPerPod, ILogger logger, string etc = "/etc")
 {
     private readonly Lock _lock = new();
 
@@ -64,23 +64,8 @@ internal sealed class UserNamespaceManager(PodFolders folders, PodStatuses statu
             ? File.ReadLines(Path.Combine(etc, name)).FirstOrDefault(line => line.StartsWith("kubelet:", StringComparison.Ordinal))
             : null;
 
-    private IdMapping? Read(string podUid)
-    {
-        try
-        {
-            return JsonSerializer
-                .Deserialize<Stored>(File.ReadAllBytes(FileOf(podUid)), JsonSerializerOptions.Web)
-                ?.UidMappings?.FirstOrDefault();
-        }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
-        {
-            return null;
-        }
-        catch (JsonException e)
-        {
-            throw new RuntimeException($"invalid user namespace mappings file {FileOf(podUid)}: {e.Message}", e);
-        }
-    }
+    private IdMapping? Read(string podUid) =>
+        CheckpointFile.Read(FileOf(podUid), (Stored file) => file, logger, JsonSerializerOptions.Web)?.UidMappings?.FirstOrDefault();
 
     private string FileOf(string podUid) => Path.Combine(folders.Of(podUid), "userns");
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.Client;
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using k8s.Models;
@@ -7,14 +8,18 @@ using k8s.Models;
 namespace Ballast.Kubelet.Volumes;
 
 /// <summary><c>local</c> persistent volumes, including the folders of the built-in provisioner.</summary>
-internal sealed class LocalVolumes(string root, HostPaths paths, OwnNode node, ILogger logger)
+internal sealed class LocalVolumes(ApiClient api, string root, HostPaths paths, OwnNode node, ILogger logger)
 {
-    private readonly string _provisioned = Path.Combine(root, LocalPath.Folder);
+    public const string Kind = "local-volume";
 
-    public MountedVolume SetUp(V1Pod pod, V1PersistentVolume volume, bool readOnly, CancellationToken cancel)
+    private readonly string _provisioned = Path.Combine(root, LocalPath.Folder);
+    private readonly KeyedLock _busy = new();
+
+    /// <exception cref="DirectoryNotFoundException">The node has lost the folder of a provisioned volume.</exception>
+    public async Task<MountedVolume> SetUpAsync(V1Pod pod, V1PersistentVolume volume, bool readOnly, CancellationToken cancel)
     {
         var isLocalPath = volume.GetAnnotation("pv.kubernetes.io/provisioned-by") == LocalPath.Provisioner;
-        var path = isLocalPath ? Create(volume.Name()) : paths.ToMachine(volume.Spec.Local.Path);
+        var path = isLocalPath ? await FolderOfAsync(pod, volume, cancel) : paths.ToMachine(volume.Spec.Local.Path);
         if (!Path.Exists(path))
             throw new RuntimeException($"path \"{path}\" does not exist");
         if (volume.Spec.VolumeMode == "Block")
@@ -48,19 +53,65 @@ internal sealed class LocalVolumes(string root, HostPaths paths, OwnNode node, I
             logger.LogInformation("Deleting the data of a released volume {Volume}", name);
             PodFolders.Delete(folder);
         }
-        await node.PatchAsync(new { metadata = new { annotations = new JsonObject { [request] = null } } }, cancel);
+        var annotations = new JsonObject { [request] = null, [LocalPath.CreatedOnNodeAnnotation + name] = null };
+        await node.PatchAsync(new { metadata = new { annotations } }, cancel);
     }
 
-    private string Create(string name)
+    /// <summary>Records every folder, also those of an earlier release and those that no pod uses now.</summary>
+    public Task RecordAllAsync(CancellationToken cancel) =>
+        RecordAsync(
+            Directory.Exists(_provisioned) ? Directory.GetDirectories(_provisioned).Select(f => Path.GetFileName(f)).Where(IsVolume) : [],
+            cancel
+        );
+
+    private static bool IsVolume(string name) => name.Split('-', 2) is ["pvc", var uid] && Guid.TryParseExact(uid, "D", out _);
+
+    /// <summary>All volumes are set up before the first container. Earlier releases have left no other record.</summary>
+    private static bool HasRun(V1Pod pod) =>
+        (pod.Status?.InitContainerStatuses ?? []).Concat(pod.Status?.ContainerStatuses ?? []).Any(c => c.ContainerID is { Length: > 0 });
+
+    /// <summary>Makes the folder once. The record of that is in the API, because the disk may be what is lost.</summary>
+    private async Task<string> FolderOfAsync(V1Pod pod, V1PersistentVolume volume, CancellationToken cancel)
     {
-        var folder = Path.Combine(_provisioned, name);
-        if (Directory.Exists(folder))
-            return folder;
+        var folder = Path.Combine(_provisioned, volume.Name());
+        using var locked = await _busy.EnterAsync(folder, cancel);
+        if (!Directory.Exists(folder))
+        {
+            // The pod's status forgets its containers if the node has lost them too.
+            if (HasRun(pod) && volume.GetAnnotation(LocalPath.CreatedAnnotation) is null)
+                await RecordAsync([volume.Name()], cancel);
+            if (await IsRecordedAsync(volume.Name(), cancel))
+                throw new DirectoryNotFoundException(
+                    $"the data of volume {volume.Name()} is missing from node {node.Name}: mount its disk or restore {folder}; "
+                        + "to start empty instead, make that folder with mode 0777"
+                );
+            Create(folder);
+        }
+        if (volume.GetAnnotation(LocalPath.CreatedAnnotation) is null)
+            await RecordAsync([volume.Name()], cancel);
+        return folder;
+    }
+
+    /// <summary>The record moves from the Node to the volume, so they are read in that order.</summary>
+    private async Task<bool> IsRecordedAsync(string name, CancellationToken cancel) =>
+        (await node.ReadAsync(cancel))?.GetAnnotation(LocalPath.CreatedOnNodeAnnotation + name) is not null
+        || (await api.Resources<V1PersistentVolume>().GetAsync(null, name, cancel)).GetAnnotation(LocalPath.CreatedAnnotation) is not null;
+
+    private async Task RecordAsync(IEnumerable<string> names, CancellationToken cancel)
+    {
+        var annotations = names.ToDictionary(name => LocalPath.CreatedOnNodeAnnotation + name, _ => "true");
+        if (annotations.Count > 0)
+            await node.PatchAsync(new { metadata = new { annotations } }, cancel);
+    }
+
+    private void Create(string folder)
+    {
         // A container may write as any user. The parent keeps the machine's own users out.
         Directory.CreateDirectory(_provisioned, (UnixFileMode)0b111_000_000);
         var draft = Directory.CreateDirectory(folder + ".new");
         draft.UnixFileMode = (UnixFileMode)0b111_111_111;
         draft.MoveTo(folder);
-        return folder;
+        FolderSync.After(folder);
+        FolderSync.After(_provisioned);
     }
 }

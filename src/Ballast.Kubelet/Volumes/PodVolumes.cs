@@ -74,6 +74,9 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
     /// <exception cref="RuntimeException">A volume cannot be made; the message names it.</exception>
     public async Task PrepareAsync(V1Pod pod, CancellationToken cancel)
     {
+        // The runtime would make an empty folder in the place of one that has vanished.
+        foreach (var lost in _mounted.Where(v => v.Value.Claim?.Kind == LocalVolumes.Kind && !Path.Exists(v.Value.Path)))
+            _mounted.TryRemove(lost);
         var missing = (pod.Spec.Volumes ?? []).Where(v => !_mounted.ContainsKey(v.Name)).ToList();
         if (missing.Count > 0 && _mounted.IsEmpty)
             _refreshed = (environment.Time.GetTimestamp(), VersionOf(pod));
@@ -84,7 +87,8 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
         catch (RuntimeException e)
         {
             environment.Events.Record(pod, null, EventType.Warning, "FailedMount", e.Message);
-            throw;
+            // Only a folder that the node has lost is the node's to answer for.
+            throw e.InnerException is DirectoryNotFoundException ? e : e.AsPodsOwn();
         }
     }
 

@@ -36,8 +36,8 @@ internal sealed class VolumeManager
         (_api, _runtimes, _statuses, _folders, _time) = (api, runtimes, statuses, environment.Folders, environment.Time);
         _logger = environment.Logs.CreateLogger<VolumeManager>();
         (_node, _paths, _nfs) = (node, environment.HostPaths, environment.Nfs);
-        _local = new(_folders.Root, _paths, _node, _logger);
-        _records = new(_folders);
+        _local = new(api, _folders.Root, _paths, _node, _logger);
+        _records = new(_folders, _logger);
         _csi = new(api, _node, _drivers, _records, environment);
     }
 
@@ -59,7 +59,7 @@ internal sealed class VolumeManager
         var readOnly = volume.PersistentVolumeClaim?.ReadOnlyProperty == true;
         var mounted = bound.Spec switch
         {
-            { Local: not null } => _local.SetUp(pod, bound, readOnly, cancel),
+            { Local: not null } => await _local.SetUpAsync(pod, bound, readOnly, cancel),
             { HostPath: { } host } => _paths.SetUp(host) with { ReadOnly = readOnly },
             { Nfs: { } nfs } => await _nfs.SetUpAsync(
                 _folders.Volume(pod.Uid(), NfsVolumes.Kind, bound.Name()),
@@ -73,7 +73,7 @@ internal sealed class VolumeManager
         };
         var kind =
             bound.Spec.Csi is not null ? PodFolders.Csi
-            : bound.Spec.Local is not null ? "local-volume"
+            : bound.Spec.Local is not null ? LocalVolumes.Kind
             : bound.Spec.Nfs is not null ? NfsVolumes.Kind
             : "host-path";
         return mounted with
@@ -89,6 +89,7 @@ internal sealed class VolumeManager
         var csiNode = new CsiNodeReporter(_api, _node, _drivers, _records);
         using var reports = new ControllerLoop<string>("volume_reports", (_, token) => csiNode.ReportAsync(token), _time, _logger);
         using var deletions = new ControllerLoop<string>("volume_deletions", _local.DeleteAsync, _time, _logger);
+        using var records = new ControllerLoop<string>("volume_records", (_, token) => _local.RecordAllAsync(token), _time, _logger);
         using var releases = new ControllerLoop<string>(
             "volume_releases",
             (uid, token) => ReleaseAsync(uid, workers, token),
@@ -103,6 +104,7 @@ internal sealed class VolumeManager
             foreach (var request in _local.DeletionRequests)
                 deletions.Queue.Add(request);
         });
+        _node.Informer.AddHandler(added: _ => records.Queue.Add(_node.Name));
         _statuses.Changed += uid => releases.Queue.Add(uid);
         foreach (var uid in _folders.Uids)
             releases.Queue.Add(uid);
@@ -111,6 +113,7 @@ internal sealed class VolumeManager
                 ("node watch", _node.Informer.RunAsync),
                 ("volume reports", token => reports.RunAsync(1, token)),
                 ("volume deletions", token => deletions.RunAsync(1, token)),
+                ("volume records", token => records.RunAsync(1, token)),
                 ("volume releases", RunReleasesAsync),
             ],
             _logger,

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Formats.Tar;
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Containerd;
 using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Runtimes.Cri;
@@ -43,6 +44,13 @@ public sealed class ContainerdHost : IAsyncLifetime
 
     internal string Socket => _folder["c.sock"];
 
+    internal ContainerdSettings Settings =>
+        new(_folder["root"], _folder["state"], Socket, _folder["cni"], _folder["plugins"])
+        {
+            Bridge = Bridge,
+            UserFolder = _folder["etc/containerd"],
+        };
+
     public async ValueTask InitializeAsync()
     {
         Obstacle =
@@ -53,15 +61,10 @@ public sealed class ContainerdHost : IAsyncLifetime
             : null;
         if (Obstacle is not null)
             return;
-        var settings = new ContainerdSettings(_folder["root"], _folder["state"], Socket, _folder["cni"], _folder["plugins"])
-        {
-            Bridge = Bridge,
-            UserFolder = _folder["etc/containerd"],
-        };
         OtherContainerd.PutOnPath();
         Directory.CreateDirectory(_folder["etc/containerd/conf.d"]);
         await File.WriteAllTextAsync(_folder["etc/containerd/conf.d/handler.toml"], DropIn);
-        settings.Write(NullLogger.Instance);
+        Settings.Write(NullLogger.Instance);
         await StartAsync();
         await LoadBusyboxAsync();
     }
@@ -79,7 +82,7 @@ public sealed class ContainerdHost : IAsyncLifetime
             using var remove = Process.Start(new ProcessStartInfo("ip", ["link", "delete", Bridge]) { RedirectStandardError = true })!;
             await remove.WaitForExitAsync();
         }
-        ComponentBase.Linux.MountTable.UnmountBelow(_folder.Path);
+        MountTable.UnmountBelow(_folder.Path);
         _folder.Dispose();
     }
 
@@ -94,6 +97,27 @@ public sealed class ContainerdHost : IAsyncLifetime
         await StartAsync();
     }
 
+    /// <summary>Ends containerd and its containers, forgets what a machine keeps in memory, and starts as after a boot.</summary>
+    /// <param name="damage">Does to the files what the disk might.</param>
+    internal async Task CutPowerAsync(Action damage)
+    {
+        using (_containerd)
+        {
+            _containerd!.Kill();
+            await _containerd.WaitForExitAsync();
+        }
+        var shims = Shims();
+        var doomed = shims.Concat(HostProcess.All().Where(id => shims.Contains(HostProcess.ParentOf(id) ?? 0))).ToList();
+        doomed.ForEach(id => Libc.Kill(id, Libc.SIGKILL));
+        await Eventually.TrueAsync(() => doomed.All(id => HostProcess.CommandOf(id).Length == 0), "the end of the containers");
+        MountTable.UnmountBelow(_folder["state"]);
+        Directory.Delete(_folder["state"], recursive: true);
+        damage();
+        Settings.Write(NullLogger.Instance);
+        new ColdStart(Settings, NullLogger.Instance).Repair();
+        await StartAsync();
+    }
+
     /// <summary>The ids of its shims.</summary>
     internal int[] Shims() =>
         [.. HostProcess.All().Where(id => HostProcess.CommandOf(id) is [_, "-namespace", .. var rest] && rest.Contains(Socket))];
@@ -104,7 +128,7 @@ public sealed class ContainerdHost : IAsyncLifetime
         return new CriRuntime(
             connection,
             new CriSettings("127.0.0.1", logs, _folder["seccomp"], new PodDns([], "")),
-            cancel => PauseImage.EnsureAsync(connection, cancel),
+            new ImageRepair(connection, NullLogger.Instance).PrepareAsync,
             TimeProvider.System,
             NullLogger<CriRuntime>.Instance
         );
@@ -125,23 +149,25 @@ public sealed class ContainerdHost : IAsyncLifetime
             await runtime.RemovePodSandboxAsync(sandbox.Id, CancellationToken.None);
     }
 
-    private async Task LoadBusyboxAsync()
+    /// <param name="note">The text of a file <c>/note</c>, which makes it another layer; null for no such file.</param>
+    internal async Task LoadBusyboxAsync(string image = Image, string? note = null)
     {
         string[] programs = ["sh", "sleep", "cat", "httpd", "wget", "id", "tr", "head", "echo", "ls", "tail", "hostname", "test"];
         IEnumerable<TarEntry> files =
         [
             ImageArchive.File("bin/busybox", await File.ReadAllBytesAsync("/bin/busybox"), executable: true),
             .. programs.Select(p => new UstarTarEntry(TarEntryType.SymbolicLink, "bin/" + p) { LinkName = "busybox" }),
+            .. note is null ? [] : new[] { ImageArchive.File("note", System.Text.Encoding.UTF8.GetBytes(note), executable: false) },
         ];
         await using (var archive = File.Create(_folder["busybox.tar"]))
             await ImageArchive.WriteAsync(
                 archive,
-                Image,
+                image,
                 new(Machine.Architecture, ["/bin/sh"], ["PATH=/bin"]),
                 files,
                 CancellationToken.None
             );
-        Assert.Equal([Image], await Images.LoadAsync(_folder["busybox.tar"], CancellationToken.None));
+        Assert.Equal([image], await Images.LoadAsync(_folder["busybox.tar"], CancellationToken.None));
     }
 }
 

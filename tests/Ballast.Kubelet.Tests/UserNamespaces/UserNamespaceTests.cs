@@ -3,6 +3,7 @@ using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Tests.Cri;
 using Ballast.Kubelet.UserNamespaces;
 using k8s.Models;
+using Microsoft.Extensions.Logging.Abstractions;
 using Wire = global::Cri.V1;
 
 namespace Ballast.Kubelet.Tests.UserNamespaces;
@@ -60,7 +61,7 @@ public sealed class UserNamespaceTests : KubeletOnFakeCri
     public void The_ids_are_the_kubelets_subordinate_ones_and_return_when_their_pod_has_ended()
     {
         var statuses = new PodStatuses();
-        var manager = new UserNamespaceManager(new(Folder.Path), statuses, 65536, Folder.Path);
+        var manager = new UserNamespaceManager(new(Folder.Path), statuses, 65536, NullLogger.Instance, Folder.Path);
         File.WriteAllText(Folder["subuid"], "alice:100000:65536\nkubelet:655360:131072\n");
         Assert.Contains("the same range", Assert.Throws<RuntimeException>(() => Of("a")).Message, StringComparison.Ordinal);
         File.Copy(Folder["subuid"], Folder["subgid"]);
@@ -68,6 +69,8 @@ public sealed class UserNamespaceTests : KubeletOnFakeCri
         Assert.Equal([655360, 720896, 655360], [Of("a"), Of("b"), Of("a")]);
         Assert.Contains("empty slot", Assert.Throws<RuntimeException>(() => Of("c")).Message, StringComparison.Ordinal);
         statuses.Set(new(Build.Pod("a"), new(), Terminated: true));
+        Assert.Equal(655360, Of("c"));
+        File.WriteAllText(Folder["pods/c/userns"], "");
         Assert.Equal(655360, Of("c"));
 
         long Of(string uid)

@@ -51,7 +51,25 @@ internal sealed class CriImageService(CriConnection connection, ImagePull? pull 
             throw new RuntimeException($"containerd has {reference}, but does not offer it to pods {poll.Within}; its log says why");
     }
 
+    /// <summary>In Ballast's own containerd, the image is on the disk afterwards.</summary>
     public async Task PullAsync(string reference, RegistryCredentials? credentials, CancellationToken cancel)
+    {
+        if (await ContainerdSettings.OwnRootAsync(connection, cancel) is not { } root)
+        {
+            await FetchAsync(reference, credentials, cancel);
+            return;
+        }
+        await using var note = new PullJournal(root).Begin(TimeProvider.System.GetUtcNow());
+        var fetch = FetchAsync(reference, credentials, cancel);
+        // A pull that fails or is cancelled leaves layers too.
+        await fetch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var late = new CancellationTokenSource(TimeSpan.FromSeconds(10), TimeProvider.System);
+        await new ContainerdClient(connection).SyncLayersAsync(late.Token);
+        File.Delete(note.Name);
+        await fetch;
+    }
+
+    private async Task FetchAsync(string reference, RegistryCredentials? credentials, CancellationToken cancel)
     {
         if (pull is not null)
         {

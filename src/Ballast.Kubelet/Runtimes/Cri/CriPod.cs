@@ -47,7 +47,17 @@ internal sealed class CriPod : IRuntimePod
 
     public Task PrepareAsync(V1Pod pod, CancellationToken cancel) => _volumes.PrepareAsync(pod, cancel);
 
-    public Task<PodFailure?> AllocateAsync(V1Pod pod, CancellationToken cancel) => Resources.AllocateAsync(pod, cancel);
+    public async Task<PodFailure?> AllocateAsync(V1Pod pod, CancellationToken cancel)
+    {
+        try
+        {
+            return await Resources.AllocateAsync(pod, cancel);
+        }
+        catch (RuntimeException e)
+        {
+            throw e.AsPodsOwn(); // Its claims or their drivers are not ready.
+        }
+    }
 
     public async Task<PodSandboxConfig> ConfigureAsync(V1Pod pod, PodSandboxConfig sandbox, CancellationToken cancel)
     {

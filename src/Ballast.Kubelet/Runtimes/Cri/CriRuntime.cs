@@ -110,12 +110,24 @@ internal sealed class CriRuntime : IRuntime
 
     public async Task StopPodSandboxAsync(string sandboxId, CancellationToken cancel)
     {
-        await IgnoreGoneAsync(
-            _connection.Runtime.StopPodSandboxAsync(new() { PodSandboxId = sandboxId }, cancellationToken: cancel).Answer(cancel)
-        );
+        try
+        {
+            await StopAsync();
+        }
+        catch (RuntimeException e) when (!e.IsOutage)
+        {
+            if (!CniResults.RemoveDamaged(_settings.CniResults, sandboxId, _logger))
+                throw;
+            await StopAsync();
+        }
         await ReadSandboxAsync(sandboxId, cancel);
         foreach (var container in InSandbox(sandboxId))
             await ReadContainerAsync(container.Id, sandboxId, cancel);
+
+        Task StopAsync() =>
+            IgnoreGoneAsync(
+                _connection.Runtime.StopPodSandboxAsync(new() { PodSandboxId = sandboxId }, cancellationToken: cancel).Answer(cancel)
+            );
     }
 
     public async Task RemovePodSandboxAsync(string sandboxId, CancellationToken cancel)
@@ -135,6 +147,9 @@ internal sealed class CriRuntime : IRuntime
     {
         if (config.Source!.Edits.CdiDevices.Count > 0)
             await CdiSupport.DemandAsync(_connection, Name, Version, cancel);
+        // One that the runtime has lost track of may still run.
+        foreach (var lost in InSandbox(sandboxId).Where(c => c.Config.Name == config.Name && c.Reason == Container.StatusUnknown))
+            await StopContainerAsync(lost.Id, TimeSpan.Zero, cancel);
         var attempt = _sandboxes.GetValueOrDefault(sandboxId)?.Config.Attempt ?? 0;
         Directory.CreateDirectory(Path.Combine(LogDirectoryOf(sandboxId), config.Name));
         var request = new Wire.CreateContainerRequest
@@ -452,6 +467,8 @@ internal sealed class CriRuntime : IRuntime
             return;
         }
         var container = Read(status, sandboxId);
+        if (status.State == Wire.ContainerState.ContainerUnknown)
+            container = container.AsLost();
         // As above: created, running, exited, and never back.
         _containers.AddOrUpdate(id, container, (_, known) => known.State <= container.State ? container : known);
     }
@@ -503,7 +520,7 @@ internal sealed class CriRuntime : IRuntime
         };
     }
 
-    /// <summary>A container in an unknown state has no process left to wait for.</summary>
+    /// <summary>The runtime reports no exit of a container in an unknown state, so there is none to wait for.</summary>
     private static ContainerState StateOf(Wire.ContainerState state) =>
         state switch
         {

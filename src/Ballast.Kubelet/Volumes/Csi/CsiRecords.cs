@@ -20,16 +20,14 @@ internal sealed record CsiRecord(string DriverName, string VolumeHandle, string 
 /// The CSI volumes that may be mounted, by their folder in a pod's. A record is on disk before a driver is called, and stays until the
 /// driver has confirmed the release. Safe for concurrent use.
 /// </summary>
-internal sealed class CsiRecords(PodFolders folders)
+internal sealed class CsiRecords(PodFolders folders, ILogger logger)
 {
     private readonly ConcurrentDictionary<string, CsiRecord> _records = new(
         from uid in folders.Uids
         from folder in folders.Volumes(uid, PodFolders.Csi)
-        where File.Exists(FileIn(folder))
-        select KeyValuePair.Create(
-            folder,
-            JsonSerializer.Deserialize<CsiRecord>(File.ReadAllBytes(FileIn(folder)), JsonSerializerOptions.Web)!
-        )
+        let record = CheckpointFile.Read(FileIn(folder), (CsiRecord file) => file, logger, JsonSerializerOptions.Web)
+        where record is not null
+        select KeyValuePair.Create(folder, record)
     );
 
     public event Action? Changed;
