@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Ballast.Admin;
 using Ballast.Admin.Files;
 using Ballast.Drills.Stages;
@@ -44,6 +45,27 @@ public sealed class VolatileDiskTests : IAsyncDisposable
         await _disk.RemoveAsync();
         Assert.Equal(["a", "link"], Directory.GetFileSystemEntries(_folder).Select(Path.GetFileName).Order(StringComparer.Ordinal));
         Assert.Equal([_folder], Directory.GetFileSystemEntries(_scratch.FullName));
+    }
+
+    [Fact]
+    public async Task It_comes_back_although_another_mount_namespace_has_it()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists("/dev/loop-control"), "it needs root, and loop devices");
+        AtomicFile.Write($"{_folder}/file", "kept", AtomicFile.Secret);
+        await _disk.CreateAsync();
+        await _disk.MoveInAsync();
+        var start = new ProcessStartInfo("unshare", ["--mount", "sh", "-c", "echo; read end"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
+        using var other = Process.Start(start)!;
+        await using var end = other.StandardInput;
+        await other.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken);
+
+        await _disk.CutAsync();
+
+        Assert.Equal("kept", await File.ReadAllTextAsync($"{_folder}/file", TestContext.Current.CancellationToken));
     }
 
     /// <summary>On a file system that this test has made, in case the check is ever broken.</summary>

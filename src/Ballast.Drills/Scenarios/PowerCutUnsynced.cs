@@ -12,7 +12,8 @@ internal sealed class PowerCutUnsynced()
     : Scenario(
         "power-cut-unsynced",
         "A control plane loses power, and all that it has not synced, in the middle of an upgrade, a renewal of certificates and a "
-            + "backup. No file is torn, and each of the three finishes afterwards."
+            + "backup. No file is torn, and each of the three finishes afterwards. Then a worker does, whose pods have just started. "
+            + "They all run again."
     )
 {
     internal override IReadOnlyList<Limit> Limits => [Measure.WritesBack.AtMost(60), ApplicationUnharmed, Measure.Recovery.AtMost(90)];
@@ -29,9 +30,15 @@ internal sealed class PowerCutUnsynced()
         // With one control plane, the API is away each time.
         stage.Seen.ExcuseRelists();
         await cuts.PrepareAsync();
+        await stage.SettleAsync();
         await UpgradeAsync(stage, host, cuts);
         await RenewAsync(stage, host, cuts);
         await BackUpAsync(stage, host, cuts);
+        await stage.SettleAsync();
+        if (stage.Target is { Application.Answers: true, Workers.Count: > 1 })
+            await new YoungPods(stage, stage.FilesOf(stage.Pick(stage.Target.Workers))).CutAsync();
+        else
+            stage.Tell("no cut of a worker: it needs two workers that run containers");
     }
 
     /// <summary>The smallest upgrade there is: the scheduler gets a flag.</summary>

@@ -36,7 +36,6 @@ internal sealed class PowerCuts(Stage stage, Host host)
         stage.Repairs.Add($"start {host.Name}", () => stage.Hosts.StartAsync(host.Name));
         stage.Fault($"move {host.Name} to a disk of its own");
         await WhileOffAsync(_disk.MoveInAsync);
-        await stage.SettleAsync();
     }
 
     /// <summary>Runs one of Ballast's commands on the cluster, as a process that can be killed.</summary>

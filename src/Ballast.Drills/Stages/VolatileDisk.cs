@@ -74,6 +74,7 @@ internal sealed class VolatileDisk(string folder, string image, TimeProvider tim
                 throw new ClusterException($"the drill's disk cannot be shut down: {Marshal.GetLastPInvokeErrorMessage()}");
         }
         await UnmountAsync(folder);
+        await LeaveBehindAsync();
         await MountAsync(folder);
     }
 
@@ -104,7 +105,19 @@ internal sealed class VolatileDisk(string folder, string image, TimeProvider tim
         return File.Exists(backing) && File.ReadAllText(backing).TrimEnd('\n') == Libc.RealPath(image, 0);
     }
 
-    private Task MountAsync(string at) => RunAsync("mount", "-t", "ext4", "-o", Options, image, at);
+    /// <summary>
+    /// A mount namespace that was made meanwhile, as for any container or service, keeps the file system that is shut down. A mount of the
+    /// same file would find that again, so the image is replaced by a copy.
+    /// </summary>
+    private async Task LeaveBehindAsync()
+    {
+        if ((await RunAsync("losetup", "--associated", image)).Length == 0)
+            return;
+        await RunAsync("cp", "--preserve=mode", "--sparse=always", image, image + ".new");
+        File.Move(image + ".new", image, overwrite: true);
+    }
+
+    private Task<string> MountAsync(string at) => RunAsync("mount", "-t", "ext4", "-o", Options, image, at);
 
     /// <summary>Not lazily: while anything has a file open, the next mount would find the same file system, still shut down.</summary>
     private async Task UnmountAsync(string at)
@@ -136,12 +149,12 @@ internal sealed class VolatileDisk(string folder, string image, TimeProvider tim
         }
     }
 
-    private static async Task RunAsync(string program, params string[] arguments)
+    private static async Task<string> RunAsync(string program, params string[] arguments)
     {
         try
         {
-            if ((await new ProcessSpec(program, arguments).RunAsync(CancellationToken.None)).Failure is { } failure)
-                throw new ClusterException($"{program} failed: {failure}");
+            var result = await new ProcessSpec(program, arguments).RunAsync(CancellationToken.None);
+            return result.Failure is { } failure ? throw new ClusterException($"{program} failed: {failure}") : result.Output;
         }
         catch (ProcessException missing)
         {
