@@ -37,7 +37,7 @@ internal sealed class ConntrackFlags(FlagSet flags)
         var (perCore, min) = (Checked(_perCore.Name, _perCore.Value), Checked(_min.Name, _min.Value));
         var all = new Dictionary<string, long>
         {
-            [KernelSetup.ConntrackMax] = perCore == 0 ? 0 : Math.Max(perCore * Environment.ProcessorCount, min),
+            [KernelSettings.ConntrackMax] = perCore == 0 ? 0 : Math.Max(perCore * Environment.ProcessorCount, min),
             ["nf_conntrack_tcp_be_liberal"] = _liberal.Value ? 1 : 0,
         };
         foreach (var flag in new[] { _established, _closeWait, _udp, _udpStream })

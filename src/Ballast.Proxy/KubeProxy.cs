@@ -19,8 +19,8 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.Proxy;
 
 /// <summary>
-/// Puts the parts of a node's network together. None of them touches the kernel before it has heard from the API, and none cleans up
-/// when it stops: the last rules go on working without this process and without the control plane.
+/// Puts the parts of a node's network together. None of them touches its rules or routes before it has heard from the API, and none
+/// cleans up when it stops: the last rules go on working without this process and without the control plane.
 /// </summary>
 internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkTools tools, NodeProbes probes, ComponentContext context)
 {
@@ -35,11 +35,27 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
         var prober = new NodeProber(options, nodes, catalog.HasEndpointsOn, probes, context);
         var log = context.Logs.CreateLogger<KubeProxy>();
         await using var events = new EventRecorder(client, "kube-proxy", options.NodeName, context.Time, log);
-        var services = new ServiceProxy(options, catalog, nodes, prober, tools, events, context);
+        var repairs = new Repairs(options.NodeName, events, context);
+        var settings = new KernelSettings(options, tools, repairs, log);
+        await settings.ApplyAsync(cancel);
+        var hostPorts = options.PodRoutes
+            ? new HostPorts(informers.For<V1Pod>(new(FieldSelector: $"spec.nodeName={options.NodeName}")))
+            : null;
+        var services = new ServiceProxy(options, catalog, nodes, prober, hostPorts, tools, repairs, events, context);
         var pool = new PoolAddresses(new(options.NodeName, catalog, nodes, prober), OpenInterface, context);
         services.Committed += pool.Refresh;
-        var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, context) : null;
-        var status = new StatusEndpoints(services.Loop, () => policies?.IsReady != false, nodes, context.Time);
+        var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, repairs, context) : null;
+        var routes = new PodRoutes(options, nodes, tools, repairs, context);
+        var forwarding = new ForwardingProber(options, routes, HasRules, tools, repairs, context);
+        var status = new StatusEndpoints(
+            services.Loop,
+            () => policies?.IsReady != false,
+            settings,
+            nodes,
+            prober,
+            forwarding.Serves,
+            context.Time
+        );
         await using var healthz = options.Healthz is null
             ? null
             : await PlainServer.StartAsync(options.Healthz, status.HealthAsync, context.Logs);
@@ -51,17 +67,35 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
         List<(string, Func<CancellationToken, Task>)> parts = [("Services", services.RunAsync), ("Pool addresses", pool.RunAsync)];
         if (dns is not null)
             parts.Add(("DNS", dns.RunAsync));
-        var routes = new PodRoutes(options, nodes, tools, context);
-        var paths = new PodPathProber(options, routes, catalog, probes, new(client, nodes, context), context);
+        var paths = new PodPathProber(options, routes, catalog, probes, forwarding, new(Condition(PodNetworkCondition.Type)), context);
+        var failures = new NetworkFailures(
+            [
+                ("BridgeNetfilterOff", () => settings.BridgeFailure),
+                ("ForwardingOff", () => settings.ForwardingFailure),
+                ("RulesRefused", () => services.Loop.Failure ?? policies?.Failure),
+                ("RoutesRefused", () => routes.Failure),
+                ("ForwardingDropped", () => forwarding.Failure),
+            ],
+            HasRules,
+            Condition(NetworkFailures.Type),
+            repairs
+        );
+        parts.Add(("Sysctls", settings.RunAsync));
         if (options.ProbeNodes)
-            parts.AddRange(("Node probes", prober.RunAsync), ("Pod path probes", paths.RunAsync));
+            parts.AddRange(("Node probes", prober.RunAsync), ("Pod path probes", paths.RunAsync), ("Node condition", failures.RunAsync));
         if (options.PodRoutes)
-            parts.Add(("Pod routes", routes.RunAsync));
+            parts.AddRange(("Pod routes", routes.RunAsync), ("The policy of FORWARD", stop => KeepForwardOpenAsync(repairs, stop)));
+        if (options is { PodRoutes: true, ProbeNodes: true })
+            parts.Add(("Forwarding probes", forwarding.RunAsync));
         if (options.Cni is { } cni)
             parts.Add(("CNI configuration", new CniFile(cni, nodes, () => status.IsReady, context).RunAsync));
         // Rules that nobody keeps up to date any more would block the wrong pods.
         parts.Add(("Network policies", policies is null ? new NftTable(PolicyRules.Table, tools).DeleteAsync : policies.RunAsync));
         await Supervisor.RunAsync([("Informers", WatchAsync), .. parts], log, cancel);
+
+        bool HasRules() => services.Loop.Age is not null;
+
+        NodeCondition Condition(string type) => new(type, client, nodes, context);
 
         Task WatchAsync(CancellationToken stop)
         {
@@ -69,4 +103,12 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             return informers.Completion;
         }
     }
+
+    private Task KeepForwardOpenAsync(Repairs repairs, CancellationToken cancel) =>
+        Supervisor.RunAsync(
+            from pods in options.ClusterCidrs
+            from backend in Enum.GetValues<ForwardPolicy.Backend>()
+            select (Func<CancellationToken, Task>)new ForwardPolicy(pods, options.MasqueradeBit, backend, tools, repairs).RunAsync,
+            cancel
+        );
 }

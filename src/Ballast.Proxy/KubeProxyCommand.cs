@@ -36,8 +36,7 @@ public static class KubeProxyCommand
         foreach (var warning in flags.Warnings)
             log.LogWarning("{Warning}", warning);
         using var client = Connect(flags.Kubeconfig.Value);
-        await KernelSetup.RunAsync(tools, options.ClusterCidrs.Select(range => IPFamily.Of(range.BaseAddress)), log, cancel);
-        KernelSetup.TuneConntrack(options.Conntrack, log);
+        await KernelSetup.CheckAsync(tools, cancel);
         var probes = NodeProbes.OnNetwork(() => new(SocketType.Stream, ProtocolType.Tcp), context.Time);
         await new KubeProxy(options, client, tools, probes, context).RunAsync(cancel);
     }
@@ -58,8 +57,9 @@ public static class KubeProxyCommand
         {
             await new NftTable(ServiceRules.Table, tools).DeleteAsync(cancel);
             await new NftTable(PolicyRules.Table, tools).DeleteAsync(cancel);
+            await ForwardPolicy.RemoveAsync(tools, cancel);
             await PodRoutes.SetAsync(tools, [], cancel);
-            await Tunnel.RemoveAsync(await Underlay.ReadAsync(tools, cancel), tools, cancel);
+            await Tunnel.RemoveAsync(new(TunnelRules.Table, tools), await Underlay.ReadAsync(tools, cancel), tools, cancel);
         }
         catch (KernelException failure)
         {

@@ -41,7 +41,7 @@ internal sealed class ProxyFlags(FlagSet flags)
     private readonly Flag<TimeSpan> _period = flags.Duration(
         "iptables-sync-period",
         TimeSpan.FromSeconds(30),
-        "How often to check that the tables and routes are still there."
+        "How often to sync the rules and routes even if no change was noticed."
     );
     private readonly Flag<TimeSpan> _pause = flags.Duration(
         "iptables-min-sync-period",

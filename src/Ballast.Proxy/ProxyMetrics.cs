@@ -50,6 +50,12 @@ internal static class ProxyMetrics
 
     public static Counter DnsResponses { get; } = Metrics.CreateCounter("kubeproxy_dns_responses_total", "DNS responses.", "rcode");
 
+    public static Counter Repairs { get; } =
+        Metrics.CreateCounter("kubeproxy_network_repairs_total", "What was put back after another program had changed it.", "kind");
+
+    public static Gauge NetworkFailing { get; } =
+        Metrics.CreateGauge("kubeproxy_network_failing", "1 while the node's network has a fault that cannot be repaired.");
+
     public static void Queued(DateTimeOffset now)
     {
         foreach (var family in Families)
@@ -89,11 +95,11 @@ internal static class ProxyMetrics
         }
     }
 
-    public static async Task CountFailureAsync(Task commit)
+    public static async Task<bool> CountFailureAsync(Task<bool> commit)
     {
         try
         {
-            await commit;
+            return await commit;
         }
         catch (KernelException)
         {

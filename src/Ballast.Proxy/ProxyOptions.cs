@@ -22,6 +22,9 @@ internal sealed record ProxyOptions(string NodeName)
     /// <summary>The sysctls to set below <c>net.netfilter</c>.</summary>
     public IReadOnlyDictionary<string, long> Conntrack { get; init; } = new Dictionary<string, long>();
 
+    /// <summary>Where the sysctls below <c>net</c> are.</summary>
+    public string SysctlFolder { get; init; } = "/proc/sys/net";
+
     public bool MasqueradeAll { get; init; }
 
     public int MasqueradeBit { get; init; } = 14;

@@ -6,8 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.Proxy;
 
 /// <summary>
-/// Brings the kernel up to date: at the start, on request, and once a period to repair what others have broken. Requests that arrive
-/// during a sync share the next one.
+/// Brings the kernel up to date: at the start, on request, and once a period. Requests that arrive during a sync share the next one.
 /// </summary>
 /// <param name="what">For the log: "Service rules".</param>
 /// <param name="pause">The least time from the end of one sync to the start of the next.</param>
@@ -26,6 +25,9 @@ internal sealed class SyncLoop(string what, TimeSpan pause, TimeSpan period, Com
     /// <summary>It has worked before, but not for two periods. Whether the API answers plays no part.</summary>
     public bool IsStuck => Age > period * 2;
 
+    /// <summary>Why the last syncs have failed; null unless several have in a row.</summary>
+    public string? Failure { get; private set; }
+
     public void Request() => _requests.Writer.TryWrite(true);
 
     /// <param name="sync">Receives whether the period has elapsed. A <see cref="KernelException"/> is logged, and the sync retried.</param>
@@ -41,12 +43,14 @@ internal sealed class SyncLoop(string what, TimeSpan pause, TimeSpan period, Com
             {
                 await sync(Interlocked.Exchange(ref _verify, false), cancel);
                 Volatile.Write(ref _lastSuccess, _time.GetTimestamp());
-                failures = 0;
+                (failures, Failure) = (0, null);
                 await Task.Delay(pause, _time, cancel);
             }
             catch (KernelException failure)
             {
                 _log.LogError("Syncing {What} failed, trying again: {Message}", what, failure.Message);
+                if (failures >= 2)
+                    Failure = $"the {what} cannot be written: {failure.Message}";
                 await Task.Delay(TimeSpan.FromSeconds(Math.Min(failures++, period.TotalSeconds)), _time, cancel);
                 Request();
             }

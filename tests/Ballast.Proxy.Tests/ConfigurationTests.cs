@@ -2,7 +2,6 @@ using Ballast.ComponentBase.Commands;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Services;
 using Ballast.Testing.Files;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Proxy.Tests;
 
@@ -98,17 +97,6 @@ public sealed class ConfigurationTests : IDisposable
             text => KubeProxyConfiguration.Load(Write(text)),
             count: 500
         );
-
-    [Theory]
-    [InlineData(KernelSetup.ConntrackMax, 50, "100")]
-    [InlineData(KernelSetup.ConntrackMax, 200, "200")]
-    [InlineData("nf_conntrack_udp_timeout", 50, "50")]
-    public void Only_the_conntrack_table_never_shrinks(string name, long value, string expected)
-    {
-        File.WriteAllText(Path.Combine(_folder, name), "100\n");
-        KernelSetup.TuneConntrack(new Dictionary<string, long> { [name] = value }, NullLogger.Instance, _folder);
-        Assert.Equal(expected, File.ReadAllText(Path.Combine(_folder, name)).Trim());
-    }
 
     private string Write(string fields)
     {

@@ -48,6 +48,8 @@ public static class HostProxy
                 $"--resolv-conf={host.Paths.Resolvers}",
                 $"--resolv-netns={host.Paths.MachineNamespace}"
             );
+        else if (!cluster.DnsDisabled && Setting(cluster.KubeletConfiguration, "resolvConf") is { Length: > 0 } resolvers)
+            command.Add($"--resolv-conf={resolvers}");
         return new(Component, $"ballast/{Component}:{BallastVersion.Text}", command, "10m")
         {
             Tier = "node",
@@ -65,9 +67,12 @@ public static class HostProxy
     {
         if (cluster.ProxyConfiguration is not null)
             yield return $"--config={host.Paths.ProxyConfig}";
-        if (ConfigurationFile.Parse(cluster.ProxyConfiguration ?? "", "").Document()["metricsBindAddress"].Text() is null)
+        if (Setting(cluster.ProxyConfiguration, "metricsBindAddress") is null)
             yield return $"--metrics-bind-address={new IPEndPoint(host.Loopback, MetricsPort)}";
     }
+
+    private static string? Setting(string? configuration, string name) =>
+        ConfigurationFile.Parse(configuration ?? "", "").Document()[name].Text();
 
     /// <summary>Two bindings, so that a cluster without network policies can do without the one that reads all pods.</summary>
     public static async Task AllowNodesAsync(ApiClient admin, CancellationToken cancel)

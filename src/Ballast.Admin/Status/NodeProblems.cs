@@ -20,13 +20,18 @@ public static class NodeProblems
         ["PIDPressure"] = "is short of process ids",
         ["NetworkUnavailable"] = "has no pod network",
         ["StaticPodIgnored"] = "ignores a manifest",
+        ["PodSyncFailing"] = "cannot bring pods up to date",
     };
 
     /// <summary>What a Node says of itself.</summary>
     public static IEnumerable<HostProblem> Of(V1Node node)
     {
         foreach (var condition in node.Status?.Conditions?.Where(c => c.Status == "True" && Conditions.ContainsKey(c.Type ?? "")) ?? [])
-            yield return About(node, $"node {node.Name()} {Conditions[condition.Type]}", $"{condition.Type}: {Line(condition.Message)}");
+            yield return About(
+                node.Name(),
+                $"node {node.Name()} {Conditions[condition.Type]}",
+                $"{condition.Type}: {Line(condition.Message)}"
+            );
         if (node.GetAnnotation(NodeDrain.CordonedAnnotation) is not null)
             yield return new(node.Name(), $"the upgrade of {node.Name()} is not finished", "its node is cordoned", "ballast upgrade plan");
     }
@@ -53,15 +58,14 @@ public static class NodeProblems
 
     private static string KubeletSummary(string host, string failure) => DaemonSummary("kubelet", host, failure);
 
-    private static HostProblem About(V1Node node, string summary, string evidence) =>
-        new(node.Name(), summary, evidence, $"kubectl describe node {Argument(node)}");
+    internal static HostProblem About(string node, string summary, string evidence) =>
+        new(node, summary, evidence, $"kubectl describe node {Argument(node)}");
 
-    private static string Log(V1Node node) => $"journalctl -u kubelet  # on {Argument(node)}";
+    private static string Log(V1Node node) => $"journalctl -u kubelet  # on {Argument(node.Name())}";
 
     /// <summary>Commands are pasted into a shell, and <c>doctor</c> asks any server.</summary>
-    private static string Argument(V1Node node) =>
-        node.Name().All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.') ? node.Name() : "NODE";
+    private static string Argument(string node) => node.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.') ? node : "NODE";
 
     /// <summary>Any node can write its messages, and they go to a terminal.</summary>
-    private static string Line(string? message) => string.Concat((message ?? "").Take(500).Select(c => char.IsControl(c) ? ' ' : c));
+    internal static string Line(string? message) => string.Concat((message ?? "").Take(500).Select(c => char.IsControl(c) ? ' ' : c));
 }

@@ -2,21 +2,30 @@ using k8s.Models;
 
 namespace Ballast.Admin.Status;
 
-/// <summary>Which nodes cannot reach the pods of others. Each node's kube-proxy tries that, and reports it in a condition.</summary>
+/// <summary>What is wrong with the pods' traffic. Each node's kube-proxy tries that, and reports it in two conditions.</summary>
 public static class PodNetwork
 {
-    private const string Partitioned = "PodNetworkPartitioned";
-
-    /// <summary>What a node that is not Ready last said is out of date.</summary>
+    /// <summary>The nodes that cannot reach the pods of others.</summary>
     public static IEnumerable<(string Node, string Problem)> Partitions(IEnumerable<V1Node> nodes) =>
-        from node in nodes
-        where node.IsReady
-        from condition in node.Status.Conditions
-        where condition is { Type: Partitioned, Status: "True" }
-        orderby node.Metadata.Name
-        select (node.Metadata.Name, condition.Message ?? "cannot reach the pods of other nodes");
+        Holding(nodes, "PodNetworkPartitioned", "cannot reach the pods of other nodes");
+
+    /// <summary>The nodes with a fault of their own that kube-proxy cannot repair.</summary>
+    public static IEnumerable<(string Node, string Problem)> Failures(IEnumerable<V1Node> nodes) =>
+        Holding(nodes, "PodNetworkFailing", "it gives no reason");
 
     /// <summary>One sentence each.</summary>
     public static IEnumerable<string> Problems(IEnumerable<V1Node> nodes) =>
-        Partitions(nodes).Select(partition => $"node {partition.Node} {partition.Problem}");
+        [
+            .. Failures(nodes).Select(failure => $"the pod network of node {failure.Node} is failing: {failure.Problem}"),
+            .. Partitions(nodes).Select(partition => $"node {partition.Node} {partition.Problem}"),
+        ];
+
+    /// <summary>What a node that is not Ready last said is out of date.</summary>
+    private static IEnumerable<(string Node, string Problem)> Holding(IEnumerable<V1Node> nodes, string type, string otherwise) =>
+        from node in nodes
+        where node.IsReady
+        from condition in node.Status.Conditions
+        where condition.Type == type && condition.Status == "True"
+        orderby node.Metadata.Name
+        select (node.Metadata.Name, NodeProblems.Line(condition.Message ?? otherwise));
 }

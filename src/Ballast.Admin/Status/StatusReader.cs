@@ -40,6 +40,7 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
         var asked = probes.RunAsync("the leader leases", AskApiAsync, (null, RemediationStatus.None));
         var local = LocalProblems.OfAsync([.. source.Files], time, cancel);
         var seen = await source.LookAsync(probes, cancel);
+        var proxies = await new ProxyReports().ProblemsAsync(seen.Hosts, cancel);
         var (leases, remediation) = await asked;
         var status = seen with
         {
@@ -47,7 +48,7 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             Remediation = remediation,
             Certificates = [.. Certificates().OrderBy(c => c.NotAfter)],
             // What a host's own log says is worth more than what the API has noticed of the same.
-            HostProblems = [.. (await local).Concat(seen.HostProblems).DistinctBy(p => p.Summary)],
+            HostProblems = [.. (await local).Concat(seen.HostProblems).Concat(proxies).DistinctBy(p => p.Summary)],
         };
         var budget = FailureBudget.Of(status);
         string[] problems = [.. probes.Unanswered, .. Restore(), .. seen.Problems, .. Judge(status)];

@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Proxy.Dns;
 
@@ -8,6 +9,9 @@ namespace Ballast.Proxy.Dns;
 /// <param name="ResolverFile">Lists the resolvers for all other names.</param>
 internal sealed record DnsOptions(IPAddress Address, IPEndPoint Listen, string Domain, string ResolverFile)
 {
+    /// <inheritdoc cref="ResolvConf.SystemdFile"/>
+    public string SystemdFile { get; init; } = ResolvConf.SystemdFile;
+
     /// <summary>The path of the network namespace from which the resolvers are asked; null for this process's.</summary>
     public string? ResolverNamespace { get; init; }
 

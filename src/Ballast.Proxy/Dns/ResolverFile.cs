@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Linux;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.Proxy.Dns;
@@ -24,7 +25,8 @@ internal sealed class ResolverFile(DnsOptions options, ComponentContext context)
             // A machine may list the cluster's DNS itself. Asking that would be a loop.
             return
             [
-                .. File.ReadLines(options.ResolverFile)
+                .. ResolvConf
+                    .Read(options.ResolverFile, options.SystemdFile)
                     .Select(NameServer)
                     .OfType<IPAddress>()
                     .Except([options.Address])
@@ -38,11 +40,8 @@ internal sealed class ResolverFile(DnsOptions options, ComponentContext context)
         }
     }
 
-    private static IPAddress? NameServer(string line) =>
-        line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries) is ["nameserver", var text, ..]
-        && IPAddress.TryParse(text, out var address)
-            ? address
-            : null;
+    private static IPAddress? NameServer(string[] line) =>
+        line is ["nameserver", var text, ..] && IPAddress.TryParse(text, out var address) ? address : null;
 
     private sealed record Reading(IReadOnlyList<IPEndPoint> Resolvers, long Timestamp);
 }

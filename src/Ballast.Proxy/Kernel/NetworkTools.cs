@@ -9,10 +9,26 @@ namespace Ballast.Proxy.Kernel;
 /// <summary>The kernel refused a change, or the program that makes it could not be run.</summary>
 internal sealed class KernelException(string message) : Exception(message);
 
-/// <summary>Runs <c>nft</c>, <c>ip</c>, <c>bridge</c> and <c>conntrack</c>.</summary>
+/// <summary>Runs <c>nft</c>, <c>ip</c>, <c>bridge</c>, <c>iptables</c> and <c>conntrack</c>.</summary>
 /// <param name="prefix">Goes before each command, to run it in another network namespace.</param>
 internal sealed class NetworkTools(params string[] prefix)
 {
+    private Ruleset? _ruleset;
+
+    /// <summary>Does what the prefix does, for work of this process.</summary>
+    public Action<Action> Enter { get; init; } = work => work();
+
+    /// <exception cref="KernelException">The kernel has no nftables.</exception>
+    public Ruleset Ruleset => _ruleset ??= new(Inside(() => new Netlink(Netlink.NETLINK_NETFILTER)));
+
+    /// <summary>Opens sockets or files of <c>/proc</c> in the network namespace of the programs.</summary>
+    public T Inside<T>(Func<T> work)
+    {
+        T result = default!;
+        Enter(() => result = work());
+        return result;
+    }
+
     /// <returns>What the program printed.</returns>
     /// <exception cref="KernelException">It failed. If it timed out, its change may have been made.</exception>
     public async Task<string> RunAsync(string[] command, CancellationToken cancel)

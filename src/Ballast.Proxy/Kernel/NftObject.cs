@@ -32,4 +32,6 @@ internal sealed record NftChain(IPFamily Family, string Name, string Rules) : Nf
 
     /// <summary>For a base chain: <c>nat hook output priority -100</c>. It must never change under the same name.</summary>
     public string? Hook { get; init; }
+
+    public string[] Lines => Rules.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 }

@@ -4,19 +4,25 @@ namespace Ballast.Proxy.Kernel;
 
 /// <summary>
 /// An nftables table in both IP families. Owners declare what they want in it, and <see cref="CommitAsync"/> sends the difference to the
-/// kernel in one transaction. An object stays as long as any owner wants it. Not thread-safe.
+/// kernel in one transaction. An object stays as long as any owner wants it. Only <see cref="WatchAsync"/> may run beside the rest.
 /// </summary>
-internal sealed class NftTable(string name, NetworkTools tools)
+internal sealed class NftTable(string name, NetworkTools tools, Repairs? repairs = null)
 {
     /// <summary>An empty chain. Flushing it fails if somebody has deleted the table.</summary>
     private const string Canary = "canary";
 
     private readonly Dictionary<object, NftObject[]> _owned = [];
     private readonly Dictionary<NftObject, int> _owners = [];
+    private readonly Dictionary<IPFamily, int> _rules = IPFamily.Both.ToDictionary(family => family, _ => 0);
+    private readonly Dictionary<IPFamily, ulong?> _handles = [];
+    private readonly Lock _lock = new(); // Guards the two above, and the three below.
+    private bool _isCommitting;
+    private bool _mustCheck;
+    private bool _wasDamaged;
     private HashSet<NftObject> _added = [];
     private HashSet<NftObject> _removed = [];
 
-    /// <summary>False at first and after a failure. What the kernel has is unknown then, so the next commit replaces the table.</summary>
+    /// <summary>False at first, after a failure, and after somebody else has changed the table. The next commit replaces it then.</summary>
     public bool IsInSync { get; private set; }
 
     /// <summary>Replaces what this owner wants. Two owners must not want different things under the same name or key.</summary>
@@ -65,23 +71,121 @@ internal sealed class NftTable(string name, NetworkTools tools)
             _owned[owner] = [.. wanted];
     }
 
-    /// <param name="verify">Check that the table is still there even if nothing has changed.</param>
     /// <param name="cancel">Leaves the kernel with either the old rules or the new ones.</param>
+    /// <returns>Whether the whole table was written.</returns>
     /// <exception cref="KernelException">Nothing is lost: the next commit writes everything.</exception>
-    public async Task CommitAsync(bool verify, CancellationToken cancel)
+    public async Task<bool> CommitAsync(CancellationToken cancel)
     {
-        if (IsInSync && !verify && _added.Count + _removed.Count == 0)
-            return;
-        var commands = IsInSync
-            ? InBoth(table => $"flush chain {table} {Canary}").Concat(Changes(_removed, _added))
-            : Deletion.Concat(InBoth(table => $"add table {table}; add chain {table} {Canary}")).Concat(Changes([], _owners.Keys));
-        (IsInSync, _added, _removed) = (false, [], []);
-        await RunAsync(commands, cancel);
-        IsInSync = true;
+        bool isPartial;
+        lock (_lock)
+        {
+            if (_mustCheck)
+                Check();
+            if (IsInSync && _added.Count + _removed.Count == 0)
+                return false;
+            (isPartial, IsInSync, _isCommitting) = (IsInSync, false, true);
+        }
+        try
+        {
+            if (isPartial && await TryChangeAsync(cancel))
+                return false;
+            await ReplaceAsync(cancel);
+            return true;
+        }
+        finally
+        {
+            lock (_lock)
+                _isCommitting = false;
+        }
+    }
+
+    /// <summary>Notices when somebody else deletes or replaces the table, or adds or removes rules. Elements are not compared.</summary>
+    /// <param name="commitSoon">Asks the owner for a commit, which repairs that.</param>
+    /// <param name="cancel">Ends the watch.</param>
+    public Task WatchAsync(Action commitSoon, CancellationToken cancel)
+    {
+        uint? seen = null;
+        return repairs!.WatchAsync($"the table {name}", Look, cancel);
+
+        Task Look(CancellationToken _)
+        {
+            var generation = tools.Ruleset.Generation();
+            lock (_lock)
+            {
+                _mustCheck |= generation != seen;
+                seen = generation;
+                // A table that is never at rest is checked by its next commit.
+                if (_mustCheck && !_isCommitting)
+                    Check();
+                if (_mustCheck || _wasDamaged)
+                    commitSoon();
+            }
+            return Task.CompletedTask;
+        }
     }
 
     /// <summary>Removes the table from the kernel, if it is there.</summary>
-    public Task DeleteAsync(CancellationToken cancel) => RunAsync(Deletion, cancel);
+    public Task DeleteAsync(CancellationToken cancel)
+    {
+        lock (_lock)
+            (IsInSync, _wasDamaged) = (false, false);
+        return RunAsync(Deletion, cancel);
+    }
+
+    private void Check()
+    {
+        var generation = tools.Ruleset.Generation();
+        var differs = IsInSync && Differs();
+        // A listing is not to be trusted if any table has changed in the middle of it.
+        _mustCheck = differs && generation != tools.Ruleset.Generation();
+        if (differs && !_mustCheck)
+            (IsInSync, _wasDamaged) = (false, true);
+    }
+
+    private bool Differs() =>
+        IPFamily.Both.Any(ip => tools.Ruleset.HandleOf(ip, name) != _handles[ip] || tools.Ruleset.RulesOf(ip, name).Count != _rules[ip]);
+
+    /// <returns>False if it failed because somebody else has changed the table.</returns>
+    private async Task<bool> TryChangeAsync(CancellationToken cancel)
+    {
+        (var added, var removed, _added, _removed) = (_added, _removed, [], []);
+        try
+        {
+            await RunAsync(InBoth(table => $"flush chain {table} {Canary}").Concat(Changes(removed, added)), cancel);
+        }
+        catch (KernelException) when (Differs())
+        {
+            lock (_lock)
+                _wasDamaged = true;
+            return false;
+        }
+        lock (_lock)
+        {
+            foreach (var family in IPFamily.Both)
+                _rules[family] += CountRules(added, family) - CountRules(removed, family);
+            IsInSync = true;
+        }
+        return true;
+    }
+
+    private async Task ReplaceAsync(CancellationToken cancel)
+    {
+        (_added, _removed) = ([], []);
+        var empty = Deletion.Concat(InBoth(table => $"add table {table}; add chain {table} {Canary}"));
+        await RunAsync(empty.Concat(Changes([], _owners.Keys)), cancel);
+        lock (_lock)
+        {
+            // No table has the handle 0, so one that is gone again by now differs.
+            foreach (var family in IPFamily.Both)
+                (_handles[family], _rules[family]) = (tools.Ruleset.HandleOf(family, name) ?? 0, CountRules(_owners.Keys, family));
+            if (_wasDamaged)
+                repairs?.Report("nftables", $"Another program deleted or changed the nftables table {name}: wrote it again");
+            (IsInSync, _wasDamaged) = (true, false);
+        }
+    }
+
+    private static int CountRules(IEnumerable<NftObject> objects, IPFamily family) =>
+        objects.OfType<NftChain>().Where(chain => chain.Family == family).Sum(chain => chain.Lines.Length);
 
     private bool Hold(NftObject item) =>
         ++CollectionsMarshal.GetValueRefOrAddDefault(_owners, item, out _) == 1 && !_removed.Remove(item) && _added.Add(item);
@@ -109,7 +213,7 @@ internal sealed class NftTable(string name, NetworkTools tools)
             yield return $"add chain {chain.Family} {name} {chain.Name}{(chain.Hook is null ? "" : $" {{ type {chain.Hook}; }}")}";
         foreach (var chain in chains)
         {
-            foreach (var rule in chain.Rules.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            foreach (var rule in chain.Lines)
                 yield return $"add rule {chain.Family} {name} {chain.Name} {rule}";
         }
         foreach (

@@ -68,6 +68,7 @@ internal sealed class NodeProber
             [
                 ("Pings", stop => ProbeAllAsync(PingAsync, stop)),
                 ("Knocks", stop => ProbeAllAsync(KnockAsync, stop)),
+                ("Second opinions", stop => ProbeAllAsync(OverruleAsync, stop)),
                 ("Readiness", stop => ProbeAllAsync(AskReadinessAsync, stop)),
                 ("Saved probes", stop => _saving.RunAsync((_, _) => SaveAsync(), stop)),
             ],
@@ -110,9 +111,26 @@ internal sealed class NodeProber
             }
             return;
         }
-        if (_findings.Contains(new(peer, Fact.HasAnswered)) && Record(peer, Fact.IsLost))
+        if (Change(all => all.Contains(new(peer, Fact.HasAnswered)) ? all.Add(new(peer, Fact.IsLost)) : all))
             _log.LogWarning("Node {Node} does not answer at {Address}: avoiding its endpoints", peer.Name, peer.Address);
     }
+
+    /// <summary>A node that answers over TCP is not lost: a firewall has begun to drop pings. They count again once one is answered.</summary>
+    private async Task OverruleAsync(Peer peer, CancellationToken cancel)
+    {
+        if (!_findings.Contains(new(peer, Fact.IsLost)))
+            return;
+        var address = IPAddress.Parse(peer.Address);
+        var knocks = await Task.WhenAll(_probes.Knock(new(address, ProxyPort), cancel), _probes.Knock(new(address, KubeletPort), cancel));
+        if (knocks.Contains(KnockResult.Answered) && Change(all => Overrule(all, peer)))
+        {
+            Record(peer, Fact.MayHaveRebooted);
+            _log.LogInformation("Node {Node} answers over TCP, but no ping", peer.Name);
+        }
+    }
+
+    private static ImmutableHashSet<Finding> Overrule(ImmutableHashSet<Finding> all, Peer peer) =>
+        all.Contains(new(peer, Fact.IsLost)) ? all.Except([new(peer, Fact.IsLost), new(peer, Fact.HasAnswered)]) : all;
 
     /// <summary>
     /// A node hangs if both its kube-proxy and its kubelet are there but do not run. That one of them hangs, or that both are dead, says

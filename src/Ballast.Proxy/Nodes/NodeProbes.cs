@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using System.Text;
 
 namespace Ballast.Proxy.Nodes;
 
@@ -28,12 +29,20 @@ internal sealed record NodeProbes(
     private static readonly TimeSpan PingTimeout = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan KnockTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>Asks a kube-proxy whether its <see cref="ProbePod"/> works at an address.</summary>
+    public Func<IPEndPoint, IPAddress, CancellationToken, Task<bool>> HasProbePod { get; init; } = (_, _, _) => Task.FromResult(false);
+
     public static NodeProbes OnNetwork(Func<Socket> newSocket, TimeProvider time) =>
         new(
             PingAsync,
             (target, cancel) => KnockAsync(newSocket, target, time, cancel),
-            (target, cancel) => IsReadyAsync(newSocket, target, time, cancel)
-        );
+            // Upstream's has no such path.
+            async (target, cancel) => await StatusAsync(newSocket, target, "/readyz", time, cancel) is { } code ? code != "503" : null
+        )
+        {
+            HasProbePod = async (target, probe, cancel) =>
+                await StatusAsync(newSocket, target, $"/probez?address={probe}", time, cancel) == "200",
+        };
 
     private static async Task<bool> PingAsync(IPAddress address, CancellationToken cancel)
     {
@@ -78,7 +87,13 @@ internal sealed record NodeProbes(
         }
     }
 
-    private static async Task<bool?> IsReadyAsync(Func<Socket> newSocket, IPEndPoint target, TimeProvider time, CancellationToken cancel)
+    private static async Task<string?> StatusAsync(
+        Func<Socket> newSocket,
+        IPEndPoint target,
+        string path,
+        TimeProvider time,
+        CancellationToken cancel
+    )
     {
         using var deadline = new CancellationTokenSource(KnockTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
@@ -87,10 +102,10 @@ internal sealed record NodeProbes(
             using var socket = newSocket();
             await socket.ConnectAsync(target, either.Token);
             await using var stream = new NetworkStream(socket);
-            await stream.WriteAsync("GET /readyz HTTP/1.0\r\n\r\n"u8.ToArray(), either.Token);
+            await stream.WriteAsync(Encoding.ASCII.GetBytes($"GET {path} HTTP/1.0\r\n\r\n"), either.Token);
             var status = new byte["HTTP/1.1 503".Length];
             await stream.ReadExactlyAsync(status, either.Token);
-            return !status.AsSpan().EndsWith("503"u8); // Upstream's has no such path.
+            return Encoding.ASCII.GetString(status)[^3..];
         }
         catch (Exception failure) when (failure is SocketException or IOException or NotSupportedException or OperationCanceledException)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Supervision;
 using Ballast.Proxy.Kernel;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -20,11 +21,19 @@ internal sealed class PodRoutes
     private readonly NetworkTools _tools;
     private readonly SyncLoop _loop;
     private readonly ILogger _log;
+    private readonly Repairs _repairs;
+    private readonly NftTable _tunnelTable;
     private bool _mayHaveTunnel = true;
+    private bool _hasFailed;
+    private volatile int _tunnelIndex;
 
-    public PodRoutes(ProxyOptions options, ClusterNodes nodes, NetworkTools tools, ComponentContext context)
+    /// <summary>What the last sync has set up, if it succeeded. To set up the same again is a repair.</summary>
+    private string[]? _complete;
+
+    public PodRoutes(ProxyOptions options, ClusterNodes nodes, NetworkTools tools, Repairs repairs, ComponentContext context)
     {
         (_clusterCidrs, _nodes, _tools, _log) = (options.ClusterCidrs, nodes, tools, context.Logs.CreateLogger<PodRoutes>());
+        (_repairs, _tunnelTable) = (repairs, new(TunnelRules.Table, tools, repairs));
         _loop = new("pod routes", TimeSpan.FromMilliseconds(100), options.SyncPeriod, context);
         nodes.OnChange(_loop.Request);
     }
@@ -32,18 +41,41 @@ internal sealed class PodRoutes
     /// <summary>The routes of the last sync.</summary>
     public IReadOnlyList<PodRoute> Current { get; private set; } = [];
 
-    /// <summary>Whether this node's pods are behind the first address of its range, as they are on the default bridge.</summary>
-    public bool HasBridge { get; private set; }
+    /// <summary>Null unless this node's pods are behind the first address of its range, as they are on the default bridge.</summary>
+    public PodBridge? Bridge { get; private set; }
+
+    /// <summary>What the kernel has refused more than once; null if it has all routes and the tunnel.</summary>
+    public string? Failure
+    {
+        get => field ?? _loop.Failure;
+        private set;
+    }
 
     public async Task RunAsync(CancellationToken cancel)
     {
         await _nodes.WaitForSyncAsync(cancel);
-        await _loop.RunAsync((_, stop) => SyncAsync(stop), cancel);
+        using var changes = _tools.Inside(() => new RouteChanges());
+        await Supervisor.RunAsync(
+            [
+                stop => _loop.RunAsync((_, token) => SyncAsync(token), stop),
+                stop => _repairs.WatchAsync("the pod routes", Look, stop),
+                stop => _tunnelTable.WatchAsync(_loop.Request, stop),
+            ],
+            cancel
+        );
+
+        Task Look(CancellationToken _)
+        {
+            if (changes.Any(_tunnelIndex))
+                _loop.Request();
+            return Task.CompletedTask;
+        }
     }
 
     /// <summary>Makes these our only routes. One that the kernel refuses does not hold up the others.</summary>
+    /// <returns>Whether any had to be added or deleted.</returns>
     /// <exception cref="KernelException">At least one was refused.</exception>
-    public static async Task SetAsync(NetworkTools tools, IReadOnlyList<PodRoute> routes, CancellationToken cancel)
+    public static async Task<bool> SetAsync(NetworkTools tools, IReadOnlyList<PodRoute> routes, CancellationToken cancel)
     {
         // With "table all", ip lists both families.
         var listed = await tools.RunAsync(["ip", "-oneline", "route", "show", "table", "all", "proto", Protocol], cancel);
@@ -60,43 +92,69 @@ internal sealed class PodRoutes
             select $"route replace {route} {device} proto {Protocol} metric {Metric}",
         ];
         await tools.BatchAsync("ip", changes, cancel);
+        return changes.Length > 0;
     }
 
     private async Task SyncAsync(CancellationToken cancel)
     {
         var (own, underlay) = (_nodes.Own, await Underlay.ReadAsync(_tools, cancel));
         var routes = Ranges(own).Select(other => RouteTo(other.Node, other.Range, own, underlay)).OfType<PodRoute>().ToList();
-        await TryAsync("The tunnel to nodes on other links is not complete", SetTunnelAsync(own, routes, underlay, cancel));
-        await TryAsync("Not every node's pods can be routed to", SetAsync(_tools, routes, cancel));
-        (Current, HasBridge) = (routes, ClusterNodes.PodRangesOf(own).Select(PodRoute.GatewayOf).Any(underlay.Holds));
+        var ranges = ClusterNodes.PodRangesOf(own).ToList();
+        string[] wanted = [$"{TunnelEndOf(own)} {string.Join(' ', ranges)}", .. routes.Select(r => $"{r.Range} {r.Address} {r.NextHop}")];
+        var tunnel = await TryAsync("The tunnel to nodes on other links is not complete", SetTunnelAsync(own, routes, underlay, cancel));
+        var direct = await TryAsync("Not every node's pods can be routed to", SetAsync(_tools, routes, cancel));
+        if (_complete?.SequenceEqual(wanted) == true)
+            ReportRepairs(tunnel.HasChanged, direct.HasChanged);
+        Conclude(tunnel.Failure ?? direct.Failure, wanted);
+        (Current, Bridge, _tunnelIndex) = (
+            routes,
+            PodBridge.Of(ranges, underlay),
+            (int?)underlay.Interface(Tunnel.Device)?["ifindex"] ?? 0
+        );
+    }
+
+    private void ReportRepairs(bool tunnel, bool routes)
+    {
+        if (tunnel)
+            _repairs.Report("tunnel", $"The tunnel {Tunnel.Device} was deleted or changed: set it up again");
+        if (routes)
+            _repairs.Report("routes", "Routes to the pods of other nodes were deleted or changed: set them again");
+    }
+
+    /// <summary>The first failure may be that of a link that changed during the sync.</summary>
+    private void Conclude(string? failure, string[] wanted)
+    {
+        if (failure is not null && !_hasFailed)
+            _loop.Request();
+        (Failure, _hasFailed, _complete) = (_hasFailed ? failure : null, failure is not null, failure is null ? wanted : null);
     }
 
     /// <summary>No backoff: one node that the kernel refuses must not delay the routes to new nodes.</summary>
-    private async Task TryAsync(string error, Task change)
+    private async Task<(bool HasChanged, string? Failure)> TryAsync(string error, Task<bool> change)
     {
         try
         {
-            await change;
+            return (await change, null);
         }
         catch (KernelException failure)
         {
             _log.LogError("{Error}: {Message}", error, failure.Message);
+            return (false, $"{error}: {failure.Message}");
         }
     }
 
-    private async Task SetTunnelAsync(V1Node? own, List<PodRoute> routes, Underlay underlay, CancellationToken cancel)
+    private async Task<bool> SetTunnelAsync(V1Node? own, List<PodRoute> routes, Underlay underlay, CancellationToken cancel)
     {
         if (routes.FindAll(route => route.IsTunnelled) is [_, ..] tunnelled)
         {
             _mayHaveTunnel = true;
             var ranges = ClusterNodes.PodRangesOf(own).ToList();
-            await new Tunnel(TunnelEndOf(own)!, ranges, tunnelled).SetAsync(_clusterCidrs, underlay, _tools, cancel);
+            return await new Tunnel(TunnelEndOf(own)!, ranges, tunnelled).SetAsync(_tunnelTable, _clusterCidrs, underlay, _tools, cancel);
         }
-        else if (_mayHaveTunnel)
-        {
-            await Tunnel.RemoveAsync(underlay, _tools, cancel);
-            _mayHaveTunnel = false;
-        }
+        if (_mayHaveTunnel)
+            await Tunnel.RemoveAsync(_tunnelTable, underlay, _tools, cancel);
+        _mayHaveTunnel = false;
+        return false;
     }
 
     /// <summary>Both nodes must come to the same choice, so each condition is one that holds for both or for neither.</summary>

@@ -40,43 +40,45 @@ internal sealed class Tunnel(IPAddress local, IReadOnlyList<IPNetwork> ownRanges
         IPFamily.V4.Has(route.Range) ? route.Range.BaseAddress : new([0xfe, 0x80, .. new byte[8], .. MacBytesOf(route.Address)]);
 
     /// <summary>Creates or repairs the tunnel. What is right already stays, so that traffic goes on.</summary>
+    /// <returns>Whether its interface or its neighbours had to be changed.</returns>
     /// <exception cref="KernelException">The kernel refused a part of it.</exception>
-    public async Task SetAsync(IReadOnlyList<IPNetwork> clusterCidrs, Underlay underlay, NetworkTools tools, CancellationToken cancel)
+    public async Task<bool> SetAsync(
+        NftTable table,
+        IReadOnlyList<IPNetwork> clusterCidrs,
+        Underlay underlay,
+        NetworkTools tools,
+        CancellationToken cancel
+    )
     {
         // First, so that the port is never open to all.
-        var table = new NftTable(TunnelRules.Table, tools);
-        table.Declare(this, TunnelRules.Of(local, Peers, clusterCidrs));
-        await table.CommitAsync(verify: true, cancel);
-        await tools.BatchAsync("ip", DeviceChanges(underlay), cancel);
+        table.Declare(Device, TunnelRules.Of(local, Peers, clusterCidrs));
+        await table.CommitAsync(cancel);
+        var device = DeviceChanges(underlay).ToList();
+        await tools.BatchAsync("ip", device, cancel);
 
-        var neighbours = await tools.ListAsync("ip", $"neighbour show dev {Device} nud permanent", cancel);
-        await tools.BatchAsync(
-            "ip",
-            Changes(
-                neighbours.Select(entry => $"{entry["dst"]} lladdr {entry["lladdr"]}"),
-                routes.Select(route => $"{route.NextHop} lladdr {MacOf(route.Address)}"),
-                (verb, entry) => $"neighbour {verb} {entry} dev {Device} nud permanent"
-            ),
-            cancel
+        var known = await tools.ListAsync("ip", $"neighbour show dev {Device} nud permanent", cancel);
+        var neighbours = Changes(
+            known.Select(entry => $"{entry["dst"]} lladdr {entry["lladdr"]}"),
+            routes.Select(route => $"{route.NextHop} lladdr {MacOf(route.Address)}"),
+            (verb, entry) => $"neighbour {verb} {entry} dev {Device} nud permanent"
         );
-        var forwarding = await tools.ListAsync("bridge", $"fdb show dev {Device}", cancel);
-        await tools.BatchAsync(
-            "bridge",
-            Changes(
-                forwarding.Select(entry => $"{entry["mac"]} dst {Parsed.Address((string?)entry["dst"])}"),
-                Peers.Select(peer => $"{MacOf(peer)} dst {peer}"),
-                (verb, entry) => $"fdb {verb} {entry} dev {Device} self permanent"
-            ),
-            cancel
+        await tools.BatchAsync("ip", neighbours, cancel);
+        known = await tools.ListAsync("bridge", $"fdb show dev {Device}", cancel);
+        var forwarding = Changes(
+            known.Select(entry => $"{entry["mac"]} dst {Parsed.Address((string?)entry["dst"])}"),
+            Peers.Select(peer => $"{MacOf(peer)} dst {peer}"),
+            (verb, entry) => $"fdb {verb} {entry} dev {Device} self permanent"
         );
+        await tools.BatchAsync("bridge", forwarding, cancel);
+        return device.Count + neighbours.Count + forwarding.Count > 0;
     }
 
     /// <summary>Removes the tunnel, if there is one.</summary>
-    public static async Task RemoveAsync(Underlay underlay, NetworkTools tools, CancellationToken cancel)
+    public static async Task RemoveAsync(NftTable table, Underlay underlay, NetworkTools tools, CancellationToken cancel)
     {
         if (underlay.Interface(Device) is not null)
             await tools.RunAsync(["ip", "link", "delete", Device], cancel);
-        await new NftTable(TunnelRules.Table, tools).DeleteAsync(cancel);
+        await table.DeleteAsync(cancel);
     }
 
     private IEnumerable<string> DeviceChanges(Underlay underlay)
@@ -107,11 +109,7 @@ internal sealed class Tunnel(IPAddress local, IReadOnlyList<IPNetwork> ownRanges
         return Math.Clamp(room, ownRanges.Any(IPFamily.V6.Has) ? LeastIPv6Mtu : 0, ushort.MaxValue);
     }
 
-    private static IEnumerable<string> Changes(
-        IEnumerable<string> present,
-        IEnumerable<string> wanted,
-        Func<string, string, string> command
-    )
+    private static List<string> Changes(IEnumerable<string> present, IEnumerable<string> wanted, Func<string, string, string> command)
     {
         var (have, want) = (present.ToList(), wanted.ToList());
         return [.. have.Except(want).Select(entry => command("delete", entry)), .. want.Except(have).Select(e => command("replace", e))];

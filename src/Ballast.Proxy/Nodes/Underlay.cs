@@ -23,14 +23,15 @@ internal sealed class Underlay
             var listed = await tools.ListAsync("ip", $"-{family.Version} route show table all type unicast", cancel);
             routes.AddRange(listed.Where(route => (string?)route["protocol"] != PodRoutes.Protocol).SelectMany(r => Route.Of(r, family)));
         }
-        return new(await tools.ListAsync("ip", "address show", cancel), routes);
+        return new(await tools.ListAsync("ip", "-details address show", cancel), routes);
     }
 
     /// <summary>What <c>ip address</c> says of an interface; null if there is none.</summary>
     public JsonNode? Interface(string name) => _interfaces.Find(link => (string?)link["ifname"] == name);
 
-    /// <summary>Whether an interface other than the tunnel has this address.</summary>
-    public bool Holds(IPAddress address) => _interfaces.Except([Interface(Tunnel.Device)]).SelectMany(AddressesOf).Contains(address);
+    /// <summary>The interface other than the tunnel that has this address; null if there is none.</summary>
+    public JsonNode? HolderOf(IPAddress address) =>
+        _interfaces.Find(link => (string?)link["ifname"] != Tunnel.Device && AddressesOf(link).Contains(address));
 
     public bool Reaches(IPAddress address) => _routes.Exists(route => route.Range.Contains(address));
 

@@ -1,6 +1,7 @@
 using Ballast.Client;
 using Ballast.Client.Informers;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Supervision;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
 using k8s.Autorest;
@@ -33,12 +34,13 @@ internal sealed class PolicyEnforcer
         SharedInformerFactory informers,
         ClusterNodes nodes,
         NetworkTools tools,
+        Repairs repairs,
         ComponentContext context
     )
     {
         (_node, _informers, _nodes, _log) = (options.NodeName, informers, nodes, context.Logs.CreateLogger<PolicyEnforcer>());
         (_client, _time) = (client, context.Time);
-        _table = new(PolicyRules.Table, tools);
+        _table = new(PolicyRules.Table, tools, repairs);
         _loop = new("network policies", TimeSpan.FromMilliseconds(50), options.SyncPeriod, context);
         _policies = informers.For<V1NetworkPolicy>();
         _policies.AddHandler(changed: _ => _loop.Request());
@@ -48,6 +50,9 @@ internal sealed class PolicyEnforcer
     /// <summary>Pods may start: the kernel has the policies, or the administrator does not let this node enforce any.</summary>
     public bool IsReady => _loop.Age is not null || _isForbidden;
 
+    /// <inheritdoc cref="SyncLoop.Failure"/>
+    public string? Failure => _loop.Failure;
+
     public async Task RunAsync(CancellationToken cancel)
     {
         await _nodes.WaitForSyncAsync(cancel);
@@ -55,7 +60,10 @@ internal sealed class PolicyEnforcer
         while (!_isForbidden && await Task.WhenAny(listed, Task.Delay(AccessCheckInterval, _time, cancel)) != listed)
             _isForbidden = await IsForbiddenAsync(cancel);
         await listed;
-        await _loop.RunAsync(SyncAsync, cancel);
+        await Supervisor.RunAsync(
+            [stop => _loop.RunAsync((_, token) => SyncAsync(token), stop), stop => _table.WatchAsync(_loop.Request, stop)],
+            cancel
+        );
     }
 
     private async Task<bool> IsForbiddenAsync(CancellationToken cancel)
@@ -77,11 +85,11 @@ internal sealed class PolicyEnforcer
         }
     }
 
-    private async Task SyncAsync(bool verify, CancellationToken cancel)
+    private async Task SyncAsync(CancellationToken cancel)
     {
         var policies = _policies.Store.List();
         _table.Declare(this, policies.Count == 0 ? [] : Rules(policies, await PodsAsync(cancel)));
-        await ProxyMetrics.CountFailureAsync(_table.CommitAsync(verify && policies.Count > 0, cancel));
+        await ProxyMetrics.CountFailureAsync(_table.CommitAsync(cancel));
     }
 
     private List<NftObject> Rules(IReadOnlyList<V1NetworkPolicy> policies, PolicyPods pods)

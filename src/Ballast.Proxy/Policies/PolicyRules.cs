@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Ballast.Client;
 using Ballast.Proxy.Kernel;
+using Ballast.Proxy.Nodes;
 using k8s;
 using k8s.Models;
 
@@ -83,6 +84,10 @@ internal sealed class PolicyRules(Direction direction, IPFamily ip, PolicyPods p
         rules.Add($"{ip} {direction.Subject} vmap @{_map}");
         // They ignore the nodes' ranges, so an address in ours may be that of another node's tunnel.
         rules.AddRange(LeaveToOthers(direction.PeerInterface));
+        rules.AddRange(
+            from probe in localRanges.Where(ip.Has).Select(ProbePod.AddressIn).OfType<IPAddress>()
+            select $"{ip} {direction.Subject} {probe.InRule} tcp dport {ProbePod.Port} accept"
+        );
         // A pod starts before its address is in the API. Any address here that is still unknown may be an isolated pod's.
         rules.AddRange(localRanges.Where(ip.Has).Select(range => $"{ip} {direction.Subject} {range.InRule} drop"));
         _objects.Add(new NftSet(ip, _map, $"type {ip.AddressType} : verdict"));

@@ -8,6 +8,8 @@ internal sealed class FrontendClaims
     private readonly Dictionary<ObjectKey, IReadOnlyList<Frontend>> _byService = [];
     private readonly Dictionary<Destination, List<Frontend>> _byDestination = [];
 
+    public IEnumerable<Destination> Destinations => _byDestination.Keys;
+
     public Frontend? Winner(Destination destination) =>
         _byDestination.GetValueOrDefault(destination)?.MinBy(f => (f.Kind, f.Created, f.Service.Namespace, f.Service.Name));
 

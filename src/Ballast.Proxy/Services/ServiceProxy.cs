@@ -28,6 +28,7 @@ internal sealed class ServiceProxy
     private readonly ServiceCatalog _catalog;
     private readonly ClusterNodes _nodes;
     private readonly NodeProber _prober;
+    private readonly HostPorts? _hostPorts;
     private readonly ServiceRules _rules;
     private readonly NftTable _table;
     private readonly RuleBacklog _backlog;
@@ -45,16 +46,18 @@ internal sealed class ServiceProxy
         ServiceCatalog catalog,
         ClusterNodes nodes,
         NodeProber prober,
+        HostPorts? hostPorts,
         NetworkTools tools,
+        Repairs repairs,
         IEventRecorder events,
         ComponentContext context
     )
     {
-        (_options, _catalog, _nodes, _prober) = (options, catalog, nodes, prober);
+        (_options, _catalog, _nodes, _prober, _hostPorts) = (options, catalog, nodes, prober, hostPorts);
         (_time, _log) = (context.Time, context.Logs.CreateLogger<ServiceProxy>());
         Loop = new("Service rules", options.MinSyncPeriod, options.SyncPeriod, context);
         _rules = new(options);
-        _table = new(ServiceRules.Table, tools);
+        _table = new(ServiceRules.Table, tools, repairs);
         _backlog = new(_table, destination => _claims.Winner(destination) is { } winner ? _rules.Of(winner) : [], Declared);
         _flows = new(options, tools, context);
         _healthChecks = new(() => !Loop.IsStuck, context.Logs);
@@ -66,6 +69,7 @@ internal sealed class ServiceProxy
         catalog.Slices.AddHandler(SliceChanged, SliceUpdated, SliceChanged);
         catalog.Ranges.AddHandler(changed: _ => AddressesChanged());
         nodes.OnChange(AddressesChanged);
+        hostPorts?.OnChange(Loop.Request);
         prober.Changed += Loop.Request;
     }
 
@@ -97,7 +101,11 @@ internal sealed class ServiceProxy
         try
         {
             await Supervisor.RunAsync(
-                [("Service rules", stop => Loop.RunAsync(SyncAsync, stop)), ("Conntrack", _flows.RunAsync)],
+                [
+                    ("Service rules", stop => Loop.RunAsync(SyncAsync, stop)),
+                    ("Watch of the Service rules", stop => _table.WatchAsync(Loop.Request, stop)),
+                    ("Conntrack", _flows.RunAsync),
+                ],
                 _log,
                 cancel
             );
@@ -128,18 +136,41 @@ internal sealed class ServiceProxy
         _backlog.Fill(all: full || _options.MinSyncPeriod > TimeSpan.Zero);
         if (!_backlog.IsEmpty)
             Loop.Request();
-        _table.Declare(this, IPFamily.Both.SelectMany(family => _rules.Base(family, ServiceRanges, ClusterNodes.PodRangesOf(_nodes.Own))));
+        var ranges = ClusterNodes.PodRangesOf(_nodes.Own).ToList();
+        var hostPorts = _hostPorts?.Within(ranges) ?? [];
+        _table.Declare(this, NodeRules(ranges, hostPorts));
 
-        await ProxyMetrics.CountFailureAsync(_table.CommitAsync(verify, cancel));
+        full = await ProxyMetrics.CountFailureAsync(_table.CommitAsync(cancel));
         ProxyMetrics.Synced(full, _time.GetElapsedTime(started), _time.GetUtcNow(), causes);
         if (full)
             _log.LogInformation("Wrote the rules of {Count} Services", _catalog.Services.Store.Count);
 
         Committed?.Invoke();
+        if (full)
+            SuspectAllFlows(hostPorts);
         foreach (var destination in _mayHaveStaleFlows)
             _flows.KeepOnly(destination, [.. _claims.Winner(destination)?.Serving ?? []]);
         _mayHaveStaleFlows.Clear();
         await _healthChecks.ListenAsync(_view.NodePortAddresses);
+    }
+
+    /// <summary>The rules that belong to no Service.</summary>
+    private IEnumerable<NftObject> NodeRules(List<IPNetwork> ranges, List<HostPort> hostPorts) =>
+        [
+            .. IPFamily.Both.SelectMany(family => _rules.Base(family, ServiceRanges, ranges)),
+            .. HostPorts.Rules(hostPorts, ranges, _rules.Masquerade),
+            .. _options is { PodRoutes: true, ProbeNodes: true } ? ProbePod.Rules(ranges, _rules.Masquerade) : [],
+        ];
+
+    /// <summary>A UDP flow that began while the rules were gone would never be translated.</summary>
+    private void SuspectAllFlows(List<HostPort> hostPorts)
+    {
+        foreach (var port in hostPorts.Where(port => port.Protocol == "udp"))
+        {
+            foreach (var address in port.HostIP is { } only ? [only] : _view.Addresses.Where(IPFamily.Of(port.Target.Address).Has))
+                _flows.KeepOnly(new(address, port.Protocol, port.Port), [port.Target]);
+        }
+        _mayHaveStaleFlows.UnionWith(_claims.Destinations.Where(destination => destination.Protocol == "udp"));
     }
 
     private void Update(ObjectKey key)

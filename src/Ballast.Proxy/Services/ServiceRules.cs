@@ -30,7 +30,8 @@ internal sealed class ServiceRules(ProxyOptions options)
 
     private readonly string _mark = $"0x{1u << options.MasqueradeBit:x}";
 
-    private string Masquerade => $"meta mark set meta mark | {_mark}";
+    /// <summary>The statement that has a packet masqueraded when it leaves.</summary>
+    public string Masquerade => $"meta mark set meta mark | {_mark}";
 
     /// <summary>The objects that exist even without Services.</summary>
     public IEnumerable<NftObject> Base(IPFamily ip, IEnumerable<IPNetwork> serviceRanges, IEnumerable<IPNetwork> nodeRanges)

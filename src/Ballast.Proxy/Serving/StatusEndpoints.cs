@@ -1,16 +1,26 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
+using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.Proxy.Serving;
 
 /// <summary>Health and metrics, at upstream's paths.</summary>
-internal sealed class StatusEndpoints(SyncLoop rules, Func<bool> policiesAreReady, ClusterNodes nodes, TimeProvider time)
+internal sealed class StatusEndpoints(
+    SyncLoop rules,
+    Func<bool> policiesAreReady,
+    KernelSettings settings,
+    ClusterNodes nodes,
+    NodeProber prober,
+    Func<IPAddress, bool> hasProbePod,
+    TimeProvider time
+)
 {
-    /// <summary>The rules of Services and policies are in the kernel.</summary>
-    public bool IsReady => !rules.IsStuck && rules.Age is not null && policiesAreReady();
+    /// <summary>The rules of Services and policies are in the kernel, and the pods' traffic passes them.</summary>
+    public bool IsReady => !rules.IsStuck && rules.Age is not null && policiesAreReady() && settings.BridgeFailure is null;
 
     /// <summary>Load balancers ask /healthz, and should drain a node that is about to be deleted (KEP-3836).</summary>
     private bool IsEligible =>
@@ -29,7 +39,12 @@ internal sealed class StatusEndpoints(SyncLoop rules, Func<bool> policiesAreRead
             case "/livez":
                 return AnswerAsync(!rules.IsStuck, ProxyMetrics.Livez);
             case "/readyz":
+                // For "ballast status": the API hears of a lost node much later.
+                details["unreachable"] = new JsonArray([.. prober.Unreachable.Where(IsAddress).Select(a => JsonValue.Create(a))]);
+                details["reason"] = settings.BridgeFailure;
                 return AnswerAsync(IsReady, null);
+            case "/probez":
+                return AnswerAsync(Parsed.Address(http.Request.Query["address"]) is { } address && hasProbePod(address), null);
             default:
                 return NotFoundAsync(http);
         }
@@ -50,6 +65,8 @@ internal sealed class StatusEndpoints(SyncLoop rules, Func<bool> policiesAreRead
             "/healthz" => http.Response.WriteAsync("ok"),
             _ => NotFoundAsync(http),
         };
+
+    private static bool IsAddress(string nameOrAddress) => IPAddress.TryParse(nameOrAddress, out _);
 
     private static Task NotFoundAsync(HttpContext http)
     {

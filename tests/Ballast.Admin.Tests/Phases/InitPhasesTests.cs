@@ -125,6 +125,13 @@ public sealed class InitPhasesTests : IDisposable
     }
 
     [Fact]
+    public void The_clusters_DNS_asks_the_resolvers_that_the_kubelets_are_given()
+    {
+        var cluster = Init.Cluster with { KubeletConfiguration = "kind: KubeletConfiguration\nresolvConf: /etc/site.conf\n" };
+        Assert.Contains("--resolv-conf=/etc/site.conf", HostProxy.Pod(cluster, Host).Command);
+    }
+
+    [Fact]
     public void A_cluster_may_have_one_range_of_each_family()
     {
         var dual = Init.Cluster with { PodSubnet = "fd01::/56,10.244.0.0/16", ServiceSubnet = "fd02::/112,10.96.0.0/16" };

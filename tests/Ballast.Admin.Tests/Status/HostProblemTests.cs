@@ -63,6 +63,7 @@ public sealed class HostProblemTests
     [Theory]
     [InlineData("DiskPressure", "True", "node w1 is short of disk space")]
     [InlineData("StaticPodIgnored", "True", "node w1 ignores a manifest")]
+    [InlineData("PodSyncFailing", "True", "node w1 cannot bring pods up to date")]
     [InlineData("DiskPressure", "False", null)]
     [InlineData("example.com/Fine", "True", null)]
     public void A_Ready_node_can_have_a_condition_against_it(string type, string status, string? summary)

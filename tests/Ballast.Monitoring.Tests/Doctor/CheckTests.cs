@@ -67,6 +67,8 @@ public sealed class CheckTests
     [InlineData("nodes", Severity.Warning, "cp2, type: Ready", "cp2")]
     [InlineData("nodes", Severity.Warning, "cp2, type: Ready", "cp2, type: DiskPressure, status: 'True'}, {type: Ready")]
     [InlineData("pod-network", Severity.Warning, "reason: cp2,", "type: PodNetworkPartitioned, status: 'True'}, {")]
+    [InlineData("pod-network", Severity.Warning, "reason: cp2,", "type: PodNetworkFailing, status: 'True'}, {")]
+    [InlineData("nodes", Severity.Warning, "reason: cp2,", "type: PodSyncFailing, status: 'True'}, {")]
     [InlineData("pod-network", Severity.Ok, "reason: cp2,", "type: PodNetworkPartitioned, status: 'False'}, {")]
     [InlineData("extensions", Severity.Warning, "ready: true", "ready: false")]
     [InlineData("zones", Severity.Advice, "zone-2", "zone-1")]

@@ -54,13 +54,13 @@ public sealed class LargeServiceTests(Lab lab) : LabTest(lab)
         ];
         foreach (var _ in versions.SelectMany(version => table.DeclareInSteps(this, _rules.Of(version))))
         {
-            await table.CommitAsync(verify: false, cancel);
+            await table.CommitAsync(cancel);
             Assert.Matches("^[bc] sees", await Lab["a"].AskAsync("10.96.0.1:80"));
         }
         Assert.Equal("c", await Lab["a"].ServersAsync("10.96.0.1:80"));
 
         foreach (var _ in table.DeclareInSteps(this, []))
-            await table.CommitAsync(verify: false, cancel);
+            await table.CommitAsync(cancel);
         Assert.DoesNotMatch("elements|pick|tag|sources-", await Lab["node-1"].RunAsync("nft", "list table ip steps"));
     }
 

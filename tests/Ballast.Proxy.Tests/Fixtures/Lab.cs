@@ -33,6 +33,9 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
     /// <summary>The addresses that do not answer pings.</summary>
     internal IReadOnlyList<string> Silent { get; set; } = [];
 
+    /// <summary>What the proxies tell each other. Their own servers are not in the nodes' namespaces.</summary>
+    internal bool HasProbePods { get; set; }
+
     internal ConcurrentDictionary<string, bool> Pinged { get; } = [];
 
     /// <summary>Changes the options of the proxies that start from now on.</summary>
@@ -82,12 +85,12 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         _proxies = Task.WhenAll(Enumerable.Range(1, nodes).Select(n => Task.Run(() => RunProxyAsync($"node-{n}"))));
     }
 
-    /// <summary>Waits for what a node says of the pod network: "STATUS REASON: MESSAGE".</summary>
-    internal Task ReportsAsync(string node, string report) =>
+    /// <summary>Waits until what a node says of the pod network begins like this: "STATUS REASON: MESSAGE".</summary>
+    internal Task ReportsAsync(string node, string report, string type = PodNetworkCondition.Type) =>
         Eventually.TrueAsync(
             async () =>
                 (await Api.Client.Resources<V1Node>().GetAsync(null, node, CancellationToken.None)).Status.Conditions?.Any(c =>
-                    c.Type == "PodNetworkPartitioned" && $"{c.Status} {c.Reason}: {c.Message}" == report
+                    c.Type == type && $"{c.Status} {c.Reason}: {c.Message}".StartsWith(report, StringComparison.Ordinal)
                 ) == true,
             report,
             TimeSpan.FromMinutes(1)
@@ -123,7 +126,11 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
             ProbeStateFile = StateFileOf(node),
         };
         using var logs = new LoggerFactory([this]);
-        var probes = NodeProbes.OnNetwork(() => this[node].Socket(SocketType.Stream), TimeProvider.System) with { Ping = PingAsync };
+        var probes = NodeProbes.OnNetwork(() => this[node].Socket(SocketType.Stream), TimeProvider.System) with
+        {
+            Ping = PingAsync,
+            HasProbePod = (_, _, _) => Task.FromResult(HasProbePods),
+        };
         await new KubeProxy(Configure(options), Api.Client, this[node].Tools, probes, new(logs, TimeProvider.System))
         {
             OpenInterface = address => this[node].Inside(() => LinuxInterface.For(address)),

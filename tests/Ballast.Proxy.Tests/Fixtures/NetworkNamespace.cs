@@ -22,7 +22,16 @@ internal sealed partial class NetworkNamespace(string name) : IDisposable
 
     public string Path => $"/proc/{Environment.ProcessId}/fd/{_handle.DangerousGetHandle()}";
 
-    public NetworkTools Tools => new("nsenter", $"--net={Path}");
+    public NetworkTools Tools =>
+        new("nsenter", $"--net={Path}")
+        {
+            Enter = work =>
+                Inside(() =>
+                {
+                    work();
+                    return true;
+                }),
+        };
 
     public Task<string> RunAsync(params string[] command) => Tools.RunAsync(command, CancellationToken.None);
 
@@ -35,6 +44,8 @@ internal sealed partial class NetworkNamespace(string name) : IDisposable
                 File.WriteAllText($"/proc/sys/net/{setting}", value);
             return true;
         });
+
+    public string Get(string setting) => Inside(() => File.ReadAllText($"/proc/sys/net/{setting}").Trim());
 
     public Socket Socket(SocketType type) => Inside(() => new Socket(type, ProtocolType.Unspecified));
 

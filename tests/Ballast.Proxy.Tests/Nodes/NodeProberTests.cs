@@ -26,11 +26,22 @@ public sealed class NodeProberTests : IDisposable
     [Fact]
     public async Task A_node_is_lost_only_if_it_has_ever_answered()
     {
+        Assert.False(await AvoidsSilentAsync());
+        Assert.False(await AvoidsAsync(ping: true));
+        Assert.True(await AvoidsSilentAsync());
+        Assert.True(await AvoidsSilentAsync());
+        Assert.False(await AvoidsAsync(ping: true));
+    }
+
+    [Fact]
+    public async Task A_node_whose_firewall_begins_to_drop_pings_is_not_lost()
+    {
+        Assert.False(await AvoidsAsync(ping: true));
+        Assert.True(await AvoidsSilentAsync());
+        Assert.False(await AvoidsAsync(ping: false, proxy: KnockResult.Dropped));
         Assert.False(await AvoidsAsync(ping: false));
         Assert.False(await AvoidsAsync(ping: true));
-        Assert.True(await AvoidsAsync(ping: false));
-        Assert.True(await AvoidsAsync(ping: false));
-        Assert.False(await AvoidsAsync(ping: true));
+        Assert.True(await AvoidsSilentAsync());
     }
 
     [Fact]
@@ -49,7 +60,7 @@ public sealed class NodeProberTests : IDisposable
     public async Task A_node_that_was_lost_is_avoided_while_its_proxy_waits_for_the_api()
     {
         Assert.False(await AvoidsAsync(isReady: false)); // Only its kube-proxy has restarted.
-        Assert.True(await AvoidsAsync(ping: false, isReady: null));
+        Assert.True(await AvoidsSilentAsync());
         Assert.False(await AvoidsAsync(isReady: null));
         Assert.True(await AvoidsAsync(isReady: false));
         Assert.False(await AvoidsAsync(isReady: true));
@@ -74,6 +85,8 @@ public sealed class NodeProberTests : IDisposable
         listener.Stop();
         Assert.Null(await probes.IsReady(target, cancel));
     }
+
+    private Task<bool> AvoidsSilentAsync() => AvoidsAsync(ping: false, KnockResult.Dropped, KnockResult.Dropped, isReady: null);
 
     private async Task<bool> AvoidsAsync(
         bool ping = true,

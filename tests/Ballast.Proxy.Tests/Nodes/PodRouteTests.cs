@@ -75,18 +75,6 @@ public sealed class PodRouteTests(Lab lab) : LabTest(lab)
         }
     }
 
-    [Fact]
-    public async Task What_somebody_removes_comes_back()
-    {
-        await Lab["a"].GetsAsync("192.168.0.100:8080", "outside");
-        await Lab["node-1"].RunAsync("nft", "delete table ip kube-proxy");
-        await Lab["node-1"].IpAsync("route delete 10.244.2.0/24");
-        await Lab["a"].GetsAsync("192.168.0.100:8080", "outside");
-        await Lab["a"].GetsAsync("10.244.2.2:8080", "c");
-        Assert.True(Lab.Errors.TryDequeue(out var error));
-        Assert.StartsWith("Syncing Service rules failed", error, StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData("10.244.2.0/24", "192.168.0.100")]
     [InlineData("fd01:2::/64", "fd00::100")]

@@ -250,10 +250,20 @@ public abstract class TunnelTests<TLab>(TLab lab, string near, string far, int o
         await Eventually.TrueAsync(async () => (await Lab["node-2"].RunAsync("nft", "list table inet seen")).Contains(expected), expected);
     }
 
-    [Fact]
-    public async Task A_tunnel_that_somebody_removes_comes_back()
+    [Theory]
+    [InlineData($"link delete {Tunnel.Device}")]
+    [InlineData($"link set {Tunnel.Device} down")]
+    [InlineData($"neighbour delete 10.244.2.0 dev {Tunnel.Device}")]
+    public async Task A_tunnel_that_somebody_breaks_comes_back_before_the_next_period(string change)
     {
-        await Lab["node-1"].IpAsync($"link delete {Tunnel.Device}");
+        var usual = Lab.Configure;
+        await Lab.StopAsync();
+        await Lab["node-1"].IpAsync("route flush proto 178");
+        Lab.Configure = options => options with { SyncPeriod = TimeSpan.FromHours(1) };
+        Lab.Start();
+        await Lab["a"].GetsAsync("10.244.2.2:8080", "c");
+
+        await Lab["node-1"].IpAsync(change);
         await Lab["a"].GetsAsync("10.244.2.2:8080", "c");
         await Lab["a"].GetsAsync("[fd01:2::2]:8080", "c");
         Assert.Contains(
@@ -261,6 +271,9 @@ public abstract class TunnelTests<TLab>(TLab lab, string near, string far, int o
             await Lab["node-1"].RunAsync("ip", "-details", "link", "show", Tunnel.Device),
             StringComparison.Ordinal
         );
+        await Lab.StopAsync();
+        Lab.Configure = usual;
+        Lab.Start();
         // It may have gone in the middle of a sync.
         Lab.Errors.Clear();
     }

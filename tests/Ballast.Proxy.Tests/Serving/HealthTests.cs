@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Tests.Fixtures;
 using Ballast.Testing;
 using Ballast.Testing.ApiServer;
@@ -33,6 +34,28 @@ public sealed class HealthTests(Lab lab) : LabTest(lab)
     }
 
     [Fact]
+    public async Task A_node_whose_bridge_bypasses_the_rules_is_not_ready_and_says_so()
+    {
+        var sysctls = Directory.CreateDirectory(Lab.StateFileOf("sysctls/bridge")).Parent!.FullName;
+        await RebootAsync(sysctls: sysctls);
+        await Eventually.TrueAsync(async () => (await GetAsync("/livez")).Body.Contains("\"lastUpdated\":\"", StringComparison.Ordinal));
+        await Lab.ReportsAsync(
+            "node-1",
+            "True BridgeNetfilterOff: cannot set net.bridge.bridge-nf-call-iptables to 1",
+            NetworkFailures.Type
+        );
+        Assert.Equal(503, (await GetAsync("/readyz")).Code);
+
+        foreach (var family in new[] { "ip", "ip6" })
+        {
+            await File.WriteAllTextAsync($"{sysctls}/new", "0", TestContext.Current.CancellationToken);
+            File.Move($"{sysctls}/new", $"{sysctls}/bridge/bridge-nf-call-{family}tables");
+        }
+
+        await AnswersAsync("/readyz", 200);
+    }
+
+    [Fact]
     public async Task Load_balancers_learn_of_local_endpoints_and_of_a_node_that_is_about_to_go()
     {
         var port = TestApiServer.FreePort();
@@ -51,7 +74,7 @@ public sealed class HealthTests(Lab lab) : LabTest(lab)
     }
 
     /// <summary>Starts the proxy of node-1 on a kernel without rules, while the API answers requests for one resource like this.</summary>
-    private async Task RebootAsync(string resource = "/none", HttpStatusCode answer = HttpStatusCode.NotFound)
+    private async Task RebootAsync(string resource = "/none", HttpStatusCode answer = HttpStatusCode.NotFound, string? sysctls = null)
     {
         await Lab.StopAsync();
         await Lab["node-1"].RunAsync("nft", "flush ruleset");
@@ -62,6 +85,7 @@ public sealed class HealthTests(Lab lab) : LabTest(lab)
         Lab.Configure = options =>
             options with
             {
+                SysctlFolder = sysctls ?? options.SysctlFolder,
                 Healthz = new(Address, _port),
                 NodePortAddresses = [new(Address, 32)],
                 SyncPeriod = TimeSpan.FromMinutes(1),

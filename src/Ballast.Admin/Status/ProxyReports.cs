@@ -1,0 +1,85 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Net.Sockets;
+using System.Text.Json;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Setup;
+using Ballast.ComponentBase.Http;
+
+namespace Ballast.Admin.Status;
+
+/// <summary>
+/// What the nodes' kube-proxies know at this moment. The API is too slow for that: a node that has lost its link or its power stays Ready
+/// there for a while, and so do its pods.
+/// </summary>
+/// <param name="port">Where they answer.</param>
+/// <param name="kubeletPort">Where their kubelets listen.</param>
+internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletPort = 10250)
+{
+    /// <summary>Each of them probes all other nodes.</summary>
+    private const int MostAsked = 64;
+    private const int MostNames = 5;
+    private const int MostBytes = 1 << 20;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Only of nodes that look healthy otherwise. Silence alone is no problem: a firewall may close the port.</summary>
+    public async Task<List<HostProblem>> ProblemsAsync(IReadOnlyList<HostStatus> hosts, CancellationToken cancel)
+    {
+        var nodes = hosts.Where(host => host is { State: "running", Node: "Ready" } && IPAddress.TryParse(host.Address, out _)).ToList();
+        using var http = new HttpTransport().CreateClient(Timeout);
+        http.MaxResponseContentBufferSize = MostBytes;
+        var asked = nodes.Where(node => node.Runs(HostProxy.Component)).Take(MostAsked);
+        var reports = await Task.WhenAll(asked.Select(async node => (Node: node, Report: await AskAsync(http, node, cancel))));
+        var witnesses = reports
+            .SelectMany(said => said.Report?.Unreachable ?? [], (said, address) => (said.Node.Name, Address: address))
+            .ToLookup(miss => miss.Address, miss => miss.Name);
+        return
+        [
+            .. from said in reports where said.Report is { Healthy: false } select NotReady(said.Node, said.Report.Reason),
+            .. from node in nodes where witnesses.Contains(node.Address) select Unreached(node, [.. witnesses[node.Address].Distinct()]),
+        ];
+    }
+
+    private static HostProblem NotReady(HostStatus node, string? reason) =>
+        NodeProblems.About(
+            node.Name,
+            NodeProblems.DaemonSummary(HostProxy.Component, node.Name, "is not ready"),
+            NodeProblems.Line(reason ?? "the rules of Services and network policies are not in the kernel")
+        );
+
+    private static HostProblem Unreached(HostStatus node, List<string> by)
+    {
+        var more = by.Count > MostNames ? $" and {by.Count - MostNames} more" : "";
+        var evidence = $"its endpoints are avoided by {string.Join(", ", by.Take(MostNames))}{more}";
+        return NodeProblems.About(node.Name, $"node {node.Name} does not answer other nodes", evidence);
+    }
+
+    private async Task<Report?> AskAsync(HttpClient http, HostStatus node, CancellationToken cancel)
+    {
+        var address = IPAddress.Parse(node.Address);
+        try
+        {
+            using var answer = await http.GetAsync(new Uri($"http://{new IPEndPoint(address, port)}/readyz"), cancel);
+            return answer.StatusCode is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable
+                ? await answer.Content.ReadFromJsonAsync<Report>(cancel)
+                : null;
+        }
+        catch (HttpRequestException refused)
+            when (refused.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        {
+            // A firewall may refuse this port, but not the kubelet's. A kubelet that runs reports its kube-proxy itself.
+            return await ListeningPort.AnswersAsync(address, kubeletPort, cancel)
+                ? null
+                : new(Healthy: false, "neither it nor the kubelet listens, as after a reboot", null);
+        }
+        catch (Exception silent) when (silent is HttpRequestException or JsonException or OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return null;
+        }
+    }
+
+    /// <summary>An older kube-proxy gives only the first.</summary>
+    private sealed record Report(bool? Healthy, string? Reason, List<string>? Unreachable);
+}

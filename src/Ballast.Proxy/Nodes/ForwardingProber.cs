@@ -1,0 +1,106 @@
+using System.Net;
+using Ballast.ComponentBase.Commands;
+using Ballast.Proxy.Kernel;
+
+namespace Ballast.Proxy.Nodes;
+
+/// <summary>Keeps a <see cref="ProbePod"/> on the pods' bridge, and finds out with it whether this node forwards their traffic.</summary>
+internal sealed class ForwardingProber(
+    ProxyOptions options,
+    PodRoutes routes,
+    Func<bool> rulesAreReady,
+    NetworkTools tools,
+    Repairs repairs,
+    ComponentContext context
+)
+{
+    /// <summary>A repair takes up to two seconds, and must not be reported as a failure.</summary>
+    private const int Attempts = 4;
+
+    /// <summary>The fault may be the probe's own, so it is plugged in anew before a verdict, and then after this many misses.</summary>
+    private const int MissesPerPlug = 30;
+
+    private volatile Plugged? _plugged;
+    private volatile int _misses;
+    private uint _generation;
+    private long _lastProbe;
+
+    /// <summary>Null while the pods' traffic passes, and while that is not known.</summary>
+    public string? Failure =>
+        _misses >= Attempts && _plugged is { } plugged
+            ? $"a connection from a pod on {plugged.Bridge.Name} through a Service is not forwarded: let the node's firewall forward "
+                + $"from and to {string.Join(" and ", options.ClusterCidrs)}"
+            : null;
+
+    /// <summary>Whether the probe has this address, and works on this node.</summary>
+    public bool Serves(IPAddress address) => _misses == 0 && _plugged?.Bridge.Ranges.Select(ProbePod.AddressIn).Contains(address) == true;
+
+    /// <summary>Whether the probe here reaches another node's; null if it cannot tell.</summary>
+    public async Task<bool?> ReachesAsync(IPAddress probe, CancellationToken cancel) =>
+        _misses == 0 && _plugged is { } plugged && plugged.Bridge.Ranges.Any(IPFamily.Of(probe).Has)
+            ? await plugged.Pod.ReachesAsync(probe, context.Time, cancel)
+            : null;
+
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await repairs.WatchAsync("the probe of the pods' path", LookAsync, cancel);
+        }
+        finally
+        {
+            Unplug();
+        }
+    }
+
+    private async Task LookAsync(CancellationToken cancel)
+    {
+        if (!rulesAreReady() || routes.Bridge is not { Ranges: [_, ..] } bridge)
+        {
+            Unplug();
+            _misses = 0;
+            return;
+        }
+        if (!bridge.IsSameAs(_plugged?.Bridge) || _misses % MissesPerPlug == Attempts - 2)
+            await PlugAsync(bridge, cancel);
+        if (_plugged is not { } plugged || !IsDue())
+            return;
+        plugged.Pod.CloseAccepted();
+        var passed = await Task.WhenAll(bridge.Ranges.Select(r => plugged.Pod.ReachesAsync(PodRoute.GatewayOf(r), context.Time, cancel)));
+        _misses = passed.Contains(false) ? _misses + 1 : 0;
+    }
+
+    /// <summary>Once a period, after a miss, and after anybody has changed a rule.</summary>
+    private bool IsDue()
+    {
+        var generation = tools.Ruleset.Generation();
+        if (_misses == 0 && generation == _generation && context.Time.GetElapsedTime(_lastProbe) < options.PathProbePeriod)
+            return false;
+        (_generation, _lastProbe) = (generation, context.Time.GetTimestamp());
+        return true;
+    }
+
+    private async Task PlugAsync(PodBridge bridge, CancellationToken cancel)
+    {
+        var (old, pod) = (_plugged, new ProbePod());
+        try
+        {
+            await pod.PlugAsync(bridge, tools, cancel);
+            (_plugged, _lastProbe) = (new(pod, bridge), 0);
+        }
+        catch
+        {
+            _plugged = null;
+            pod.Dispose();
+            throw;
+        }
+        finally
+        {
+            old?.Pod.Dispose();
+        }
+    }
+
+    private void Unplug() => Interlocked.Exchange(ref _plugged, null)?.Pod.Dispose();
+
+    private sealed record Plugged(ProbePod Pod, PodBridge Bridge);
+}
