@@ -1,5 +1,4 @@
 using Ballast.ComponentBase.Commands;
-using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Services;
 using Ballast.Testing.Files;
 

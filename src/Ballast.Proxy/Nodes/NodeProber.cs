@@ -115,7 +115,7 @@ internal sealed class NodeProber
             _log.LogWarning("Node {Node} does not answer at {Address}: avoiding its endpoints", peer.Name, peer.Address);
     }
 
-    /// <summary>A node that answers over TCP is not lost: a firewall has begun to drop pings. They count again once one is answered.</summary>
+    /// <summary>A node that answers over TCP is not lost: a firewall drops pings. They count again once one is answered.</summary>
     private async Task OverruleAsync(Peer peer, CancellationToken cancel)
     {
         if (!_findings.Contains(new(peer, Fact.IsLost)))

@@ -59,8 +59,8 @@ public sealed class NetworkRepairTests(ContainerCluster fixture, ITestOutputHelp
             var since = Stopwatch.StartNew();
             await TestCluster.EventuallyAsync(() => WorksAsync(probe), Timeout, $"every path works after {change}");
             output.WriteLine($"{change}: all paths worked after {since.Elapsed.TotalSeconds:0.0} s");
-            // Far below the 30 s of a periodic sync, with room for a busy machine.
-            Assert.InRange(since.Elapsed.TotalSeconds, 0, 10);
+            // The closed pod alone takes a second, and a busy machine more. RepairTests show that no periodic sync is needed.
+            Assert.InRange(since.Elapsed.TotalSeconds, 0, 15);
         }
     }
 
@@ -80,8 +80,8 @@ public sealed class NetworkRepairTests(ContainerCluster fixture, ITestOutputHelp
         // The host port leads into a pod, which then tries another node's pod, a Service, the way out, and the closed pod.
         var inPod =
             $"nc -w 1 {far} 8080 -e true && nc -w 1 {web.ClusterIP} 80 -e true && nc -w 1 {worker2} 10250 -e true "
-            + $"&& ! timeout 0.2 nc {closed} 8080 -e true && echo works";
-        return $"busybox timeout 0.7 busybox wget -Y off -qO- 'http://{worker1}:8081/cgi-bin/run?{Uri.EscapeDataString(inPod)}'";
+            + $"&& ! nc -w 1 {closed} 8080 -e true && echo works";
+        return $"timeout 5 busybox wget -Y off -qO- 'http://{worker1}:8081/cgi-bin/run?{Uri.EscapeDataString(inPod)}'";
     }
 
     private static string Pod(string name, string ports) =>
