@@ -36,6 +36,7 @@ public sealed record Diagnosis(string Server, string? Version, FailureBudget? Bu
         new PodNetworkCheck(),
         new ZonesCheck(),
         new WorkloadsCheck(),
+        new FencingCheck(),
         new DisruptionBudgetsCheck(),
         new WebhooksCheck(),
         new ExtensionsCheck(),

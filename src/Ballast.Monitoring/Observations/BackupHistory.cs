@@ -17,7 +17,7 @@ internal sealed record BackupHistory(BackupSchedule? Schedule, DateTimeOffset Si
     {
         if (BackupSettings.Find(controlPlane) is not { } settings)
             return new(null, default, []);
-        using var target = BackupTarget.Open(settings.Target, new HostBackups(controlPlane).S3CredentialsFile);
+        using var target = BackupTarget.Open(settings.Target, new HostBackups(controlPlane).S3CredentialsFile, controlPlane);
         var owner = await BackupOwner.OfAsync(controlPlane, TimeSpan.FromSeconds(1), time, cancel);
         return new(
             BackupSchedule.Parse(settings.Schedule),

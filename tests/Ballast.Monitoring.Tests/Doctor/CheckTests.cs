@@ -74,6 +74,7 @@ public sealed class CheckTests
     [InlineData("zones", Severity.Advice, "zone-2", "zone-1")]
     [InlineData("zones", Severity.Unknown, "zone-2", "''")]
     [InlineData("control-plane-workloads", Severity.Advice, "DaemonSet", "ReplicaSet")]
+    [InlineData("fencing", Severity.Warning, "name: cni,", "name: cni, labels: {ballast.dev/fencing: 'true'},")]
     [InlineData("disruption-budgets", Severity.Warning, "desiredHealthy: 2", "desiredHealthy: 3")]
     [InlineData("disruption-budgets", Severity.Unknown, "nothing", "poddisruptionbudgets")]
     [InlineData("webhooks", Severity.Warning, "[kube-system, policy]", "[kube-system]")]
