@@ -51,11 +51,14 @@ public sealed class OutageTests
         laptop.Site.HasPassed = true;
     }
 
+    /// <summary>Each <c>status</c> starts a program on every machine.</summary>
+    private static Task PauseAsync() => Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
+
     private static async Task RestartSwitchAsync(SshDatacenter laptop, DebianMachine[] machines, Func<Task> meanwhile)
     {
         await Task.WhenAll(machines.Select(machine => machine.SetLinkAsync(isUp: false)));
         laptop.Site.Tell($"the links of {string.Join(' ', machines.Select(machine => machine.Name))} are down");
-        for (var down = Stopwatch.StartNew(); down.Elapsed < TimeSpan.FromSeconds(30); )
+        for (var down = Stopwatch.StartNew(); down.Elapsed < TimeSpan.FromSeconds(30); await PauseAsync())
         {
             var status = await laptop.RunAsync(Status);
             Assert.True(status.Code != 0, status.Output);
@@ -68,7 +71,7 @@ public sealed class OutageTests
     /// <summary>Whenever <c>status</c> says that nothing is wrong, what the API calls ready must answer.</summary>
     private static async Task RecoverAsync(SshDatacenter laptop, CountingApplications applications, int runs)
     {
-        for (var waited = Stopwatch.StartNew(); ; )
+        for (var waited = Stopwatch.StartNew(); ; await PauseAsync())
         {
             var status = await laptop.RunAsync(Status);
             var missing = status.Code == 0 ? await applications.NotReadyAsync() : status.Output;
