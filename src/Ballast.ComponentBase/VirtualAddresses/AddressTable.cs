@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Linux;
@@ -9,13 +10,10 @@ namespace Ballast.ComponentBase.VirtualAddresses;
 /// </summary>
 internal sealed class AddressTable : IDisposable
 {
-    private const int AF_NETLINK = 16;
-    private const int SOCK_RAW = 3;
-    private const int SOCK_CLOEXEC = 0x80000;
     private const int EADDRNOTAVAIL = 99;
     private const ushort RTM_NEWADDR = 20;
     private const ushort RTM_DELADDR = 21;
-    private const ushort RequestAndAcknowledge = 0x5;
+    private const ushort Acknowledge = 0x4;
     private const ushort CreateOrReplace = 0x500;
     private const ushort IFA_ADDRESS = 1;
     private const ushort IFA_LOCAL = 2;
@@ -23,11 +21,10 @@ internal sealed class AddressTable : IDisposable
     private const ushort IFA_FLAGS = 8;
     private const int IFA_F_NODAD = 0x02;
     private const int IFA_F_NOPREFIXROUTE = 0x200;
-    private const int HeaderLength = 16;
 
     private readonly VirtualAddress _vip;
     private readonly int _index;
-    private readonly int _socket = Libc.Socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, 0);
+    private readonly Netlink _netlink = new(Netlink.RouteProtocol, error => new Win32Exception(error));
 
     public AddressTable(VirtualAddress vip, int index) => (_vip, _index) = (vip, index);
 
@@ -39,7 +36,11 @@ internal sealed class AddressTable : IDisposable
         var preferred = _vip.IsIPv6 ? 0 : valid;
         // Duplicate address detection takes a second or two, and the announcements already show that no other host has it.
         var flags = (_vip.IsIPv6 ? IFA_F_NODAD : 0) | (_vip.StandsAlone ? IFA_F_NOPREFIXROUTE : 0);
-        byte[] more = [.. Attribute(IFA_CACHEINFO, Numbers(preferred, valid, 0, 0)), .. Attribute(IFA_FLAGS, Numbers(flags))];
+        byte[] more =
+        [
+            .. Netlink.Attribute(IFA_CACHEINFO, Numbers(preferred, valid, 0, 0)),
+            .. Netlink.Attribute(IFA_FLAGS, Numbers(flags)),
+        ];
         if (Ask(RTM_NEWADDR, CreateOrReplace, more) is not 0 and var error)
             throw new UsageException($"cannot put {_vip} on {_vip.Interface}: {Marshal.GetPInvokeErrorMessage(error)}");
     }
@@ -51,7 +52,7 @@ internal sealed class AddressTable : IDisposable
             throw new UsageException($"cannot take {_vip} off {_vip.Interface}: {Marshal.GetPInvokeErrorMessage(error)}");
     }
 
-    public void Dispose() => _ = Libc.Close(_socket);
+    public void Dispose() => _netlink.Dispose();
 
     /// <returns>The error number, or 0.</returns>
     private int Ask(ushort type, ushort flags, byte[] attributes)
@@ -65,27 +66,20 @@ internal sealed class AddressTable : IDisposable
             0,
             0,
             .. Numbers(_index),
-            .. Attribute(IFA_LOCAL, address),
-            .. Attribute(IFA_ADDRESS, address),
+            .. Netlink.Attribute(IFA_LOCAL, address),
+            .. Netlink.Attribute(IFA_ADDRESS, address),
             .. attributes,
         ];
-        byte[] request =
-        [
-            .. Numbers(HeaderLength + body.Length),
-            .. BitConverter.GetBytes(type),
-            .. BitConverter.GetBytes((ushort)(RequestAndAcknowledge | flags)),
-            .. Numbers(0, 0),
-            .. body,
-        ];
-        // The kernel has answered by the time that send returns.
-        var answer = new byte[256];
-        return Libc.Send(_socket, request, (nuint)request.Length, 0) < 0 || Libc.Receive(_socket, answer, (nuint)answer.Length, 0) < 0
-            ? Marshal.GetLastPInvokeError()
-            : -BitConverter.ToInt32(answer, HeaderLength);
+        try
+        {
+            _netlink.Ask(type, body, Acknowledge | flags);
+            return 0;
+        }
+        catch (Win32Exception refusal)
+        {
+            return refusal.NativeErrorCode;
+        }
     }
-
-    private static byte[] Attribute(ushort type, byte[] value) =>
-        [.. BitConverter.GetBytes((ushort)(4 + value.Length)), .. BitConverter.GetBytes(type), .. value];
 
     private static byte[] Numbers(params ReadOnlySpan<int> numbers) => MemoryMarshal.AsBytes(numbers).ToArray();
 }

@@ -7,7 +7,10 @@ using Microsoft.Win32.SafeHandles;
 namespace Ballast.Proxy.Kernel;
 
 /// <summary>The kernel refused a change, or the program that makes it could not be run.</summary>
-internal sealed class KernelException(string message) : Exception(message);
+internal sealed class KernelException(string message) : Exception(message)
+{
+    public static KernelException OfNetlink(int error) => new($"netlink: {Marshal.GetPInvokeErrorMessage(error)}");
+}
 
 /// <summary>Runs <c>nft</c>, <c>ip</c>, <c>bridge</c>, <c>iptables</c> and <c>conntrack</c>.</summary>
 /// <param name="prefix">Goes before each command, to run it in another network namespace.</param>
@@ -19,7 +22,7 @@ internal sealed class NetworkTools(params string[] prefix)
     public Action<Action> Enter { get; init; } = work => work();
 
     /// <exception cref="KernelException">The kernel has no nftables.</exception>
-    public Ruleset Ruleset => _ruleset ??= new(Inside(() => new Netlink(Netlink.NETLINK_NETFILTER)));
+    public Ruleset Ruleset => _ruleset ??= new(Inside(() => new Netlink(Netlink.NetfilterProtocol, KernelException.OfNetlink)));
 
     /// <summary>Opens sockets or files of <c>/proc</c> in the network namespace of the programs.</summary>
     public T Inside<T>(Func<T> work)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Proxy.Kernel;
 
@@ -29,7 +30,7 @@ internal sealed class Ruleset(Netlink netlink)
 
     /// <summary>The rules of a table, or of one of its chains, as the kernel encodes them.</summary>
     public List<NetlinkMessage> RulesOf(IPFamily family, string table, string? chain = null) =>
-        Ask(NFT_MSG_GETRULE, [.. About(family, table), .. chain is null ? [] : Netlink.Attribute(2, chain)], dump: true);
+        Ask(NFT_MSG_GETRULE, [.. About(family, table), .. chain is null ? [] : Netlink.Attribute(2, chain)], Netlink.Dump);
 
     public bool HasPolicyDrop(IPFamily family, string table, string chain) =>
         Ask(NFT_MSG_GETCHAIN, [.. About(family, table), .. Netlink.Attribute(3, chain)]) is [var found]
@@ -38,9 +39,9 @@ internal sealed class Ruleset(Netlink netlink)
     private static byte[] About(IPFamily family, string table) =>
         [(byte)(family == IPFamily.V4 ? 2 : 10), 0, 0, 0, .. Netlink.Attribute(1, table)];
 
-    private List<NetlinkMessage> Ask(int type, byte[] body, bool dump = false)
+    private List<NetlinkMessage> Ask(int type, byte[] body, int flags = 0)
     {
         lock (_lock)
-            return netlink.Ask(type, body, dump);
+            return netlink.Ask(type, body, flags);
     }
 }

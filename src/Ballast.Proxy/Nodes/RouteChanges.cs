@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Ballast.ComponentBase.Linux;
 using Ballast.Proxy.Kernel;
 
 namespace Ballast.Proxy.Nodes;
@@ -26,7 +27,7 @@ internal sealed class RouteChanges : IDisposable
     private static readonly byte[] TunnelName = [.. Encoding.ASCII.GetBytes(Tunnel.Device), 0];
     private static readonly int Ours = int.Parse(PodRoutes.Protocol, CultureInfo.InvariantCulture);
 
-    private readonly Netlink _netlink = new(Netlink.NETLINK_ROUTE, LinksAndNeighbours | AddressesAndRoutes);
+    private readonly Netlink _netlink = new(Netlink.RouteProtocol, KernelException.OfNetlink, LinksAndNeighbours | AddressesAndRoutes);
 
     /// <summary>Whether anything since the last call may have touched the pod routes, or the network that they lead through.</summary>
     /// <param name="tunnel">The index of the tunnel's interface, or 0.</param>

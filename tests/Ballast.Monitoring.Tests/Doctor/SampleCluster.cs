@@ -206,7 +206,9 @@ internal static class SampleCluster
     private static string Pod(int i, string image, string flags) =>
         $$$"""
             - pods:
-                metadata: {namespace: kube-system, labels: {component: {{{image.Split(':')[0]}}} }, annotations: {kubernetes.io/config.mirror: hash}}
+                metadata: {namespace: kube-system, labels: {component: {{{image.Split(':')[
+                0
+            ]}}} }, annotations: {kubernetes.io/config.mirror: hash}}
                 spec: {nodeName: cp{{{i}}}, containers: [{name: {{{image.Split(':')[0]}}}, image: '{{{image}}}', command: [{{{flags}}}]}]}
                 status: {conditions: [{type: Ready, status: 'True'}]}
 

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Linux;
 using k8s.Models;
 using Wire = global::Cri.V1;
 
@@ -9,8 +10,7 @@ namespace Ballast.Kubelet.Runtimes.Cri;
 /// <param name="ResolverFile">The machine's own settings.</param>
 internal sealed record PodDns(IReadOnlyList<string> Servers, string Domain, string ResolverFile = "/etc/resolv.conf")
 {
-    /// <summary>Where systemd-resolved lists the servers that it asks.</summary>
-    public string SystemdFile { get; init; } = "/run/systemd/resolve/resolv.conf";
+    public string SystemdFile { get; init; } = ResolvConf.SystemdFile;
 
     public Wire.DNSConfig For(V1Pod pod)
     {
@@ -43,11 +43,7 @@ internal sealed record PodDns(IReadOnlyList<string> Servers, string Domain, stri
 
     private void AddMachine(Wire.DNSConfig dns, bool searchesOnly)
     {
-        var lines = Read(ResolverFile);
-        // In a pod, the address of systemd's stub is the pod itself. CoreDNS would find that loop, and exit.
-        if (lines.Any(words => words is ["nameserver", "127.0.0.53", ..]) && File.Exists(SystemdFile))
-            lines = Read(SystemdFile);
-        foreach (var words in lines)
+        foreach (var words in File.Exists(ResolverFile) ? ResolvConf.Read(ResolverFile, SystemdFile) : [])
         {
             switch (words.FirstOrDefault())
             {
@@ -64,9 +60,6 @@ internal sealed record PodDns(IReadOnlyList<string> Servers, string Domain, stri
             }
         }
     }
-
-    private static string[][] Read(string file) =>
-        File.Exists(file) ? [.. File.ReadLines(file).Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))] : [];
 
     private static void AddOwn(Wire.DNSConfig dns, V1PodDNSConfig own)
     {

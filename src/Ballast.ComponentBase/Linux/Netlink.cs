@@ -1,13 +1,12 @@
 using System.Runtime.InteropServices;
 using System.Text;
-using Ballast.ComponentBase.Linux;
 using Microsoft.Win32.SafeHandles;
 
-namespace Ballast.Proxy.Kernel;
+namespace Ballast.ComponentBase.Linux;
 
 /// <param name="Type">What it is about.</param>
 /// <param name="Body">A header that depends on the type, and then attributes.</param>
-internal sealed record NetlinkMessage(int Type, byte[] Body)
+public sealed record NetlinkMessage(int Type, byte[] Body)
 {
     /// <summary>The value of an attribute; empty if there is none.</summary>
     public ReadOnlySpan<byte> Attribute(int type, int headerLength)
@@ -24,10 +23,13 @@ internal sealed record NetlinkMessage(int Type, byte[] Body)
 }
 
 /// <summary>A netlink(7) socket, for what is asked too often to start a program. It never waits. Not thread-safe.</summary>
-internal sealed class Netlink : IDisposable
+public sealed class Netlink : IDisposable
 {
-    public const int NETLINK_ROUTE = 0;
-    public const int NETLINK_NETFILTER = 12;
+    public const int RouteProtocol = 0;
+    public const int NetfilterProtocol = 12;
+
+    /// <summary>The flag NLM_F_DUMP: all objects of a kind.</summary>
+    public const int Dump = 0x300;
 
     private const int AF_NETLINK = 16;
     private const int SOCK_RAW = 3;
@@ -38,58 +40,61 @@ internal sealed class Netlink : IDisposable
     private const int NLMSG_ERROR = 2;
     private const int NLMSG_DONE = 3;
     private const ushort NLM_F_REQUEST = 1;
-    private const ushort NLM_F_DUMP = 0x300;
     private const int HeaderLength = 16;
 
     private readonly SafeFileHandle _socket;
+    private readonly Func<int, Exception> _failure;
     private readonly byte[] _buffer = new byte[32 * 1024];
 
     /// <param name="protocol">The part of the kernel to talk to.</param>
+    /// <param name="failure">What every method throws if the kernel refuses, by its error number.</param>
     /// <param name="groups">The notifications to get, as a mask.</param>
-    /// <exception cref="KernelException">The kernel refuses.</exception>
-    public Netlink(int protocol, int groups = 0)
+    public Netlink(int protocol, Func<int, Exception> failure, int groups = 0)
     {
+        _failure = failure;
         var descriptor = Libc.Socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | Libc.O_CLOEXEC, protocol);
-        _socket = descriptor >= 0 ? new(descriptor, ownsHandle: true) : throw Failure(Marshal.GetLastPInvokeError());
+        _socket = descriptor >= 0 ? new(descriptor, ownsHandle: true) : throw _failure(Marshal.GetLastPInvokeError());
         byte[] address = [.. BitConverter.GetBytes((ushort)AF_NETLINK), .. new byte[6], .. BitConverter.GetBytes(groups)];
         if (Libc.Bind(descriptor, address, address.Length) != 0)
-            throw Failure(Marshal.GetLastPInvokeError());
+            throw _failure(Marshal.GetLastPInvokeError());
     }
 
     private int Descriptor => (int)_socket.DangerousGetHandle();
 
-    public static int Aligned(int length) => (length + 3) & ~3;
+    internal static int Aligned(int length) => (length + 3) & ~3;
 
-    public static byte[] Attribute(ushort type, string text)
+    public static byte[] Attribute(ushort type, string text) => Attribute(type, [.. Encoding.ASCII.GetBytes(text), 0]);
+
+    public static byte[] Attribute(ushort type, byte[] value)
     {
-        byte[] value = [.. Encoding.ASCII.GetBytes(text), 0];
         var padding = new byte[Aligned(value.Length) - value.Length];
         return [.. BitConverter.GetBytes((ushort)(4 + value.Length)), .. BitConverter.GetBytes(type), .. value, .. padding];
     }
 
     /// <summary>The kernel's answer; none for an object that does not exist.</summary>
-    /// <exception cref="KernelException">The kernel refuses.</exception>
-    public List<NetlinkMessage> Ask(int type, byte[] body, bool dump = false)
+    public List<NetlinkMessage> Ask(int type, byte[] body, int flags = 0)
     {
         byte[] request =
         [
             .. BitConverter.GetBytes(HeaderLength + body.Length),
             .. BitConverter.GetBytes((ushort)type),
-            .. BitConverter.GetBytes((ushort)(NLM_F_REQUEST | (dump ? NLM_F_DUMP : 0))),
+            .. BitConverter.GetBytes((ushort)(NLM_F_REQUEST | flags)),
             .. new byte[8],
             .. body,
         ];
         if (Libc.Send(Descriptor, request, (nuint)request.Length, 0) < 0)
-            throw Failure(Marshal.GetLastPInvokeError());
+            throw _failure(Marshal.GetLastPInvokeError());
         // The kernel answers within the send, and goes on with a dump within each receive.
-        var answer = Drain() ?? throw Failure(ENOBUFS);
-        if (answer.Find(m => m.Type == NLMSG_ERROR) is { } refusal && -BitConverter.ToInt32(refusal.Body) is not ENOENT and var error)
-            throw Failure(error);
+        var answer = Drain() ?? throw _failure(ENOBUFS);
+        if (
+            answer.Find(m => m.Type == NLMSG_ERROR) is { } refusal
+            && -BitConverter.ToInt32(refusal.Body) is not (0 or ENOENT) and var error
+        )
+            throw _failure(error);
         return answer.FindAll(message => message.Type is not (NLMSG_ERROR or NLMSG_DONE));
     }
 
     /// <summary>All that has arrived; null if some of it was lost.</summary>
-    /// <exception cref="KernelException">The kernel refuses.</exception>
     public List<NetlinkMessage>? Drain()
     {
         var (messages, isWhole) = (new List<NetlinkMessage>(), true);
@@ -100,7 +105,7 @@ internal sealed class Netlink : IDisposable
             if (error == EAGAIN)
                 return isWhole ? messages : null;
             if (error is not (0 or ENOBUFS))
-                throw Failure(error);
+                throw _failure(error);
             isWhole &= error == 0;
             for (var at = 0; at + HeaderLength <= received; )
             {
@@ -112,6 +117,4 @@ internal sealed class Netlink : IDisposable
     }
 
     public void Dispose() => _socket.Dispose();
-
-    private static KernelException Failure(int error) => new($"netlink: {Marshal.GetPInvokeErrorMessage(error)}");
 }
