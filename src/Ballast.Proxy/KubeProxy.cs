@@ -46,6 +46,7 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
         services.Committed += pool.Refresh;
         var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, repairs, context) : null;
         var routes = new PodRoutes(options, nodes, tools, repairs, context);
+        settings.PodInterfaces = () => routes.Interfaces;
         var forwarding = new ForwardingProber(options, routes, HasRules, tools, repairs, context);
         var status = new StatusEndpoints(
             services.Loop,

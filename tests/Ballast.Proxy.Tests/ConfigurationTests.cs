@@ -1,4 +1,5 @@
 using Ballast.ComponentBase.Commands;
+using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Services;
 using Ballast.Testing.Files;
 

@@ -18,6 +18,9 @@ internal sealed class KernelSettings(ProxyOptions options, NetworkTools tools, R
     private readonly HashSet<string> _refused = [];
     private int _pause;
 
+    /// <summary>Where the pods' traffic comes in. On other interfaces, forwarding may be off for a reason.</summary>
+    public Func<IReadOnlyList<string>> PodInterfaces { get; set; } = () => [];
+
     /// <summary>Why pods are not routed; null if they are.</summary>
     public string? ForwardingFailure { get; private set; }
 
@@ -28,7 +31,7 @@ internal sealed class KernelSettings(ProxyOptions options, NetworkTools tools, R
 
     public async Task ApplyAsync(CancellationToken cancel)
     {
-        ForwardingFailure = TurnOn(_families.Select(family => $"ipv{family.Version}/conf/all/forwarding"));
+        ForwardingFailure = TurnOn(_families.Select(family => $"ipv{family.Version}/conf/all/forwarding").Concat(InterfaceSwitches()));
         foreach (var (name, value) in options.Conntrack)
             Keep($"netfilter/{name}", value);
         if (_families.Length > 0 && !HasBridgeModule() && --_pause <= 0)
@@ -39,6 +42,13 @@ internal sealed class KernelSettings(ProxyOptions options, NetworkTools tools, R
             : HasBridgeModule() ? bridge
             : "the kernel module br_netfilter cannot be loaded: install it for the running kernel";
     }
+
+    /// <summary>IPv4 asks the interface that a packet came in on. IPv6 asks only "all".</summary>
+    private IEnumerable<string> InterfaceSwitches() =>
+        from link in _families.Contains(IPFamily.V4) ? PodInterfaces() : []
+        let name = $"ipv4/conf/{link}/forwarding"
+        where tools.Inside(() => File.Exists(PathOf(name)))
+        select name;
 
     private bool HasBridgeModule() => tools.Inside(() => Directory.Exists(PathOf("bridge")));
 

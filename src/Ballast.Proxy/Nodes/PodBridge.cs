@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Proxy.Kernel;
 
 namespace Ballast.Proxy.Nodes;
 
@@ -22,6 +23,25 @@ internal sealed record PodBridge(string Name, int Index, int Mtu, IReadOnlyList<
             && underlay.HolderOf(probe) is null
         );
         return new((string)bridge["ifname"]!, (int)bridge["ifindex"]!, (int)bridge["mtu"]!, [.. free]);
+    }
+
+    /// <summary>The kernel adds the route to the bridge's own range with the address, and never again.</summary>
+    /// <returns>Whether it was missing.</returns>
+    /// <exception cref="KernelException">The kernel refuses.</exception>
+    public async Task<bool> RestoreRoutesAsync(Underlay underlay, NetworkTools tools, CancellationToken cancel)
+    {
+        if (Ranges.All(underlay.HasRouteTo) || underlay.Interface(Name)?["flags"]?.AsArray().Any(flag => (string?)flag == "UP") != true)
+            return false;
+        // Routes are read before addresses, so the first pod may have come in between.
+        var now = await Underlay.ReadAsync(tools, cancel);
+        string[] changes =
+        [
+            .. from range in Ranges
+            where !now.HasRouteTo(range)
+            select $"route replace {range} dev {Name} proto kernel src {PodRoute.GatewayOf(range)}",
+        ];
+        await tools.BatchAsync("ip", changes, cancel);
+        return changes.Length > 0;
     }
 
     public bool IsSameAs(PodBridge? other) => other is not null && Index == other.Index && Ranges.SequenceEqual(other.Ranges);

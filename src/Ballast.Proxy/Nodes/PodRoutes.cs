@@ -44,6 +44,9 @@ internal sealed class PodRoutes
     /// <summary>Null unless this node's pods are behind the first address of its range, as they are on the default bridge.</summary>
     public PodBridge? Bridge { get; private set; }
 
+    /// <summary>Those that the pods' traffic comes in on: the node's own, the bridge and the tunnel.</summary>
+    public IReadOnlyList<string> Interfaces { get; private set; } = [];
+
     /// <summary>What the kernel has refused more than once; null if it has all routes and the tunnel.</summary>
     public string? Failure
     {
@@ -103,14 +106,16 @@ internal sealed class PodRoutes
         string[] wanted = [$"{TunnelEndOf(own)} {string.Join(' ', ranges)}", .. routes.Select(r => $"{r.Range} {r.Address} {r.NextHop}")];
         var tunnel = await TryAsync("The tunnel to nodes on other links is not complete", SetTunnelAsync(own, routes, underlay, cancel));
         var direct = await TryAsync("Not every node's pods can be routed to", SetAsync(_tools, routes, cancel));
+        var bridge = PodBridge.Of(ranges, underlay);
+        var local = bridge is null
+            ? default
+            : await TryAsync("This node's pods cannot be routed to", bridge.RestoreRoutesAsync(underlay, _tools, cancel));
         if (_complete?.SequenceEqual(wanted) == true)
-            ReportRepairs(tunnel.HasChanged, direct.HasChanged);
-        Conclude(tunnel.Failure ?? direct.Failure, wanted);
-        (Current, Bridge, _tunnelIndex) = (
-            routes,
-            PodBridge.Of(ranges, underlay),
-            (int?)underlay.Interface(Tunnel.Device)?["ifindex"] ?? 0
-        );
+            ReportRepairs(tunnel.HasChanged, direct.HasChanged || local.HasChanged);
+        Conclude(tunnel.Failure ?? direct.Failure ?? local.Failure, wanted);
+        (Current, Bridge, _tunnelIndex) = (routes, bridge, (int?)underlay.Interface(Tunnel.Device)?["ifindex"] ?? 0);
+        var uplinks = ClusterNodes.AddressesOf(own).Select(address => (string?)underlay.HolderOf(address)?["ifname"]);
+        Interfaces = [.. uplinks.Append(bridge?.Name).Append(Tunnel.Device).OfType<string>().Distinct()];
     }
 
     private void ReportRepairs(bool tunnel, bool routes)
@@ -118,7 +123,7 @@ internal sealed class PodRoutes
         if (tunnel)
             _repairs.Report("tunnel", $"The tunnel {Tunnel.Device} was deleted or changed: set it up again");
         if (routes)
-            _repairs.Report("routes", "Routes to the pods of other nodes were deleted or changed: set them again");
+            _repairs.Report("routes", "Routes to pods were deleted or changed: set them again");
     }
 
     /// <summary>The first failure may be that of a link that changed during the sync.</summary>

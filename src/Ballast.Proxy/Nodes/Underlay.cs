@@ -35,6 +35,8 @@ internal sealed class Underlay
 
     public bool Reaches(IPAddress address) => _routes.Exists(route => route.Range.Contains(address));
 
+    public bool HasRouteTo(IPNetwork range) => _routes.Exists(route => route.Range == range);
+
     /// <summary>Whether no router is in between. The kernel takes only such an address as a gateway.</summary>
     public bool IsOnLink(IPAddress address) => _routes.Exists(route => !route.HasGateway && route.Range.Contains(address));
 

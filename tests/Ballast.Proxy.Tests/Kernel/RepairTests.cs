@@ -76,6 +76,8 @@ public sealed class RepairTests(UnhurriedLab lab) : LabTest<UnhurriedLab>(lab)
 
     [Theory]
     [InlineData("ipv4/ip_forward")]
+    [InlineData("ipv4/conf/br0/forwarding")]
+    [InlineData("ipv4/conf/eth0/forwarding")]
     [InlineData("ipv6/conf/all/forwarding")]
     [InlineData("bridge/bridge-nf-call-iptables")]
     [InlineData("bridge/bridge-nf-call-ip6tables")]
@@ -139,6 +141,8 @@ public sealed class RepairTests(UnhurriedLab lab) : LabTest<UnhurriedLab>(lab)
     [Theory]
     [InlineData("route delete 10.244.2.0/24", "10.244.2.2:8080")]
     [InlineData("route delete fd01:2::/64", "[fd01:2::2]:8080")]
+    [InlineData("route delete 10.244.1.0/24", "10.244.2.2:8080")]
+    [InlineData("route delete fd01:1::/64", "[fd01:2::2]:8080")]
     public async Task A_route_comes_back(string change, string pod)
     {
         await Lab["a"].GetsAsync(pod, "c");
