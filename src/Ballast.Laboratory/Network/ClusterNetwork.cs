@@ -150,7 +150,7 @@ internal sealed class ClusterNetwork(ClusterSpec spec)
     public HostFaults Change(Func<HostFaults, HostFaults> change, Func<ClusterHost, Host> machineOf)
     {
         AtomicFile.Folder(Notes);
-        using var held = new FileStream(NotesOf(spec.Subnet) + ".lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+        using var held = BriefLock.Take(NotesOf(spec.Subnet) + ".lock");
         var (before, faults) = (Faults, change(Faults));
         try
         {

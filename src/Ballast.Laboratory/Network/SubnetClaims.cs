@@ -87,21 +87,11 @@ internal sealed class SubnetClaims(string folder)
         return true;
     }
 
-    /// <summary>Locks the claims against other commands. The lock is held only briefly.</summary>
+    /// <summary>Locks the claims against other commands.</summary>
     private FileStream Lock()
     {
         Directory.CreateDirectory(folder);
-        for (var attempt = 0; ; attempt++)
-        {
-            try
-            {
-                return new FileStream($"{folder}.lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            }
-            catch (IOException) when (attempt < 1000)
-            {
-                Thread.Sleep(10);
-            }
-        }
+        return BriefLock.Take($"{folder}.lock");
     }
 
     private string? Owner(int subnet) => File.Exists(FileOf(subnet)) ? File.ReadAllText(FileOf(subnet)) : null;
