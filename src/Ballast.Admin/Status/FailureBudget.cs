@@ -175,7 +175,7 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
                 host.Name,
                 Works(status),
                 status.Hosts.Any(h => h.Role == "worker" && h.Name != host.Name && h.State == "running")
-                    ? "its pods are replaced on other workers"
+                    ? "its stateless pods are replaced; the others wait"
                     : "its pods have to wait: there is no other worker"
             ),
             _ => ControlPlaneLoss(status, host),

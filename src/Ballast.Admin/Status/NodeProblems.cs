@@ -8,6 +8,7 @@ public static class NodeProblems
 {
     private const int StartsOfABrokenOne = 3;
     private const int DefaultLeaseSeconds = 40;
+    private const int LongestMessage = 500;
 
     private static readonly TimeSpan Lately = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Recovered = TimeSpan.FromSeconds(15);
@@ -67,5 +68,7 @@ public static class NodeProblems
     private static string Argument(string node) => node.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.') ? node : "NODE";
 
     /// <summary>Any node can write its messages, and they go to a terminal.</summary>
-    internal static string Line(string? message) => string.Concat((message ?? "").Take(500).Select(c => char.IsControl(c) ? ' ' : c));
+    internal static string Line(string? message) =>
+        string.Concat((message ?? "").Take(LongestMessage).Select(c => char.IsControl(c) ? ' ' : c))
+        + (message?.Length > LongestMessage ? "…" : "");
 }

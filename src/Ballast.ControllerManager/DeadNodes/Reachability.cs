@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Nodes;
 using k8s.Models;

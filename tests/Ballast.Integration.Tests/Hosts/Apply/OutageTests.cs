@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Ballast.Integration.Tests.Applications;
-using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
 namespace Ballast.Integration.Tests.Hosts.Apply;
