@@ -22,43 +22,67 @@ internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests
     )
     {
         var (changes, remaining) = (new List<ManifestChange>(), new List<ManifestChange>());
+        var leaving = await LeavingAsync(parent, applied, cancel);
+        foreach (var (change, uid, served) in await WithDataAsync(leaving, applied, cancel))
+        {
+            if (await DependentAsync(change, applied, cancel) is { } dependent)
+            {
+                steps.Warn($"{change.Kind} {change.Name} has left the manifests, but is not pruned: {dependent} would go with it");
+                remaining.Add(change);
+            }
+            else if (change.HoldsData && !PrunesData)
+            {
+                changes.Add(change with { Action = ManifestAction.Kept });
+                remaining.Add(change);
+            }
+            else if (dryRun || await served.Client.TryDeleteAsync(change.Namespace, change.Name, uid, cancel, "Background"))
+                changes.Add(change);
+        }
+        var namespaces = remaining.Select(member => member.Namespace).OfType<string>();
+        return (changes, new(remaining.Select(member => member.Kind).ToHashSet(), namespaces.ToHashSet()));
+    }
+
+    private async Task<List<Member>> LeavingAsync(ApplySetParent parent, IReadOnlyList<ManifestChange> applied, CancellationToken cancel)
+    {
         var wanted = applied.Select(change => (change.Kind, change.Namespace, change.Name)).ToHashSet();
+        List<Member> leaving = [];
         foreach (var kind in parent.Kinds.OrderByDescending(ManifestSet.StageOf).ThenBy(kind => kind, StringComparer.Ordinal))
         {
             // A kind that is gone has taken its objects with it.
             if (await kinds.FindAsync(kind, cancel) is not { } served)
                 continue;
             var members = await served.Client.ListAsync(new(LabelSelector: $"{ApplySetParent.MemberLabel}={ApplySetParent.Id}"), cancel);
-            foreach (var member in members.Items.Where(IsApplied))
-            {
-                var change = new ManifestChange(
-                    kind,
-                    served.IsNamespaced ? member.Namespace() : null,
-                    member.Name(),
-                    ManifestAction.Pruned
-                );
-                if (
-                    wanted.Contains((kind, change.Namespace, change.Name))
-                    || (kind == "Namespace" && SystemNamespaces.Contains(change.Name))
-                )
-                    continue;
-                if (await DependentAsync(change, applied, cancel) is { } dependent)
-                {
-                    steps.Warn($"{kind} {change.Name} has left the manifests, but is not pruned: {dependent} would go with it");
-                    remaining.Add(change);
-                }
-                else if (!PrunesData && KindsWithData.Contains(kind))
-                {
-                    changes.Add(change with { Action = ManifestAction.Kept });
-                    remaining.Add(change);
-                }
-                else if (dryRun || await served.Client.TryDeleteAsync(change.Namespace, change.Name, member.Uid(), cancel, "Background"))
-                    changes.Add(change);
-            }
+            leaving.AddRange(
+                from member in members.Items.Where(IsApplied)
+                let change = new ManifestChange(kind, served.IsNamespaced ? member.Namespace() : null, member.Name(), ManifestAction.Pruned)
+                where !wanted.Contains((kind, change.Namespace, change.Name))
+                where kind != "Namespace" || !SystemNamespaces.Contains(change.Name)
+                select new Member(change, member.Uid(), served)
+            );
         }
-        var namespaces = remaining.Select(member => member.Namespace).OfType<string>();
-        return (changes, new(remaining.Select(member => member.Kind).ToHashSet(), namespaces.ToHashSet()));
+        return leaving;
     }
+
+    /// <summary>What leaves together with its namespace or definition counts too: a database is no use without its password.</summary>
+    private async Task<List<Member>> WithDataAsync(List<Member> leaving, IReadOnlyList<ManifestChange> applied, CancellationToken cancel)
+    {
+        var owners = leaving.Count > 0 ? await ClaimOwners.FindAsync(kinds, cancel) : [];
+        HashSet<(string Kind, string? Name)> wholes = [];
+        foreach (var (change, _, _) in leaving.Where(member => member.Change.Kind is "Namespace" or ServedKinds.Definition))
+        {
+            if (await DependentAsync(change, applied, cancel) is null)
+                wholes.Add((change.Kind, change.Name));
+        }
+        return leaving.ConvertAll(member => member with { Change = member.Change with { HoldsData = HoldsData(member) } });
+
+        bool HoldsData(Member member) =>
+            KindsWithData.Contains(member.Change.Kind)
+            || owners.Contains(member.Uid)
+            || wholes.Contains(("Namespace", member.Change.Namespace))
+            || wholes.Contains((ServedKinds.Definition, DefinitionOf(member.Served)));
+    }
+
+    private static string DefinitionOf(ServedKind kind) => $"{kind.Client.Resource.Resource}.{kind.Client.Resource.Group}";
 
     /// <summary>Controllers copy labels, as from a Service to its Endpoints. A copy is no member.</summary>
     private static bool IsApplied(PartialObjectMetadata member) =>
@@ -72,9 +96,11 @@ internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests
             return applied.FirstOrDefault(other => other.Namespace == leaving.Name) is { } inside ? $"{inside.Kind} {inside.Name}" : null;
         foreach (var item in manifests.Objects.Where(_ => leaving.Kind == ServedKinds.Definition))
         {
-            if ((await kinds.FindAsync(item.Kind, cancel))?.Client.Resource is { } at && $"{at.Resource}.{at.Group}" == leaving.Name)
+            if (await kinds.FindAsync(item.Kind, cancel) is { } served && DefinitionOf(served) == leaving.Name)
                 return $"{item.GroupKind} {item.Name}";
         }
         return null;
     }
+
+    private sealed record Member(ManifestChange Change, string Uid, ServedKind Served);
 }

@@ -19,15 +19,20 @@ public enum ManifestAction
 /// <param name="Action">What is done to it.</param>
 public sealed record ManifestChange(string Kind, string? Namespace, string Name, ManifestAction Action)
 {
+    /// <summary>It has left the manifests, and no later run could bring back what goes with it.</summary>
+    internal bool HoldsData { get; init; }
+
     /// <summary><c>2 created, 1 pruned</c>.</summary>
     public static string Summary(IEnumerable<ManifestChange> changes) =>
         string.Join(", ", changes.CountBy(change => change.Action).Select(count => $"{count.Value} {Word(count.Key)}"));
 
-    /// <summary>A sentence for each object that was kept.</summary>
+    /// <summary>A sentence for each object with data that has left the manifests.</summary>
     public static IEnumerable<string> Warnings(IEnumerable<ManifestChange> changes) =>
         from change in changes
-        where change.Action == ManifestAction.Kept
-        select $"{change.Subject} has left the manifests, but is kept: --prune deletes it, and its data with it";
+        where change.HoldsData
+        select change.Action == ManifestAction.Kept
+            ? $"{change.Subject} has left the manifests, but is kept: --prune deletes it, and its data with it"
+            : $"{change.Subject} has left the manifests: --prune deletes it, and its data with it";
 
     /// <summary><c>deployment.apps/web in shop created</c>.</summary>
     public override string ToString() => $"{Subject} {Word(Action)}";

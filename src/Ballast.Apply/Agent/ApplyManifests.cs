@@ -18,5 +18,5 @@ internal sealed record ApplyManifests(IReadOnlyList<KeyValuePair<string, string>
 }
 
 /// <param name="Changes">What has changed, or would.</param>
-/// <param name="Warnings">What is kept, although it has left the manifests.</param>
+/// <param name="Warnings">What has left the manifests, and holds data.</param>
 internal sealed record ManifestOutcome(IReadOnlyList<string> Changes, IReadOnlyList<string> Warnings);

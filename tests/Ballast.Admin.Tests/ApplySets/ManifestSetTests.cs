@@ -122,6 +122,53 @@ public sealed class ManifestSetTests : IAsyncLifetime
         Assert.Empty(await RunAsync());
     }
 
+    [Theory]
+    [InlineData(Shop)]
+    [InlineData(Definition)]
+    public async Task What_leaves_with_its_namespace_or_definition_is_kept_with_it(string stays)
+    {
+        Write("all.yaml", string.Join("---\n", Shop, Definition, Widget));
+        await RunAsync();
+        Write("all.yaml", stays);
+        Assert.Contains("widget.example.com/w in shop kept", await RunAsync());
+    }
+
+    [Fact]
+    public async Task What_owns_a_claim_through_other_objects_is_kept()
+    {
+        Write("all.yaml", string.Join("---\n", Map("database", "1"), Map("other", "1")));
+        await RunAsync();
+        var between = await Maps.CreateAsync(new() { Metadata = OwnedBy(await Maps.GetAsync("default", "database", Cancel)) }, Cancel);
+        var size = new Dictionary<string, ResourceQuantity> { ["storage"] = new("1Gi") };
+        var spec = new V1PersistentVolumeClaimSpec
+        {
+            AccessModes = ["ReadWriteOnce"],
+            Resources = new() { Requests = size },
+        };
+        await _api.Resources<V1PersistentVolumeClaim>().CreateAsync(new() { Metadata = OwnedBy(between), Spec = spec }, Cancel);
+        Write("all.yaml", "");
+
+        Assert.Equal(["configmap/database in default kept", "configmap/other in default pruned"], await RunAsync());
+        Assert.Equal(["configmap/database in default pruned"], await RunAsync(prune: true));
+
+        static V1ObjectMeta OwnedBy(V1ConfigMap owner) =>
+            new()
+            {
+                NamespaceProperty = "default",
+                Name = $"of-{owner.Name()}",
+                OwnerReferences =
+                [
+                    new()
+                    {
+                        ApiVersion = "v1",
+                        Kind = "ConfigMap",
+                        Name = owner.Name(),
+                        Uid = owner.Uid(),
+                    },
+                ],
+            };
+    }
+
     [Fact]
     public async Task Only_what_was_applied_is_pruned_and_only_when_all_else_is_right()
     {
