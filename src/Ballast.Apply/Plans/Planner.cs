@@ -57,7 +57,7 @@ internal sealed class Planner
         ConfigureKubelets(ClusterFileRole.Worker);
         _steps.AddRange(backups.Steps());
         Manifests();
-        WarnOfLocalVolumes();
+        _warnings.AddRange(_steps.SelectMany(step => LocalVolumesOf(step.Known)));
         CheckQuorum();
         CheckRotation();
         return new(_problems.Count > 0 ? [] : _steps, _problems, _warnings, [.. Skipped(), .. _kept]) { Backups = backups.Wanted };
@@ -90,6 +90,8 @@ internal sealed class Planner
                     $"{successor.Name}: the cluster's {old.Name} is alive at {old.Address}: switch that machine off, or give the new one "
                         + "another name and address"
                 );
+            else if (!isReinstalled && old.Node is { StatefulPods: [_, ..] pods })
+                _problems.Add($"{successor.Name}: the cluster's {old.Name} at {old.Address} {MayStillRun(old, pods)}");
             // A machine that comes back as what it was keeps its Node, with the labels and pods that it had.
             var gone = isReinstalled && old.Name == successor.Name && old.Role == successor.Role ? old with { Node = null } : old;
             if (gone is not { Node: null, Member: null })
@@ -142,23 +144,24 @@ internal sealed class Planner
     {
         if (known.Node is { StatefulPods: [_, ..] pods })
         {
-            _kept.Add(
-                $"{known.Name} keeps its Node: it cannot be reached, so {string.Join(", ", pods)} may still run there; once the machine "
-                    + $"is off: kubectl delete node {known.Name}"
-            );
+            _kept.Add($"{known.Name} keeps its Node: it {MayStillRun(known, pods)}");
+            _warnings.AddRange(LocalVolumesOf(known));
             known = known with { Node = null };
         }
         if (known is not { Node: null, Member: null })
             Forget(known, "it cannot be reached");
     }
 
-    private void WarnOfLocalVolumes() =>
-        _warnings.AddRange(
-            from step in _steps
-            where step.Known?.Node?.LocalVolumes is [_, ..]
-            select $"{step.Host} has local volumes, whose data stays on that machine and whose pods can start on no other: "
-                + string.Join(", ", step.Known!.Node!.LocalVolumes)
-        );
+    private static string MayStillRun(KnownHost host, IReadOnlyList<string> pods) =>
+        $"cannot be reached, so {string.Join(", ", pods)} may still run there; once the machine is off: kubectl delete node {host.Name}";
+
+    private static IEnumerable<string> LocalVolumesOf(KnownHost? host) =>
+        host?.Node?.LocalVolumes is [_, ..] volumes
+            ?
+            [
+                $"{host.Name} has local volumes, whose data stays on that machine and whose pods can start on no other: {string.Join(", ", volumes)}",
+            ]
+            : [];
 
     private void Create()
     {

@@ -165,6 +165,12 @@ public sealed class PlannerTests
             Five.Host("w1", _ => Scene.EmptyHost("w1") with { Address = "10.0.0.99" }),
             "w1 is alive at 10.0.0.21"
         ),
+        ["the name of a host that may still run a StatefulSet, for another machine"] = (
+            Five.Wiped("w1")
+                .InCluster("w1", k => k with { Node = k.Node! with { StatefulPods = ["shop/db-0"] } })
+                .Host("w1", h => h with { Address = "10.0.0.99" }),
+            "w1 at 10.0.0.21 cannot be reached, so shop/db-0 may still run there"
+        ),
         ["an empty machine at a healthy member's address"] = (Five.Host("cp2", _ => Scene.EmptyHost("cp2")), "cp2 is alive at 10.0.0.12"),
         ["an upgrade while a control plane is down"] = (Five.Outdated("cp2").Dead("cp1"), "that of cp1 is not healthy"),
         ["a successor without --prune"] = (Five.Dead("cp1").Drop("cp1").Add("cp4"), "that of cp1 is not healthy"),
@@ -245,7 +251,8 @@ public sealed class PlannerTests
         var survey = Five.InCluster("w2", k => k with { Node = k.Node! with { LocalVolumes = ["pvc-1 (claim shop/data)"] } });
 
         Assert.Empty(survey.Pruned.Plan.Warnings);
-        Assert.All([survey, survey.Dead("w2")], before =>
+        var inUse = survey.Dead("w2").InCluster("w2", k => k with { Node = k.Node! with { StatefulPods = ["shop/db-0"] } });
+        Assert.All([survey, survey.Dead("w2"), inUse], before =>
             Assert.Matches(@"^w2 has local volumes, .*: pvc-1 \(claim shop/data\)$", Assert.Single(before.Drop("w2").Pruned.Plan.Warnings))
         );
     }
