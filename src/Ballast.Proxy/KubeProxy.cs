@@ -47,7 +47,7 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
         var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, repairs, context) : null;
         var routes = new PodRoutes(options, nodes, tools, repairs, context);
         settings.PodInterfaces = () => routes.Interfaces;
-        var forwarding = new ForwardingProber(options, routes, HasRules, tools, repairs, context);
+        var forwarding = new ForwardingProber(options, routes, catalog, HasRules, tools, repairs, context);
         var status = new StatusEndpoints(
             services.Loop,
             () => policies?.IsReady != false,
@@ -76,6 +76,7 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
                 ("RulesRefused", () => services.Loop.Failure ?? policies?.Failure),
                 ("RoutesRefused", () => routes.Failure),
                 ("ForwardingDropped", () => forwarding.Failure),
+                ("DnsDropped", () => forwarding.DnsFailure),
             ],
             HasRules,
             Condition(NetworkFailures.Type),

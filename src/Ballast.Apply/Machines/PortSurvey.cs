@@ -83,7 +83,7 @@ internal sealed class PortSurvey(ClusterFile file, Fleet fleet, int parallel)
     {
         var tried = paths.Where(path => _answers.ContainsKey((path.From.Address, path.Target))).ToList();
         var listening = tried.Where(path => _answers.TryGetValue((host.Address, path.Target), out var own) && own == PortAnswer.Open);
-        var findings = PortRules
+        var findings = new PortRules(file.Cluster)
             .Findings(tried.Select(path => (path, _answers[(path.From.Address, path.Target)])), listening.Select(p => p.Port).ToHashSet())
             .Select(finding => finding.Ignoring(file.SettingsOf(WayTo(host).Entry).IgnorePreflightErrors));
         var facts = host.Facts!.With(findings);

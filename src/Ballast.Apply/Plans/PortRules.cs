@@ -34,18 +34,18 @@ internal sealed class PortRules(ClusterConfiguration cluster)
     /// <summary>For one host: an error for its vital ports that are blocked, and a warning for the others.</summary>
     /// <param name="tried">The paths to it.</param>
     /// <param name="listening">Its ports that it can connect to itself. A refusal on any other is only a closed port.</param>
-    public static IEnumerable<PreflightFinding> Findings(
-        IEnumerable<(PortPath Path, PortAnswer Answer)> tried,
-        IReadOnlySet<int> listening
-    ) =>
+    public IEnumerable<PreflightFinding> Findings(IEnumerable<(PortPath Path, PortAnswer Answer)> tried, IReadOnlySet<int> listening) =>
         from one in tried
         where one.Answer != PortAnswer.Open && (one.Answer != PortAnswer.Refused || listening.Contains(one.Path.Port))
         group one by one.Path.IsVital into blocked
-        let source = blocked.First().Path.From.Address
+        // Pods ask their node for names.
+        let pods = blocked.First().Path.To.IsNode ? cluster.PodSubnet.Split(',') : []
+        let rules = blocked.Select(one => one.Path.From.Address).Distinct().Concat(pods).Select(source => $"ufw allow from {source}")
         select new PreflightFinding(
             "Firewall",
             blocked.Key,
-            $"{string.Join("; ", Describe(blocked))}: let the other hosts in, on this host and in between, as with: ufw allow from {source}"
+            $"{string.Join("; ", Describe(blocked))}: let the other hosts and the pods in, on this host and in between, as with: "
+                + string.Join("; ", rules)
         );
 
     private static IEnumerable<string> Describe(IEnumerable<(PortPath Path, PortAnswer Answer)> blocked) =>

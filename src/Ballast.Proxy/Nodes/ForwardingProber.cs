@@ -4,10 +4,11 @@ using Ballast.Proxy.Kernel;
 
 namespace Ballast.Proxy.Nodes;
 
-/// <summary>Keeps a <see cref="ProbePod"/> on the pods' bridge, and finds out with it whether this node forwards their traffic.</summary>
+/// <summary>Keeps a <see cref="ProbePod"/> on the pods' bridge, and finds out with it whether their traffic and queries pass.</summary>
 internal sealed class ForwardingProber(
     ProxyOptions options,
     PodRoutes routes,
+    ServiceCatalog catalog,
     Func<bool> rulesAreReady,
     NetworkTools tools,
     Repairs repairs,
@@ -22,6 +23,7 @@ internal sealed class ForwardingProber(
 
     private volatile Plugged? _plugged;
     private volatile int _misses;
+    private volatile int _dnsMisses;
     private uint _generation;
     private long _lastProbe;
 
@@ -32,13 +34,20 @@ internal sealed class ForwardingProber(
                 + $"from and to {string.Join(" and ", options.ClusterCidrs)}"
             : null;
 
+    /// <summary>Queries end at the node itself, so a firewall can drop them while it forwards all else.</summary>
+    public string? DnsFailure =>
+        _dnsMisses >= Attempts && options.Dns is { } dns
+            ? $"pods do not reach the cluster's DNS: let the node's firewall accept port {dns.Listen.Port}, UDP and TCP, "
+                + $"from {string.Join(" and ", options.ClusterCidrs)}"
+            : null;
+
     /// <summary>Whether the probe has this address, and works on this node.</summary>
     public bool Serves(IPAddress address) => _misses == 0 && _plugged?.Bridge.Ranges.Select(ProbePod.AddressIn).Contains(address) == true;
 
     /// <summary>Whether the probe here reaches another node's; null if it cannot tell.</summary>
     public async Task<bool?> ReachesAsync(IPAddress probe, CancellationToken cancel) =>
         _misses == 0 && _plugged is { } plugged && plugged.Bridge.Ranges.Any(IPFamily.Of(probe).Has)
-            ? await plugged.Pod.ReachesAsync(probe, context.Time, cancel)
+            ? await plugged.Pod.ReachesAsync(probe, ProbePod.Port, context.Time, cancel)
             : null;
 
     public async Task RunAsync(CancellationToken cancel)
@@ -58,7 +67,7 @@ internal sealed class ForwardingProber(
         if (!rulesAreReady() || routes.Bridge is not { Ranges: [_, ..] } bridge)
         {
             Unplug();
-            _misses = 0;
+            (_misses, _dnsMisses) = (0, 0);
             return;
         }
         if (!bridge.IsSameAs(_plugged?.Bridge) || _misses % MissesPerPlug == Attempts - 2)
@@ -66,15 +75,29 @@ internal sealed class ForwardingProber(
         if (_plugged is not { } plugged || !IsDue())
             return;
         plugged.Pod.CloseAccepted();
-        var passed = await Task.WhenAll(bridge.Ranges.Select(r => plugged.Pod.ReachesAsync(PodRoute.GatewayOf(r), context.Time, cancel)));
+        var passed = await Task.WhenAll(
+            bridge.Ranges.Select(r => plugged.Pod.ReachesAsync(PodRoute.GatewayOf(r), ProbePod.Port, context.Time, cancel))
+        );
         _misses = passed.Contains(false) ? _misses + 1 : 0;
+        _dnsMisses = _misses == 0 && !await ReachesDnsAsync(plugged, cancel) ? _dnsMisses + 1 : 0;
     }
+
+    /// <summary>A CoreDNS that has taken over the address is not judged: its network policies need not let the probe in.</summary>
+    private async Task<bool> ReachesDnsAsync(Plugged plugged, CancellationToken cancel) =>
+        options.Dns?.Address is not { } dns
+        || !plugged.Bridge.Ranges.Any(IPFamily.Of(dns).Has)
+        || catalog
+            .Services.Store.InNamespace("kube-system")
+            .Where(service => ServiceCatalog.ClusterIPsOf(service).Contains(dns))
+            .SelectMany(catalog.SlicesOf)
+            .Any(slice => slice.Endpoints is [_, ..])
+        || await plugged.Pod.ReachesAsync(dns, 53, context.Time, cancel);
 
     /// <summary>Once a period, after a miss, and after anybody has changed a rule.</summary>
     private bool IsDue()
     {
         var generation = tools.Ruleset.Generation();
-        if (_misses == 0 && generation == _generation && context.Time.GetElapsedTime(_lastProbe) < options.PathProbePeriod)
+        if (_misses + _dnsMisses == 0 && generation == _generation && context.Time.GetElapsedTime(_lastProbe) < options.PathProbePeriod)
             return false;
         (_generation, _lastProbe) = (generation, context.Time.GetTimestamp());
         return true;

@@ -64,7 +64,7 @@ internal sealed class ProbePod : IDisposable
     }
 
     /// <summary>Whether a new connection is accepted. A refusal may be a firewall's, so it does not count.</summary>
-    public async Task<bool> ReachesAsync(IPAddress address, TimeProvider time, CancellationToken cancel)
+    public async Task<bool> ReachesAsync(IPAddress address, int port, TimeProvider time, CancellationToken cancel)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromMilliseconds(900), time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
@@ -73,7 +73,7 @@ internal sealed class ProbePod : IDisposable
             using var socket = NamespacedSocket.Open(_namespace, address.AddressFamily, SocketType.Stream);
             // Ends with a reset, so that connection tracking forgets it soon.
             socket.LingerState = new(enable: true, seconds: 0);
-            await socket.ConnectAsync(new IPEndPoint(address, Port), either.Token);
+            await socket.ConnectAsync(new IPEndPoint(address, port), either.Token);
             return true;
         }
         catch (Exception failure) when (failure is SocketException or IOException or ObjectDisposedException or OperationCanceledException)

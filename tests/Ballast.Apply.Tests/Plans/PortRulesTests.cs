@@ -50,11 +50,13 @@ public sealed class PortRulesTests
     {
         var paths = Rules.Between(Scene.Empty("cp1 cp2 cp3").Hosts).Where(path => path is { To.Name: "cp1", Port: 2379 or 2380 });
 
-        var findings = PortRules.Findings(paths.Select(path => (path, answer)), listens ? new HashSet<int> { 2379, 2380 } : []);
+        var findings = Rules.Findings(paths.Select(path => (path, answer)), listens ? new HashSet<int> { 2379, 2380 } : []);
 
         Assert.Equal(
             words is null ? [] : [(true, $"connections from cp2, cp3 to its TCP ports 2379, 2380 {words}")],
             findings.Select(finding => (finding.IsError, finding.Sentence.Split(':')[0]))
         );
+        const string Advice = "as with: ufw allow from 10.0.0.12; ufw allow from 10.0.0.13; ufw allow from 10.244.0.0/16";
+        Assert.All(findings, finding => Assert.EndsWith(Advice, finding.Sentence, StringComparison.Ordinal));
     }
 }

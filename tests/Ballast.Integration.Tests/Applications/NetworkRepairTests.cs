@@ -28,6 +28,7 @@ public sealed class NetworkRepairTests(ContainerCluster fixture, ITestOutputHelp
         await RepairedAsync("iptables-legacy -P FORWARD DROP");
         await RepairedAsync("nft flush ruleset");
         await RepairedAsync("ip route flush proto 178");
+        await RepairedAsync("ip -4 route flush dev cni0");
         await Cluster.KubectlAsync("label", "node", "worker-1", "ballast.dev/pod-traffic=vxlan");
         await TestCluster.EventuallyAsync(
             async () => (await OnAsync("worker-1", "ip route show dev ballast.vxlan | grep via")).Code == 0 && await WorksAsync(probe),
@@ -48,6 +49,11 @@ public sealed class NetworkRepairTests(ContainerCluster fixture, ITestOutputHelp
             Firewall.Replace("RULES", "iifname != cni0 ct state new drop"),
             "nft delete table inet wall",
             "node worker-2 cannot reach the pods of worker-1 from its own pods"
+        );
+        await ReportedAsync(
+            Firewall.Replace("forward", "input").Replace("RULES", "iifname cni0 th dport 10053 drop"),
+            "nft delete table inet wall",
+            "pods do not reach the cluster's DNS"
         );
         // Last, because pods may be evicted. This is not a fault of "ballast node", so only the other nodes can tell.
         const string Cable = "nft 'table inet wall { chain c { type filter hook prerouting priority -500; iif != lo drop; }; }'";
