@@ -67,8 +67,7 @@ public sealed class DeadNodeTests : IAsyncDisposable
     public async Task A_new_leader_does_not_wait_for_another_lease()
     {
         await ArrangeAsync("true");
-        var reached = $$"""{"metadata": {"annotations": {"{{Reachability.Annotation}}": "192.0.2.2:10250"} } }""";
-        await _nodes.Cluster.Client.Resources<V1Node>().MergePatchAsync(null, "w1-a", reached, Cluster.Cancel);
+        await MarkReachedAsync();
         Hosts.Gone = ["w1-a"];
         await _nodes.PassAsync(5);
         await RunAsync();
@@ -231,6 +230,8 @@ public sealed class DeadNodeTests : IAsyncDisposable
     private async Task StartAsync(string setting = "true")
     {
         await ArrangeAsync(setting);
+        if (_smallCluster == 250)
+            await MarkReachedAsync();
         await RunAsync();
         await _nodes.PassAsync(10.5); // The worst moment: just after a renewal.
     }
@@ -241,6 +242,16 @@ public sealed class DeadNodeTests : IAsyncDisposable
         await _nodes.AddNodesAsync("cp-a", "w1-a", "w2-b", "w3-c");
         await _nodes.AddPodAsync("web", "w1-a");
         await _nodes.AddPodAsync("elsewhere", "w2-b");
+    }
+
+    /// <summary>As an earlier leader has left them.</summary>
+    private async Task MarkReachedAsync()
+    {
+        foreach (var node in await _nodes.Cluster.ListAsync<V1Node>(null))
+        {
+            node.SetAnnotation(Reachability.Annotation, $"{KubeletAddress.Of(node)!.Endpoint}");
+            await _nodes.Cluster.Client.Resources<V1Node>().UpdateAsync(node, Cluster.Cancel);
+        }
     }
 
     private Task RunAsync() =>
