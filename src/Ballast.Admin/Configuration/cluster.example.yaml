@@ -43,7 +43,7 @@ virtualAddress: 10.0.0.10
 #   enabled: true
 #   pool: [10.0.0.200-10.0.0.220]
 
-## The pods of a node that nobody reaches are replaced within seconds. A cluster of an earlier release has to be told.
+## The stateless pods of a node that nobody reaches are replaced within seconds. A cluster of an earlier release has to be told.
 # evictDeadNodes: true
 
 ## Pods with the label ballast.dev/fencing=true leave a lost node within 30 s, even a StatefulSet's. Its watchdog sees to it that they stop.
