@@ -55,7 +55,8 @@ public sealed class NetworkRepairTests(ContainerCluster fixture, ITestOutputHelp
             "nft delete table inet wall",
             "pods do not reach the cluster's DNS"
         );
-        // Last, because pods may be evicted. This is not a fault of "ballast node", so only the other nodes can tell.
+        // This is not a fault of "ballast node", so only the other nodes can tell. Without the pause, it is dead before status has looked.
+        (await Cluster.BallastAsync("remediation", "pause")).MustSucceed();
         const string Cable = "nft 'table inet wall { chain c { type filter hook prerouting priority -500; iif != lo drop; }; }'";
         await ReportedAsync(Cable, "nft delete table inet wall", "node worker-1 does not answer other nodes", asksDoctor: false);
 
