@@ -148,8 +148,8 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
     {
         foreach (var host in _machines.Hosts.Where(host => host.Entry.Role is ClusterFileRole.Witness or ClusterFileRole.Etcd))
         {
-            var reply = new BallastReply(await new HostBallast(host).RunAsync(["install-packages", "nftables", "iproute2"], cancel));
-            if (reply.Result.ExitCode != 0)
+            var reply = await new HostBallast(host).RunAsync(["install-packages", "nftables", "iproute2"], cancel);
+            if (reply.ExitCode != 0)
                 _steps.Warn($"{host.Name} cannot be cut off or switched off: {reply.Error?.Text ?? reply.Crash}");
         }
     }

@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
+using Ballast.Apply.Operations;
 using Ballast.Apply.Ssh;
 
 namespace Ballast.Apply.Machines;
@@ -15,8 +15,8 @@ internal sealed class Fleet(Inputs inputs, IApplyProgress progress) : IAsyncDisp
     /// <summary>sshd on a jump host begins to refuse above ten connections that have not logged in yet.</summary>
     private const int ConnectingAtOnce = 8;
 
-    private readonly ConcurrentBag<SshHost> _connections = [];
-    private readonly ConcurrentBag<FleetHost> _all = [];
+    private readonly List<ClusterMachines> _connections = [];
+    private readonly List<FleetHost> _all = [];
 
     /// <summary>Those of the file, in its order.</summary>
     public IReadOnlyList<FleetHost> Hosts { get; private set; } = [];
@@ -30,7 +30,7 @@ internal sealed class Fleet(Inputs inputs, IApplyProgress progress) : IAsyncDisp
             .OrderBy(host => host.Entry.Address.ToString(), StringComparer.Ordinal)
             .Select(host => host.Machine);
 
-    public FleetHost this[string name] => Hosts.Concat(_all).First(host => host.Machine.Name == name);
+    public FleetHost this[string name] => _all.First(host => host.Machine.Name == name);
 
     public Task ConnectAsync(CancellationToken cancel) =>
         progress.RunAsync("", $"Connect to {Count(inputs.File.Hosts.Count)}", async () =>
@@ -40,13 +40,11 @@ internal sealed class Fleet(Inputs inputs, IApplyProgress progress) : IAsyncDisp
     /// <summary>A host that cannot be reached is no failure yet: that is for the plan to judge.</summary>
     public async Task<IReadOnlyList<FleetHost>> ConnectAsync(IReadOnlyList<ClusterFileHost> entries, CancellationToken cancel)
     {
-        var hosts = new FleetHost[entries.Count];
-        await Parallel.ForAsync(
-            0,
-            entries.Count,
-            new ParallelOptions { MaxDegreeOfParallelism = ConnectingAtOnce, CancellationToken = cancel },
-            async (i, token) => _all.Add(hosts[i] = await ConnectAsync(entries[i], token))
-        );
+        var machines = await ClusterMachines.OpenAsync(inputs.File with { Hosts = entries }, path: "", inputs.Options.Ssh, cancel);
+        _connections.Add(machines);
+        var answers = await ClusterMachines.OnEachAsync(machines.Hosts, ClusterMachines.ConnectedAsync, cancel, ConnectingAtOnce);
+        var hosts = answers.Select(HostOf).ToList();
+        _all.AddRange(hosts);
         return hosts;
     }
 
@@ -58,21 +56,12 @@ internal sealed class Fleet(Inputs inputs, IApplyProgress progress) : IAsyncDisp
         await Task.WhenAll(_connections.Select(connection => connection.DisposeAsync().AsTask()));
     }
 
-    private async Task<FleetHost> ConnectAsync(ClusterFileHost entry, CancellationToken cancel)
+    private FleetHost HostOf(HostAnswer<bool> connected)
     {
-        var ssh = await SshHost.CreateAsync(entry, inputs.Options.Ssh, cancel);
-        _connections.Add(ssh);
-        SshException? error = null;
-        try
-        {
-            await ssh.ConnectAsync(cancel);
-        }
-        catch (SshException failed)
-        {
-            error = failed;
-        }
-        var machine = new Machine(ssh, progress.Warn);
-        return new(entry, machine, new(machine, inputs.Package), error);
+        if (connected.Failure is not (null or SshException))
+            throw connected.Failure;
+        var machine = new Machine(connected.Host, progress.Warn);
+        return new(connected.Host.Entry, machine, new(machine, inputs.Package), connected.Failure as SshException);
     }
 
     private async Task DiscardAsync(FleetHost host)

@@ -64,7 +64,7 @@ internal sealed class Installation(Machine machine, ProgramPackage package)
     {
         var found = (await machine.ShellAsync(Probe, [package.Home], cancel)).Split('\n');
         _architecture = ProgramPackage.ArchitectureOf(found[0]);
-        machine.Program = $"{package.Home}/ballast";
+        machine.Ballast.OwnBuild = $"{package.Home}/ballast";
         if (found[1] == "absent")
             await uploading(() => UploadAsync(cancel));
         return found[1] == "default";
@@ -73,7 +73,7 @@ internal sealed class Installation(Machine machine, ProgramPackage package)
     public async Task CommitAsync(CancellationToken cancel)
     {
         await machine.ShellAsync(Commit, [_upload, package.Home], cancel);
-        (machine.Program, _hasUpload) = ($"{package.Home}/ballast", false);
+        (machine.Ballast.OwnBuild, _hasUpload) = ($"{package.Home}/ballast", false);
     }
 
     /// <summary>Installs missing programs: from a folder on this machine, and otherwise from the host's repositories.</summary>
@@ -114,6 +114,6 @@ internal sealed class Installation(Machine machine, ProgramPackage package)
         _hasUpload = true;
         await machine.Host.WriteFileAsync($"{_upload}/program.tar.gz", content, AtomicFile.Secret, cancel);
         await machine.ShellAsync(Unpack, [_upload], cancel);
-        machine.Program = $"{_upload}/{package.Version}/ballast";
+        machine.Ballast.OwnBuild = $"{_upload}/{package.Version}/ballast";
     }
 }

@@ -38,14 +38,15 @@ public sealed class ClusterMachines : IAsyncDisposable
     public static async Task<IReadOnlyList<HostAnswer<T>>> OnEachAsync<T>(
         IReadOnlyList<SshHost> hosts,
         Func<SshHost, CancellationToken, Task<T>> work,
-        CancellationToken cancel
+        CancellationToken cancel,
+        int atOnce = AtOnce
     )
     {
         var answers = new HostAnswer<T>[hosts.Count];
         await Parallel.ForAsync(
             0,
             hosts.Count,
-            new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancel },
+            new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancel },
             async (i, token) => answers[i] = await HostAnswer.OfAsync(hosts[i], work, token)
         );
         return answers;

@@ -131,7 +131,7 @@ internal sealed class EtcdClients(ClusterMachines machines, ISteps steps)
     {
         var answers = await ClusterMachines.OnEachAsync(
             hosts,
-            (host, token) => new InstalledAgent(host, steps.Warn).AskAsync(request, token),
+            (host, token) => new HostBallast(host, warning => steps.Warn($"{host.Name}: {warning}")).AskAsync(request, token),
             cancel
         );
         return answers.All(answer => answer.Failure is null)

@@ -1,6 +1,5 @@
 using Ballast.Admin;
 using Ballast.Apply.Ssh;
-using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Operations;
 
@@ -12,8 +11,8 @@ public sealed class MachineImages(SshHost host)
     public async Task<IReadOnlyList<string>> LoadAsync(Stream archive, CancellationToken cancel)
     {
         List<string> lines = [];
-        var result = await _ballast.PipeAsync(["image", "load", "-"], archive, lines.Add, cancel);
-        return ImagesIn(result with { Output = string.Join('\n', lines) });
+        var result = await _ballast.StreamAsync(["image", "load", "-"], archive, lines.Add, cancel);
+        return new BallastReply(result with { Output = string.Join('\n', lines) }).TextsOf(MessageCodes.ImageChanged);
     }
 
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancel) =>
@@ -21,13 +20,11 @@ public sealed class MachineImages(SshHost host)
 
     public async Task<IReadOnlyList<string>> RemoveAsync(string image, CancellationToken cancel)
     {
-        var result = await _ballast.RunAsync(["image", "remove", "--", image], cancel);
-        return result.ExitCode == 0 || _ballast.Failure(result).Code == MessageCodes.NoImage
-            ? ImagesIn(result)
-            : throw _ballast.Failure(result);
+        var reply = await _ballast.RunAsync(["image", "remove", "--", image], cancel);
+        return reply.ExitCode == 0 || reply.Error?.Code == MessageCodes.NoImage
+            ? reply.TextsOf(MessageCodes.ImageChanged)
+            : throw _ballast.Failure(reply);
     }
-
-    private static string[] ImagesIn(ProcessResult result) => new BallastReply(result).TextsOf(MessageCodes.ImageChanged);
 
     private sealed record Listed(string Image);
 }

@@ -235,7 +235,7 @@ public sealed class MachineRestore(ClusterMachines machines, ISteps steps, TimeP
         if ((Confirm is not null || _clients is not null) && await JournalAsync(host, Unfinished, cancel) is null)
         {
             var shown = await ballast.RunUnlockedAsync(arguments, steps, time, cancel);
-            if (new BallastReply(shown).Error?.Code != MessageCodes.NotConfirmed)
+            if (shown.Error?.Code != MessageCodes.NotConfirmed)
                 return shown.ExitCode == 0 ? true : throw ballast.Failure(shown);
             var plan = shown.Output.Replace(command[^1], from, StringComparison.Ordinal).TrimEnd().Split('\n');
             var then = $"Then       every other member is replaced with a copy of that of {host.Name}";

@@ -30,14 +30,8 @@ public sealed class MachineSnapshots(ClusterMachines machines)
         var host = await machines.AnyControlPlaneAsync(cancel);
         return (await SnapshotFile.CreateAsync(path, WriteAsync, before: null, cancel), host.Name);
 
-        async Task WriteAsync(Stream file, CancellationToken token)
-        {
-            using var error = new MemoryStream();
-            var save = BallastReply.Request(new("sh", "-ec", Save) { Timeout = TimeSpan.FromHours(6) });
-            var code = await host.RunAsync(save, Stream.Null, file, error, token);
-            if (code != 0)
-                throw new HostBallast(host).Failure(new(code, "", Encoding.UTF8.GetString(error.ToArray())));
-        }
+        Task WriteAsync(Stream file, CancellationToken token) =>
+            new HostBallast(host).PipeAsync(new("sh", "-ec", Save) { Timeout = TimeSpan.FromHours(6) }, Stream.Null, file, token);
     }
 
     /// <param name="snapshot">A file on this machine, or the name of a scheduled backup.</param>
@@ -52,7 +46,7 @@ public sealed class MachineSnapshots(ClusterMachines machines)
         var fetched = Path.Combine(host.Paths.RestoreFolder, "fetched", $"{snapshot}.db");
         try
         {
-            await new InstalledAgent(host).AskAsync(new FetchSnapshot(snapshot, fetched), cancel);
+            await new HostBallast(host).AskAsync(new FetchSnapshot(snapshot, fetched), cancel);
             return await DownloadAsync(host, fetched, cancel);
         }
         finally

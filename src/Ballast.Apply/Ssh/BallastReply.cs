@@ -12,7 +12,11 @@ internal sealed class BallastReply(ProcessResult result)
         ? messages
         : [.. LegacyMessages.In(result)];
 
-    public ProcessResult Result => result;
+    public int ExitCode => result.ExitCode;
+
+    public string Output => result.Output;
+
+    public bool IsLocked => Error?.Code == MessageCodes.Locked;
 
     /// <summary>Null if the command has succeeded, or has crashed.</summary>
     public CommandMessage? Error => result.ExitCode == 0 ? null : _messages.FindLast(m => m.Level == CommandMessage.Error);

@@ -146,7 +146,7 @@ public sealed class SshHost : IHost, IAsyncDisposable
         return result.Failure is { } failure ? throw Failed(what, failure) : result.Output;
     }
 
-    private async Task<ProcessResult> RunAsync(ProcessSpec program, Stream input, Stream output, CancellationToken cancel)
+    internal async Task<ProcessResult> RunAsync(ProcessSpec program, Stream input, Stream output, CancellationToken cancel)
     {
         using var error = new MemoryStream();
         var code = await RunAsync(program, input, output, error, cancel);

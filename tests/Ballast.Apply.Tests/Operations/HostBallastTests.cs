@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Operations;
 using Ballast.Apply.Ssh;
 
@@ -32,6 +33,31 @@ public sealed class HostBallastTests
         Assert.True(await MachineLogs.PrintAsync([host], ["logs"], Assert.Fail, Cancel) is [{ Value: false, Failure: null }]);
         var old = await Assert.ThrowsAsync<ClusterException>(() => new HostBallast(host).AskAsync<int>(["status"], Cancel));
         Assert.Equal("upgrade it with ballast apply", old.Hint);
+    }
+
+    [Fact]
+    public async Task An_agents_failure_names_the_host_unless_a_step_of_apply_does()
+    {
+        await using var scripted = new ScriptedMachines();
+        await scripted.StartAsync(
+            """
+            [ "$BALLAST_MESSAGES $*" = "json apply-agent" ]
+            grep -q ReadEtcdKey
+            flock -n /run/ballast-apply.command true || echo '{"level":"warning","text":"in turn"}' >&2
+            echo '{"level":"error","text":"no","hint":"wait"}' >&2; exit 1
+            """,
+            Cancel
+        );
+        List<string> warnings = [];
+        var ballast = new HostBallast(scripted.Machines.Hosts[0], warnings.Add);
+
+        var installed = await Assert.ThrowsAsync<ClusterException>(() => ballast.AskAsync(new ReadEtcdKey(), Cancel));
+        ballast.OwnBuild = "/usr/local/bin/ballast";
+        var own = await Assert.ThrowsAsync<ClusterException>(() => ballast.AskAsync(new ReadEtcdKey(), Cancel, inTurn: false));
+
+        Assert.Equal(("cp1: no", "on cp1: wait"), (installed.Message, installed.Hint));
+        Assert.Equal(("no", "wait"), (own.Message, own.Hint));
+        Assert.Equal(["in turn"], warnings);
     }
 
     [Theory]

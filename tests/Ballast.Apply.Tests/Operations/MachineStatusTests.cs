@@ -137,7 +137,7 @@ public sealed class MachineStatusTests : IAsyncLifetime
     [InlineData("Unhandled exception. Boom\n   at Main\n", 1, "cp1: ballast has ended with exit code 2: Unhandled exception. Boom", null)]
     public void A_hosts_failure_keeps_its_sentence_hint_and_exit_code(string error, int code, string message, string? hint)
     {
-        var failure = new HostBallast(_hosts[0]).Failure(new(2, "", error));
+        var failure = new HostBallast(_hosts[0]).Failure(new(new(2, "", error)));
 
         Assert.Equal((message, hint, code), (failure.Message, failure.Hint, failure.ExitCode));
     }
