@@ -14,47 +14,30 @@ internal static class AlarmCommand
         var command = new Command("list", "List active alarms.").WithExamples("ballast etcd alarm list");
         var cluster = new HostSetSelection(command);
         var output = new Output(command);
-        command.OnRun(
-            (result, cancel) =>
-                EtcdCommand.WithEtcdAsync(
-                    cluster,
-                    result,
-                    async etcd =>
-                        output.Write(
-                            result,
-                            [
-                                .. (await new EtcdUpkeep(etcd, TimeProvider.System).AlarmsAsync(cancel)).Select(a => new
-                                {
-                                    Member = a.Member.Called,
-                                    a.Alarm,
-                                }),
-                            ],
-                            ("MEMBER", a => a.Member),
-                            ("ALARM", a => a.Alarm)
-                        ),
-                    cancel
-                )
+        return command.OnEtcd(cluster, async (etcd, result, cancel) =>
+            output.Write(
+                result,
+                [
+                    .. (await new EtcdUpkeep(etcd, TimeProvider.System).AlarmsAsync(cancel)).Select(a => new
+                    {
+                        Member = a.Member.Called,
+                        a.Alarm,
+                    }),
+                ],
+                ("MEMBER", a => a.Member),
+                ("ALARM", a => a.Alarm)
+            )
         );
-        return command.WithFileOnAnyControlPlane();
     }
 
     private static Command Disarm()
     {
         var command = new Command("disarm", "Clear all alarms.").WithExamples("ballast etcd alarm disarm");
         var cluster = new HostSetSelection(command);
-        command.OnRun(
-            (result, cancel) =>
-                EtcdCommand.WithEtcdAsync(
-                    cluster,
-                    result,
-                    async etcd =>
-                    {
-                        await new EtcdUpkeep(etcd, TimeProvider.System).DisarmAsync(cancel);
-                        Console.WriteLine("All alarms are cleared.");
-                    },
-                    cancel
-                )
-        );
-        return command.WithFileOnAnyControlPlane();
+        return command.OnEtcd(cluster, async (etcd, _, cancel) =>
+        {
+            await new EtcdUpkeep(etcd, TimeProvider.System).DisarmAsync(cancel);
+            Console.WriteLine("All alarms are cleared.");
+        });
     }
 }

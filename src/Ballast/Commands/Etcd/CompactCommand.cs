@@ -19,20 +19,12 @@ internal static class CompactCommand
             HelpName = "N",
         };
         command.Options.Add(revision);
-        command.OnRun(
-            (result, cancel) =>
-                EtcdCommand.WithEtcdAsync(
-                    cluster,
-                    result,
-                    async etcd =>
-                        Console.WriteLine(
-                            "Compacted to revision "
-                                + $"{await new EtcdUpkeep(etcd, TimeProvider.System).CompactAsync(result.GetValue(revision), cancel)}. "
-                                + $"To free the disk space: ballast etcd defrag{cluster.Flags(result)}"
-                        ),
-                    cancel
-                )
+        return command.OnEtcd(cluster, async (etcd, result, cancel) =>
+            Console.WriteLine(
+                "Compacted to revision "
+                    + $"{await new EtcdUpkeep(etcd, TimeProvider.System).CompactAsync(result.GetValue(revision), cancel)}. "
+                    + $"To free the disk space: ballast etcd defrag{cluster.Flags(result)}"
+            )
         );
-        return command.WithFileOnAnyControlPlane();
     }
 }

@@ -12,15 +12,8 @@ internal static class DefragCommand
             "ballast etcd defrag"
         );
         var cluster = new HostSetSelection(command);
-        command.OnRun(
-            (result, cancel) =>
-                EtcdCommand.WithEtcdAsync(
-                    cluster,
-                    result,
-                    etcd => new EtcdUpkeep(etcd, TimeProvider.System).DefragmentAsync(new ConsoleSteps(TimeProvider.System), cancel),
-                    cancel
-                )
+        return command.OnEtcd(cluster, (etcd, _, cancel) =>
+            new EtcdUpkeep(etcd, TimeProvider.System).DefragmentAsync(new ConsoleSteps(TimeProvider.System), cancel)
         );
-        return command.WithFileOnAnyControlPlane();
     }
 }

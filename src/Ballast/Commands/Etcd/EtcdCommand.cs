@@ -25,6 +25,13 @@ internal static class EtcdCommand
             SnapshotCommand.Create(),
         };
 
+    /// <summary>Gives a command an action that needs only a client of the members. With <c>-f</c>, any control plane runs it.</summary>
+    public static Command OnEtcd(this Command command, HostSetSelection scope, Func<EtcdClient, ParseResult, CancellationToken, Task> run)
+    {
+        command.OnRun((result, cancel) => WithEtcdAsync(scope, result, etcd => run(etcd, result, cancel), cancel));
+        return command.WithFileOnAnyControlPlane();
+    }
+
     /// <summary>Runs with a client of the members; etcd errors become one-sentence messages.</summary>
     public static async Task<int> WithEtcdAsync(
         HostSetSelection scope,

@@ -20,30 +20,22 @@ internal static class MemberCommand
         );
         var cluster = new HostSetSelection(command);
         var output = new Output(command);
-        command.OnRun(
-            (result, cancel) =>
-                EtcdCommand.WithEtcdAsync(
-                    cluster,
-                    result,
-                    async etcd =>
-                        output.Write(
-                            result,
-                            await new EtcdMembership(etcd, TimeProvider.System).ListAsync(cancel),
-                            ("ID", m => m.Id),
-                            ("NAME", m => m.Name),
-                            ("PEER URL", m => m.PeerUrl),
-                            ("CLIENT URL", m => m.ClientUrl),
-                            ("VOTE", m => m.Learner ? "learner" : "yes"),
-                            ("HEALTHY", m => m.Healthy ? "yes" : "no"),
-                            ("LEADER", m => m.Leader ? "yes" : ""),
-                            ("VERSION", m => m.Version),
-                            ("REVISION", m => m.Revision.ToString(CultureInfo.InvariantCulture)),
-                            ("SIZE", m => $"{m.DatabaseBytes >> 10}Ki")
-                        ),
-                    cancel
-                )
+        return command.OnEtcd(cluster, async (etcd, result, cancel) =>
+            output.Write(
+                result,
+                await new EtcdMembership(etcd, TimeProvider.System).ListAsync(cancel),
+                ("ID", m => m.Id),
+                ("NAME", m => m.Name),
+                ("PEER URL", m => m.PeerUrl),
+                ("CLIENT URL", m => m.ClientUrl),
+                ("VOTE", m => m.Learner ? "learner" : "yes"),
+                ("HEALTHY", m => m.Healthy ? "yes" : "no"),
+                ("LEADER", m => m.Leader ? "yes" : ""),
+                ("VERSION", m => m.Version),
+                ("REVISION", m => m.Revision.ToString(CultureInfo.InvariantCulture)),
+                ("SIZE", m => $"{m.DatabaseBytes >> 10}Ki")
+            )
         );
-        return command.WithFileOnAnyControlPlane();
     }
 
     private static Command Add()
@@ -63,25 +55,16 @@ internal static class MemberCommand
                 result.AddError($"\"{result.GetValueOrDefault<string>()}\" is not a peer URL, like https://127.0.10.14:2380");
         });
         command.Arguments.Add(url);
-        command.OnRun(
-            (result, cancel) =>
-                EtcdCommand.WithEtcdAsync(
-                    cluster,
-                    result,
-                    async etcd =>
-                    {
-                        var added = await new EtcdMembership(etcd, TimeProvider.System).AddAsync(result.GetValue(url)!, cancel);
-                        Console.WriteLine($"{EtcdMembership.Text(added.Id)} is now a member{(added.IsLearner ? ", as a learner" : "")}.");
-                        if (added.IsLearner)
-                            Console.WriteLine(
-                                "Start it with --initial-cluster-state=existing, then: ballast etcd member promote "
-                                    + $"{EtcdMembership.Text(added.Id)}"
-                            );
-                    },
-                    cancel
-                )
-        );
-        return command.WithFileOnAnyControlPlane();
+        return command.OnEtcd(cluster, async (etcd, result, cancel) =>
+        {
+            var added = await new EtcdMembership(etcd, TimeProvider.System).AddAsync(result.GetValue(url)!, cancel);
+            Console.WriteLine($"{EtcdMembership.Text(added.Id)} is now a member{(added.IsLearner ? ", as a learner" : "")}.");
+            if (added.IsLearner)
+                Console.WriteLine(
+                    "Start it with --initial-cluster-state=existing, then: ballast etcd member promote "
+                        + $"{EtcdMembership.Text(added.Id)}"
+                );
+        });
     }
 
     private static Command Remove()
@@ -90,24 +73,15 @@ internal static class MemberCommand
             "ballast etcd member remove control-plane-3"
         );
         var (cluster, member) = Selection(command);
-        command.OnRun(
-            (result, cancel) =>
-                EtcdCommand.WithEtcdAsync(
-                    cluster,
-                    result,
-                    async etcd =>
-                    {
-                        // Refused for externally managed members, because a removed member exits.
-                        _ = cluster.Of(result).EtcdHosts;
-                        var (which, time) = (result.GetValue(member)!, TimeProvider.System);
-                        await new SilentMember(etcd, new ConsoleSteps(time), time).WaitUntilRemovableAsync(which, cancel);
-                        var removed = await new EtcdMembership(etcd, time).RemoveAsync(which, cancel);
-                        Console.WriteLine($"{removed.Called} ({removed.Id}) is no longer a member.");
-                    },
-                    cancel
-                )
-        );
-        return command.WithFileOnAnyControlPlane();
+        return command.OnEtcd(cluster, async (etcd, result, cancel) =>
+        {
+            // Refused for externally managed members, because a removed member exits.
+            _ = cluster.Of(result).EtcdHosts;
+            var (which, time) = (result.GetValue(member)!, TimeProvider.System);
+            await new SilentMember(etcd, new ConsoleSteps(time), time).WaitUntilRemovableAsync(which, cancel);
+            var removed = await new EtcdMembership(etcd, time).RemoveAsync(which, cancel);
+            Console.WriteLine($"{removed.Called} ({removed.Id}) is no longer a member.");
+        });
     }
 
     private static Command Promote()
@@ -116,22 +90,13 @@ internal static class MemberCommand
             "ballast etcd member promote 8e9e05c52164694d"
         );
         var (cluster, member) = Selection(command);
-        command.OnRun(
-            (result, cancel) =>
-                EtcdCommand.WithEtcdAsync(
-                    cluster,
-                    result,
-                    async etcd =>
-                    {
-                        var membership = new EtcdMembership(etcd, TimeProvider.System);
-                        var found = EtcdMembership.Find(await membership.ListAsync(cancel), result.GetValue(member)!);
-                        await membership.PromoteAsync(EtcdMembership.IdOf(found), Timeout, cancel);
-                        Console.WriteLine($"{found.Called} now has a vote.");
-                    },
-                    cancel
-                )
-        );
-        return command.WithFileOnAnyControlPlane();
+        return command.OnEtcd(cluster, async (etcd, result, cancel) =>
+        {
+            var membership = new EtcdMembership(etcd, TimeProvider.System);
+            var found = EtcdMembership.Find(await membership.ListAsync(cancel), result.GetValue(member)!);
+            await membership.PromoteAsync(EtcdMembership.IdOf(found), Timeout, cancel);
+            Console.WriteLine($"{found.Called} now has a vote.");
+        });
     }
 
     private static (HostSetSelection, Argument<string>) Selection(Command command)

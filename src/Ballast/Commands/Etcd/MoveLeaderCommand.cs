@@ -14,19 +14,10 @@ internal static class MoveLeaderCommand
         var member = new Argument<string>("MEMBER") { Description = "The new leader's name, id or address." };
         command.Arguments.Add(member);
         var cluster = new HostSetSelection(command);
-        command.OnRun(
-            (result, cancel) =>
-                EtcdCommand.WithEtcdAsync(
-                    cluster,
-                    result,
-                    async etcd =>
-                    {
-                        var leader = await new EtcdUpkeep(etcd, TimeProvider.System).MoveLeaderAsync(result.GetValue(member)!, cancel);
-                        Console.WriteLine($"{leader.Called} is the leader.");
-                    },
-                    cancel
-                )
-        );
-        return command.WithFileOnAnyControlPlane();
+        return command.OnEtcd(cluster, async (etcd, result, cancel) =>
+        {
+            var leader = await new EtcdUpkeep(etcd, TimeProvider.System).MoveLeaderAsync(result.GetValue(member)!, cancel);
+            Console.WriteLine($"{leader.Called} is the leader.");
+        });
     }
 }
