@@ -3,20 +3,25 @@ using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.ApiServer.Registry;
 
-/// <summary>The <c>autoscaling/v1</c> Scale of a kind with <c>spec.replicas</c>.</summary>
-/// <param name="selector">The pods' selector in the query parameter's syntax, from the kind's spec.</param>
-internal sealed class WorkloadScale(Func<JsonObject?, string> selector) : IProjectedSubresource
+/// <summary>The <c>autoscaling/v1</c> Scale of a kind with replicas.</summary>
+/// <param name="selector">The pods' selector in the query parameter's syntax, from the object.</param>
+internal class WorkloadScale(Func<JsonObject, string> selector) : IProjectedSubresource
 {
+    public string[] SpecReplicas { get; init; } = ["spec", "replicas"];
+
+    public string[] StatusReplicas { get; init; } = ["status", "replicas"];
+
     public JsonObject Read(JsonObject parent)
     {
         var metadata = new JsonObject();
         foreach (var field in (ReadOnlySpan<string>)["name", "namespace", "uid", "resourceVersion", "creationTimestamp"])
-            metadata[field] = parent.Text("metadata", field);
-        var status = new JsonObject { ["replicas"] = parent.Long("status", "replicas") ?? 0 };
-        if (selector(parent.Object("spec")) is { Length: > 0 } text)
+            if (parent.Text("metadata", field) is { Length: > 0 } value)
+                metadata[field] = value;
+        var status = new JsonObject { ["replicas"] = parent.Long(StatusReplicas) ?? 0 };
+        if (selector(parent) is { Length: > 0 } text)
             status["selector"] = text;
         var spec = new JsonObject();
-        if (parent.Long("spec", "replicas") is { } replicas and not 0)
+        if (parent.Long(SpecReplicas) is { } replicas and not 0)
             spec["replicas"] = replicas;
         return new()
         {
@@ -39,7 +44,10 @@ internal sealed class WorkloadScale(Func<JsonObject?, string> selector) : IProje
                 Validation.Field.Collect(value, scale => scale["spec"]["replicas"].NonNegative())
             );
         }
-        parent.ObjectAt("spec")["replicas"] = replicas;
+        var target = parent;
+        foreach (var field in SpecReplicas[..^1])
+            target = target.ObjectAt(field);
+        target[SpecReplicas[^1]] = replicas;
         if (value.ResourceVersion.Length > 0)
             parent.ResourceVersion = value.ResourceVersion;
     }

@@ -42,5 +42,5 @@ internal static class Deployments
                 ("availableReplicas", "replicas", "status.replicas"),
                 ("availableReplicas", "readyReplicas", "readyReplicas")
             )
-            .WithScale(new WorkloadScale(spec => Cells.SelectorText(spec.Object("selector"))));
+            .WithScale(new WorkloadScale(o => Cells.SelectorText(o.Object("spec", "selector"))));
 }

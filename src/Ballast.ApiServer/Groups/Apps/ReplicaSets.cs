@@ -32,7 +32,7 @@ internal static class ReplicaSets
                 ("availableReplicas", "replicas", "status.replicas"),
                 ("availableReplicas", "readyReplicas", "readyReplicas")
             )
-            .WithScale(new WorkloadScale(spec => Cells.SelectorText(spec.Object("selector"))))
+            .WithScale(new WorkloadScale(o => Cells.SelectorText(o.Object("spec", "selector"))))
             .WithSelectableFields(
                 ("status.replicas", d => Cells.Scalar(d.Node("status", "replicas")) is { Length: > 0 } text ? text : "0")
             );

@@ -46,5 +46,5 @@ internal static class StatefulSets
                 ("availableReplicas", "replicas", "status.replicas"),
                 ("availableReplicas", "readyReplicas", "status.readyReplicas")
             )
-            .WithScale(new WorkloadScale(spec => Cells.SelectorText(spec.Object("selector"))));
+            .WithScale(new WorkloadScale(o => Cells.SelectorText(o.Object("spec", "selector"))));
 }

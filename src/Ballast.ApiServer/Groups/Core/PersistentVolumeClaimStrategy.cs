@@ -66,15 +66,7 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
         var modes = spec["accessModes"];
         modes.Required("at least 1 access mode is required");
         spec["selector"].LabelSelector();
-        foreach (var mode in modes.Items)
-        {
-            if (mode.Text is not ("ReadOnlyMany" or "ReadWriteMany" or "ReadWriteOnce" or "ReadWriteOncePod"))
-                mode.Add(
-                    FieldError.NotSupported(modes.Path, mode.Text, "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod")
-                );
-        }
-        if (modes.Items.Any(m => m.Text == "ReadWriteOncePod") && modes.Items.Count() > 1)
-            modes.Forbidden("may not use ReadWriteOncePod with other access modes");
+        PersistentVolumeValidation.CheckAccessModes(modes);
         var storage = spec["resources"]["requests"]["storage"].At(spec["resources"].Path.Key("storage"));
         if (storage.IsPresent)
             storage.PositiveQuantity();

@@ -23,7 +23,8 @@ internal static class PersistentVolumeValidation
 
     public static void Check(Field spec)
     {
-        CheckModes(spec);
+        spec["accessModes"].Required();
+        CheckAccessModes(spec["accessModes"]);
         if (spec["capacity"].Required())
             CheckCapacity(spec["capacity"]);
         spec["persistentVolumeReclaimPolicy"].OneOf("Delete", "Recycle", "Retain");
@@ -38,7 +39,8 @@ internal static class PersistentVolumeValidation
     /// <summary>Validates an inline volume spec.</summary>
     public static void CheckInline(Field spec)
     {
-        CheckModes(spec);
+        spec["accessModes"].Required();
+        CheckAccessModes(spec["accessModes"]);
         foreach (
             var field in (ReadOnlySpan<string>)
                 ["claimRef", "capacity", "persistentVolumeReclaimPolicy", "storageClassName", "volumeMode", "volumeAttributesClassName"]
@@ -59,10 +61,9 @@ internal static class PersistentVolumeValidation
         return copy;
     }
 
-    private static void CheckModes(Field spec)
+    /// <summary>Of a volume, or of a claim.</summary>
+    public static void CheckAccessModes(Field modes)
     {
-        var modes = spec["accessModes"];
-        modes.Required();
         foreach (var mode in modes.Items)
         {
             if (mode.Text is not ("ReadOnlyMany" or "ReadWriteMany" or "ReadWriteOnce" or "ReadWriteOncePod"))

@@ -41,7 +41,7 @@ internal static class ReplicationControllers
                 ("availableReplicas", "replicas", "status.replicas"),
                 ("availableReplicas", "readyReplicas", "readyReplicas")
             )
-            .WithScale(new WorkloadScale(spec => Cells.Labels(spec.Object("selector")) is var text && text != Cells.None ? text : ""))
+            .WithScale(new WorkloadScale(o => Cells.Labels(o.Object("spec", "selector")) is var text && text != Cells.None ? text : ""))
             .WithSelectableFields(
                 ("status.replicas", d => Cells.Scalar(d.Node("status", "replicas")) is { Length: > 0 } text ? text : "0")
             );
