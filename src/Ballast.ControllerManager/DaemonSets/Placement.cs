@@ -100,7 +100,7 @@ internal static class Placement
     private static V1Toleration[] Added(V1PodSpec spec) => spec.HostNetwork == true ? OnHostNetwork : Always;
 
     private static bool Tolerates(V1PodSpec spec, V1Taint taint) =>
-        Array.Exists(Added(spec), t => Taints.Tolerates(t, taint)) || (spec.Tolerations ?? []).Any(t => Taints.Tolerates(t, taint));
+        Tolerations.Tolerate(Added(spec), taint) || Tolerations.Tolerate(spec.Tolerations, taint);
 
     private static bool IsSame(V1Toleration left, V1Toleration right) =>
         (left.Key, left.OperatorProperty, left.Effect, left.Value ?? "")

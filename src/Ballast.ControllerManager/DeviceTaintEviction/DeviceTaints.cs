@@ -56,16 +56,11 @@ internal sealed class DeviceTaints(Store<V1ResourceSlice> slices, Store<V1Device
     private static DateTime? EndOf(V1DeviceTaint taint, IList<V1DeviceToleration>? tolerations)
     {
         var since = taint.TimeAdded ?? DateTime.MinValue;
-        var matching = (tolerations ?? []).Where(t => Tolerates(t, taint)).ToList();
+        var matching = (tolerations ?? []).Where(t => t.Tolerates(taint)).ToList();
         if (matching.Count == 0)
             return since;
         if (matching.Exists(t => t.TolerationSeconds is null))
             return null;
         return since.AddSeconds(Math.Clamp(matching.Min(t => t.TolerationSeconds!.Value), 0, int.MaxValue));
     }
-
-    private static bool Tolerates(V1DeviceToleration toleration, V1DeviceTaint taint) =>
-        (string.IsNullOrEmpty(toleration.Effect) || toleration.Effect == taint.Effect)
-        && (string.IsNullOrEmpty(toleration.Key) || toleration.Key == taint.Key)
-        && (toleration.OperatorProperty == "Exists" || (toleration.Value ?? "") == (taint.Value ?? ""));
 }

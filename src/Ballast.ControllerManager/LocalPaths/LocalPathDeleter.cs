@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.Client;
-using Ballast.ControllerManager.VolumeBinding;
+using Ballast.Client.Volumes;
 using k8s.Autorest;
 using k8s.Models;
 

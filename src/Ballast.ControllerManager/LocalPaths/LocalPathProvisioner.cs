@@ -1,8 +1,8 @@
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.Client.Volumes;
 using Ballast.ComponentBase.Supervision;
-using Ballast.ControllerManager.VolumeBinding;
 using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -45,7 +45,7 @@ public sealed class LocalPathProvisioner : ObjectController<V1PersistentVolumeCl
 
     private protected override async Task SyncAsync(V1PersistentVolumeClaim claim, CancellationToken cancel)
     {
-        if (!IsWaiting(claim) || _classes.Get("", claim.ClassName ?? "") is not { Provisioner: LocalPath.Provisioner } storageClass)
+        if (!IsWaiting(claim) || _classes.Get("", claim.ClassName) is not { Provisioner: LocalPath.Provisioner } storageClass)
             return;
         if (Obstacle(claim, storageClass) is { } obstacle)
             Context.Events.Event(

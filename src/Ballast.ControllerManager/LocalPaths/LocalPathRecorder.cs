@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.Client;
 using Ballast.Client.Informers;
-using Ballast.ControllerManager.VolumeBinding;
+using Ballast.Client.Volumes;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.LocalPaths;

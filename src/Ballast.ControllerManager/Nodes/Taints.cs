@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Selectors;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Nodes;
@@ -67,7 +68,7 @@ internal static class Taints
         foreach (var taint in taints)
         {
             // As upstream, only the first that matches counts.
-            if (tolerations?.FirstOrDefault(t => Tolerates(t, taint)) is not { } first)
+            if (tolerations?.FirstOrDefault(t => t.Tolerates(taint)) is not { } first)
             {
                 forever = false;
                 return TimeSpan.Zero;
@@ -81,14 +82,6 @@ internal static class Taints
         forever = shortest is null;
         return shortest;
     }
-
-    public static bool Tolerates(V1Toleration toleration, V1Taint taint) =>
-        (string.IsNullOrEmpty(toleration.Effect) || toleration.Effect == taint.Effect)
-        && (string.IsNullOrEmpty(toleration.Key) || toleration.Key == taint.Key)
-        && (
-            toleration.OperatorProperty == "Exists"
-            || (!string.IsNullOrEmpty(toleration.Key) && (toleration.Value ?? "") == (taint.Value ?? ""))
-        );
 
     private static List<V1Taint> With(V1Node node, string effect, HashSet<string> wanted, HashSet<string> owned, DateTime now)
     {

@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Selectors;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Nodes;
 using k8s;
@@ -19,7 +20,7 @@ internal sealed class DefaultTolerations(ControllerContext context)
 
     /// <summary>The pod's tolerations, without the default one for a node that is unreachable.</summary>
     public async Task<IList<V1Toleration>?> OwnAsync(V1Pod pod, CancellationToken cancel) =>
-        pod.Spec.Tolerations?.Where(t => Taints.Tolerates(t, Unreachable)).ToList()
+        pod.Spec.Tolerations?.Where(t => t.Tolerates(Unreachable)).ToList()
             is [{ Key: Taints.Unreachable, OperatorProperty: "Exists", Effect: Taints.NoExecute, TolerationSeconds: 300 } only]
         && !await MayBeWrittenAsync(pod, cancel)
             ? [.. pod.Spec.Tolerations.Where(t => !ReferenceEquals(t, only))]
@@ -28,7 +29,7 @@ internal sealed class DefaultTolerations(ControllerContext context)
     private async Task<bool> MayBeWrittenAsync(V1Pod pod, CancellationToken cancel)
     {
         if (TemplateOf(pod) is { } template)
-            return template.Spec?.Tolerations?.Any(t => Taints.Tolerates(t, Unreachable)) == true;
+            return Tolerations.Tolerate(template.Spec?.Tolerations, Unreachable);
         // Caches drop the managed fields. What admission adds has no manager, but the list is owned as a whole.
         var stored = await context.Client.Resources<V1Pod>().FindAsync(pod.Namespace(), pod.Name(), cancel);
         return stored?.Metadata.ManagedFields is not [_, ..] managers

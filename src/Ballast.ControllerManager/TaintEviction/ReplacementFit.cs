@@ -109,7 +109,7 @@ internal sealed class ReplacementFit(ControllerContext context)
         (node.Spec?.Taints ?? [])
             .Concat(node.IsReady ? [] : [Lost])
             .Where(taint => taint.Effect is Taints.NoSchedule or Taints.NoExecute)
-            .All(taint => pod.Spec.Tolerations?.Any(toleration => Taints.Tolerates(toleration, taint)) == true);
+            .All(taint => Tolerations.Tolerate(pod.Spec.Tolerations, taint));
 
     private static IEnumerable<V1TopologySpreadConstraint> HardSpread(V1Pod pod) =>
         (pod.Spec.TopologySpreadConstraints ?? []).Where(rule => rule.WhenUnsatisfiable != "ScheduleAnyway");

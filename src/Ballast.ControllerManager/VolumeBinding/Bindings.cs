@@ -1,5 +1,6 @@
 using Ballast.ApiMachinery.Quantities;
 using Ballast.Client;
+using Ballast.Client.Volumes;
 using Ballast.ControllerManager.Expectations;
 using k8s.Models;
 
@@ -19,7 +20,7 @@ internal sealed class Bindings(ControllerContext context)
     public async Task BindAsync(V1PersistentVolume volume, V1PersistentVolumeClaim claim, CancellationToken cancel)
     {
         if (volume.Spec.ClaimRef?.Uid != claim.Metadata.Uid)
-            volume = await UpdateAsync(Reserved(volume, claim), cancel);
+            volume = await UpdateAsync(volume.ReservedFor(claim), cancel);
         volume = await SetPhaseAsync(volume, "Bound", "", cancel);
         if (claim.Spec.VolumeName != volume.Metadata.Name || claim.Metadata.Annotation(StorageAnnotations.BindCompleted) is null)
             claim = await UpdateAsync(Bound(claim, volume.Metadata.Name), cancel);
@@ -74,26 +75,6 @@ internal sealed class Bindings(ControllerContext context)
         Claims.Wrote(await _claimClient.UpdateStatusAsync(claim with { Status = status }, cancel));
         return true;
     }
-
-    private static V1PersistentVolume Reserved(V1PersistentVolume volume, V1PersistentVolumeClaim claim) =>
-        volume with
-        {
-            Metadata = VolumeMatch.IsFor(volume, claim)
-                ? volume.Metadata
-                : volume.Metadata.With(StorageAnnotations.BoundByController, "yes"),
-            Spec = volume.Spec with
-            {
-                ClaimRef = new()
-                {
-                    ApiVersion = "v1",
-                    Kind = "PersistentVolumeClaim",
-                    Name = claim.Metadata.Name,
-                    NamespaceProperty = claim.Metadata.NamespaceProperty,
-                    Uid = claim.Metadata.Uid,
-                    ResourceVersion = claim.Metadata.ResourceVersion,
-                },
-            },
-        };
 
     private static V1PersistentVolumeClaim Bound(V1PersistentVolumeClaim claim, string volume)
     {

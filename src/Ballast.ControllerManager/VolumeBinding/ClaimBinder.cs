@@ -1,6 +1,7 @@
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.Client.Volumes;
 using Ballast.ControllerManager.Pods;
 using k8s.Models;
 using Prometheus;
@@ -35,7 +36,7 @@ internal sealed class ClaimBinder : ObjectController<V1PersistentVolumeClaim>
         _notDefaulted = context.Metrics.Counter("retroactive_storageclass_errors_total", "Number of those attempts that failed.");
         _volumeClient = context.Client.Resources<V1PersistentVolume>();
         _podsByClaim = context.Informers.For<V1Pod>().ByClaim;
-        _waiting = Items.AddIndex("waitingForClass", c => string.IsNullOrEmpty(c.Spec.VolumeName) ? [c.ClassName ?? ""] : []);
+        _waiting = Items.AddIndex("waitingForClass", c => string.IsNullOrEmpty(c.Spec.VolumeName) ? [c.ClassName] : []);
         _byVolume = Items.AddIndex("spec.volumeName", c => [c.Spec.VolumeName ?? ""]);
         var volumes = context.Informers.For<V1PersistentVolume>();
         _free = volumes.Store.AddIndex("freeOfClass", v => v.Spec.ClaimRef is null ? [v.ClassName] : []);
@@ -73,7 +74,7 @@ internal sealed class ClaimBinder : ObjectController<V1PersistentVolumeClaim>
             await _bindings.BindAsync(volume, claim, cancel);
             _provisioning.End(claim);
         }
-        else if (claim.ClassName is null && DefaultClass() is { } chosen)
+        else if (claim.RequestedClass is null && DefaultClass() is { } chosen)
         {
             _defaulted.Inc();
             // The update triggers the next sync.
@@ -96,7 +97,7 @@ internal sealed class ClaimBinder : ObjectController<V1PersistentVolumeClaim>
 
     private IEnumerable<V1PersistentVolume> Candidates(V1PersistentVolumeClaim claim, bool reservedOnly) =>
         _reserved[ObjectKey.Of(claim).ToString()]
-            .Concat(reservedOnly ? [] : _free[claim.ClassName ?? ""])
+            .Concat(reservedOnly ? [] : _free[claim.ClassName])
             .Select(v => _bindings.Volumes[ObjectKey.Of(v)])
             .OfType<V1PersistentVolume>();
 
@@ -164,7 +165,7 @@ internal sealed class ClaimBinder : ObjectController<V1PersistentVolumeClaim>
                 ("VolumeMismatch", $"Cannot bind to requested volume \"{volume.Metadata.Name}\": {problem}"),
                 cancel
             );
-        else if (volume.Spec.ClaimRef is null || VolumeMatch.IsFor(volume, claim))
+        else if (volume.Spec.ClaimRef is null || volume.IsFor(claim))
             await _bindings.BindAsync(volume, claim, cancel);
         else
             await WaitAsync(

@@ -1,3 +1,4 @@
+using Ballast.Client.Volumes;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.VolumeBinding;

@@ -1,4 +1,5 @@
 using Ballast.Client;
+using Ballast.Client.Volumes;
 using Ballast.ControllerManager.Ownership;
 using Ballast.ControllerManager.Pods;
 using k8s.Models;
@@ -57,7 +58,7 @@ internal sealed class Recycler(ApiClient client)
             Spec = new()
             {
                 RestartPolicy = "Never",
-                ActiveDeadlineSeconds = Math.Clamp(30 * (VolumeMatch.Storage(volume.Spec.Capacity).Value >> 30), 300, int.MaxValue),
+                ActiveDeadlineSeconds = Math.Clamp(30 * (volume.Size.Value >> 30), 300, int.MaxValue),
                 Affinity = new()
                 {
                     NodeAffinity = new() { RequiredDuringSchedulingIgnoredDuringExecution = volume.Spec.NodeAffinity?.Required },

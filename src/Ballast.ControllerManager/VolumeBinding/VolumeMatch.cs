@@ -1,5 +1,5 @@
-using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.Selectors;
+using Ballast.Client.Volumes;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.VolumeBinding;
@@ -18,13 +18,13 @@ internal static class VolumeMatch
     {
         var selector = claim.Spec.Selector is null ? null : LabelSelector.From(claim.Spec.Selector);
         return volumes
-            .Where(v => IsLargeEnough(v, claim) && HasMode(v, claim) && HasAccessModes(v, claim) && v.Metadata.DeletionTimestamp is null)
+            .Where(v => v.Size >= claim.Size && v.HasModeOf(claim) && v.HasAccessModesOf(claim) && v.Metadata.DeletionTimestamp is null)
             .Where(v =>
-                IsFor(v, claim) || (!reservedOnly && IsFree(v) && selector?.Matches(v.Metadata.Labels) != false && HasClasses(v, claim))
+                v.IsFor(claim) || (!reservedOnly && IsFree(v) && selector?.Matches(v.Metadata.Labels) != false && v.HasClassesOf(claim))
             )
             .OrderBy(v => v.Spec.AccessModes.Distinct().Count())
-            .ThenByDescending(v => IsFor(v, claim))
-            .ThenBy(v => Storage(v.Spec.Capacity))
+            .ThenByDescending(v => v.IsFor(claim))
+            .ThenBy(v => v.Size)
             .ThenBy(v => v.Metadata.Name, StringComparer.Ordinal)
             .FirstOrDefault();
     }
@@ -32,35 +32,12 @@ internal static class VolumeMatch
     /// <summary>Why a volume that the claim names cannot be bound to it; null if it can.</summary>
     public static string? Mismatch(V1PersistentVolume volume, V1PersistentVolumeClaim claim) =>
         volume.Metadata.DeletionTimestamp is not null ? $"the volume is marked for deletion \"{volume.Metadata.Name}\""
-        : !IsLargeEnough(volume, claim) ? "requested PV is too small"
-        : volume.ClassName != (claim.ClassName ?? "") ? "storageClassName does not match"
-        : !HasClasses(volume, claim) ? "volumeAttributesClassName does not match"
-        : !HasMode(volume, claim) ? "incompatible volumeMode"
-        : !HasAccessModes(volume, claim) ? "incompatible accessMode"
+        : volume.Size < claim.Size ? "requested PV is too small"
+        : volume.ClassName != claim.ClassName ? "storageClassName does not match"
+        : !volume.HasClassesOf(claim) ? "volumeAttributesClassName does not match"
+        : !volume.HasModeOf(claim) ? "incompatible volumeMode"
+        : !volume.HasAccessModesOf(claim) ? "incompatible accessMode"
         : null;
 
-    /// <summary>The volume is reserved for the claim, or bound to it.</summary>
-    public static bool IsFor(V1PersistentVolume volume, V1PersistentVolumeClaim claim) =>
-        volume.Spec.ClaimRef is { } owner
-        && owner.Name == claim.Metadata.Name
-        && owner.NamespaceProperty == claim.Metadata.NamespaceProperty
-        && (string.IsNullOrEmpty(owner.Uid) || owner.Uid == claim.Metadata.Uid);
-
-    public static bool HasMode(V1PersistentVolume volume, V1PersistentVolumeClaim claim) =>
-        (volume.Spec.VolumeMode ?? "Filesystem") == (claim.Spec.VolumeMode ?? "Filesystem");
-
     private static bool IsFree(V1PersistentVolume volume) => volume.Spec.ClaimRef is null && volume.Status?.Phase == "Available";
-
-    private static bool HasClasses(V1PersistentVolume volume, V1PersistentVolumeClaim claim) =>
-        volume.ClassName == (claim.ClassName ?? "")
-        && (volume.Spec.VolumeAttributesClassName ?? "") == (claim.Spec.VolumeAttributesClassName ?? "");
-
-    private static bool HasAccessModes(V1PersistentVolume volume, V1PersistentVolumeClaim claim) =>
-        !(claim.Spec.AccessModes ?? []).Except(volume.Spec.AccessModes ?? []).Any();
-
-    private static bool IsLargeEnough(V1PersistentVolume volume, V1PersistentVolumeClaim claim) =>
-        Storage(volume.Spec.Capacity) >= Storage(claim.Spec.Resources?.Requests);
-
-    public static Quantity Storage(IDictionary<string, ResourceQuantity>? amounts) =>
-        amounts is not null && amounts.TryGetValue("storage", out var amount) ? Quantity.Parse(amount.ToString()) : Quantity.Zero;
 }

@@ -1,3 +1,4 @@
+using Ballast.Client.Volumes;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.VolumeBinding;
@@ -21,7 +22,7 @@ internal static class VolumeMetrics
                     claims
                         .List()
                         .Where(c => c.Status?.Phase == "Bound" == isBound)
-                        .Select(c => new Sample(1, c.Namespace(), c.ClassName ?? "", c.Spec.VolumeAttributesClassName ?? ""))
+                        .Select(c => new Sample(1, c.Namespace(), c.ClassName, c.Spec.VolumeAttributesClassName ?? ""))
             );
         }
         context.Metrics.Gauge("pv_collector_total_pv_count", "Number of volumes.", ["plugin_name", "volume_mode"], () =>

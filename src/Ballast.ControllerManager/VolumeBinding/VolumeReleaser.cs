@@ -1,6 +1,7 @@
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.Client.Volumes;
 using Ballast.ControllerManager.Pods;
 using k8s.Autorest;
 using k8s.Models;
@@ -140,7 +141,7 @@ internal sealed class VolumeReleaser : ObjectController<V1PersistentVolume>
 
     private void RecordMismatch(V1PersistentVolume volume, V1PersistentVolumeClaim claim)
     {
-        if (VolumeMatch.HasMode(volume, claim))
+        if (volume.HasModeOf(claim))
             return;
         Context.Events.Event(
             volume,

@@ -1,6 +1,6 @@
-using Ballast.ApiMachinery.Quantities;
 using Ballast.Client;
 using Ballast.Client.Events;
+using Ballast.Client.Volumes;
 using Ballast.ControllerManager.VolumeBinding;
 using k8s.Models;
 
@@ -13,7 +13,7 @@ public sealed class VolumeExpansionController(ControllerContext context)
     private readonly ResourceClient<V1PersistentVolume> _volumes = context.Client.Resources<V1PersistentVolume>();
 
     private protected override bool Concerns(V1PersistentVolumeClaim? old, V1PersistentVolumeClaim now) =>
-        WantsMore(now) && (old is null || !WantsMore(old) || Requested(now) > Requested(old));
+        WantsMore(now) && (old is null || !WantsMore(old) || now.Size > old.Size);
 
     private protected override async Task SyncAsync(V1PersistentVolumeClaim claim, CancellationToken cancel)
     {
@@ -48,9 +48,7 @@ public sealed class VolumeExpansionController(ControllerContext context)
 
     /// <summary>It has a volume, and asks for a larger one.</summary>
     private static bool WantsMore(V1PersistentVolumeClaim claim) =>
-        claim.Status?.Phase == "Bound" && Requested(claim) > VolumeMatch.Storage(claim.Status.Capacity);
-
-    private static Quantity Requested(V1PersistentVolumeClaim claim) => VolumeMatch.Storage(claim.Spec.Resources?.Requests);
+        claim.Status?.Phase == "Bound" && claim.Size > VolumeClaims.Storage(claim.Status.Capacity);
 
     private void Emit(V1PersistentVolumeClaim claim, string message) =>
         Context.Events.Event(claim, EventType.Normal, "ExternalExpanding", message);

@@ -1,4 +1,5 @@
 using Ballast.Client;
+using Ballast.Client.Volumes;
 using Ballast.ControllerManager.LocalPaths;
 using Ballast.ControllerManager.VolumeBinding;
 using k8s.Models;

@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
 using k8s.Models;
 
@@ -34,15 +35,5 @@ internal sealed record DeviceRequest(
     public bool IsAmong(IList<string>? requests) =>
         requests is null or { Count: 0 } || requests.Contains(Parent) || requests.Contains(Name);
 
-    public bool Tolerates(V1DeviceTaint taint)
-    {
-        foreach (var toleration in Tolerations ?? [])
-            if (
-                (string.IsNullOrEmpty(toleration.Effect) || toleration.Effect == taint.Effect)
-                && (string.IsNullOrEmpty(toleration.Key) || toleration.Key == taint.Key)
-                && (toleration.OperatorProperty == "Exists" || (toleration.Value ?? "") == (taint.Value ?? ""))
-            )
-                return true;
-        return false;
-    }
+    public bool Tolerates(V1DeviceTaint taint) => Tolerations?.Any(toleration => toleration.Tolerates(taint)) == true;
 }

@@ -1,5 +1,5 @@
+using Ballast.ApiMachinery.Selectors;
 using Ballast.Scheduler.Framework;
-using Ballast.Scheduler.Plugins.TaintToleration;
 using Ballast.Scheduler.Queue;
 using k8s.Models;
 

@@ -1,4 +1,5 @@
 using Ballast.Client.Informers;
+using Ballast.Client.Volumes;
 using Ballast.Scheduler.Framework;
 using Ballast.Scheduler.Plugins.Volumes;
 using k8s.Models;

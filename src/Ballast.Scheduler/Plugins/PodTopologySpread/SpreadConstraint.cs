@@ -1,7 +1,6 @@
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Scheduler.Cache;
 using Ballast.Scheduler.Framework;
-using Ballast.Scheduler.Plugins.TaintToleration;
 using k8s;
 using k8s.Models;
 

@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Selectors;
 using Ballast.Scheduler.Cache;
 using Ballast.Scheduler.Framework;
 using Ballast.Scheduler.Queue;

@@ -1,7 +1,7 @@
+using Ballast.Client.Volumes;
 using Ballast.Scheduler.Configuration;
 using Ballast.Scheduler.Framework;
 using Ballast.Scheduler.Plugins.NodeResources;
-using Ballast.Scheduler.Plugins.Volumes;
 
 namespace Ballast.Scheduler.Plugins.VolumeBinding;
 

@@ -2,6 +2,7 @@ using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
 using Ballast.Client.Informers;
+using Ballast.Client.Volumes;
 using Ballast.Scheduler.Plugins.Volumes;
 using k8s.Models;
 
@@ -46,7 +47,7 @@ internal sealed class VolumeCatalog
             .Concat(_free[claim.ClassName])
             .Select(_volumes.Newest)
             .Where(v => v.Spec.ClaimRef is null || v.IsFor(claim))
-            .Where(v => v.ClassName == claim.ClassName && HasMode(v, claim) && v.Metadata.DeletionTimestamp is null)
+            .Where(v => v.HasClassesOf(claim) && v.HasModeOf(claim) && v.Metadata.DeletionTimestamp is null)
             .Select(v => (Volume: v, v.Size))
             .Where(v => v.Size >= size)
             .ToList();
@@ -58,16 +59,12 @@ internal sealed class VolumeCatalog
         [
             .. volumes
                 .Where(v => v.Volume.Status?.Phase == "Available" && selector?.Matches(v.Volume.Metadata.Labels) != false)
-                .Where(v => !(claim.Spec.AccessModes ?? []).Except(v.Volume.Spec.AccessModes ?? []).Any())
+                .Where(v => v.Volume.HasAccessModesOf(claim))
                 .OrderBy(v => v.Size)
                 .ThenBy(v => v.Volume.Metadata.Name, StringComparer.Ordinal)
                 .Select(v => v.Volume),
         ];
     }
-
-    private static bool HasMode(V1PersistentVolume volume, V1PersistentVolumeClaim claim) =>
-        (volume.Spec.VolumeMode ?? "Filesystem") == (claim.Spec.VolumeMode ?? "Filesystem")
-        && (volume.Spec.VolumeAttributesClassName ?? "") == (claim.Spec.VolumeAttributesClassName ?? "");
 
     private List<(LabelSelector, double)>? RoomFor(V1PersistentVolumeClaim claim, V1StorageClass storageClass)
     {

@@ -1,5 +1,6 @@
 using Ballast.Client;
 using Ballast.Client.Informers;
+using Ballast.Client.Volumes;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Scheduler.Framework;
 using Ballast.Scheduler.Plugins.Volumes;

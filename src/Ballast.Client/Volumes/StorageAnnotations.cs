@@ -1,9 +1,9 @@
 using k8s.Models;
 
-namespace Ballast.ControllerManager.VolumeBinding;
+namespace Ballast.Client.Volumes;
 
 /// <summary>What binder, scheduler and provisioners tell one another on volumes and claims.</summary>
-internal static class StorageAnnotations
+public static class StorageAnnotations
 {
     /// <summary>On a claim: it has been bound, so a missing binding means that it is lost.</summary>
     public const string BindCompleted = "pv.kubernetes.io/bind-completed";
@@ -31,7 +31,7 @@ internal static class StorageAnnotations
     /// <summary>On a volume that was grown: how large its file system still is.</summary>
     public const string PreResizeCapacity = "volume.alpha.kubernetes.io/pre-resize-capacity";
 
-    private const string BetaClass = "volume.beta.kubernetes.io/storage-class";
+    internal const string BetaClass = "volume.beta.kubernetes.io/storage-class";
 
     extension(V1ObjectMeta metadata)
     {
@@ -51,16 +51,5 @@ internal static class StorageAnnotations
             {
                 Annotations = metadata.Annotations?.Where(a => a.Key != annotation).ToDictionary(),
             };
-    }
-
-    extension(V1PersistentVolumeClaim claim)
-    {
-        /// <summary>The class it asks for; empty for none, null if it leaves the choice to the cluster.</summary>
-        public string? ClassName => claim.Metadata.Annotation(BetaClass) ?? claim.Spec.StorageClassName;
-    }
-
-    extension(V1PersistentVolume volume)
-    {
-        public string ClassName => volume.Metadata.Annotation(BetaClass) ?? volume.Spec.StorageClassName ?? "";
     }
 }

@@ -1,9 +1,9 @@
 using k8s.Models;
 
-namespace Ballast.Scheduler.Plugins.TaintToleration;
+namespace Ballast.ApiMachinery.Selectors;
 
 /// <summary>Matches tolerations against taints.</summary>
-internal static class Tolerations
+public static class Tolerations
 {
     public static bool Tolerate(IList<V1Toleration>? tolerations, V1Taint taint)
     {
@@ -13,7 +13,7 @@ internal static class Tolerations
         return false;
     }
 
-    private static bool Tolerates(V1Toleration toleration, V1Taint taint)
+    public static bool Tolerates(this V1Toleration toleration, V1Taint taint)
     {
         if (!string.IsNullOrEmpty(toleration.Effect) && toleration.Effect != taint.Effect)
             return false;
@@ -26,4 +26,9 @@ internal static class Tolerations
             _ => false,
         };
     }
+
+    public static bool Tolerates(this V1DeviceToleration toleration, V1DeviceTaint taint) =>
+        (string.IsNullOrEmpty(toleration.Effect) || toleration.Effect == taint.Effect)
+        && (string.IsNullOrEmpty(toleration.Key) || toleration.Key == taint.Key)
+        && (toleration.OperatorProperty == "Exists" || (toleration.Value ?? "") == (taint.Value ?? ""));
 }
