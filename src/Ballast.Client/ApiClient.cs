@@ -117,6 +117,20 @@ public sealed class ApiClient : IDisposable
         return KubernetesJson.Deserialize<T>(stream);
     }
 
+    /// <summary>Like <see cref="GetAsync"/>, and null if the path is not served.</summary>
+    public async Task<T?> FindAsync<T>(string path, CancellationToken cancel)
+        where T : class
+    {
+        try
+        {
+            return await GetAsync<T>(path, cancel);
+        }
+        catch (HttpOperationException e) when (e.IsNotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>The document's entity tag; null if it has none. The server sends no body while that is <paramref name="known"/>.</summary>
     public async Task<string?> GetEntityTagAsync(string path, string accept, string? known, CancellationToken cancel)
     {

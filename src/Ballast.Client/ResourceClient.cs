@@ -236,6 +236,20 @@ public sealed class ResourceClient<T>
         using var response = await _api.SendAsync(HttpMethod.Delete, Path(ns, name), Body(options), JsonAccept, cancel);
     }
 
+    /// <summary>Deletes whatever has this name; false if nothing has.</summary>
+    public async Task<bool> DeleteIfExistsAsync(string? ns, string name, CancellationToken cancel)
+    {
+        try
+        {
+            await DeleteAsync(ns, name, null, cancel);
+            return true;
+        }
+        catch (HttpOperationException e) when (e.IsNotFound)
+        {
+            return false;
+        }
+    }
+
     /// <summary>
     /// Like <see cref="DeleteAsync"/>; false if the object was gone already, or is not the one with <paramref name="uid"/>.
     /// </summary>

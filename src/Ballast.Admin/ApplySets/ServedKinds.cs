@@ -1,6 +1,5 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Admin.ApplySets;
@@ -18,7 +17,7 @@ internal sealed class ServedKinds(ApiClient api)
     public async Task<ServedKind?> FindAsync(GroupVersionKind kind, CancellationToken cancel)
     {
         if (!_versions.TryGetValue(kind.GroupVersion, out var served))
-            _versions[kind.GroupVersion] = served = await GetAsync<V1APIResourceList>(
+            _versions[kind.GroupVersion] = served = await api.FindAsync<V1APIResourceList>(
                 $"{(kind.Group.Length == 0 ? "api" : "apis")}/{kind.GroupVersion}",
                 cancel
             );
@@ -33,7 +32,7 @@ internal sealed class ServedKinds(ApiClient api)
     {
         if (groupKind.Split('.', 2) is not [var kind, var group])
             return await FindAsync(new GroupVersionKind("", "v1", groupKind), cancel);
-        foreach (var version in (await GetAsync<V1APIGroup>($"apis/{Uri.EscapeDataString(group)}", cancel))?.Versions ?? [])
+        foreach (var version in (await api.FindAsync<V1APIGroup>($"apis/{Uri.EscapeDataString(group)}", cancel))?.Versions ?? [])
         {
             if (await FindAsync(new GroupVersionKind(group, version.Version, kind), cancel) is { } served)
                 return served;
@@ -42,17 +41,4 @@ internal sealed class ServedKinds(ApiClient api)
     }
 
     public void Forget() => _versions.Clear();
-
-    private async Task<T?> GetAsync<T>(string path, CancellationToken cancel)
-        where T : class
-    {
-        try
-        {
-            return await api.GetAsync<T>(path, cancel);
-        }
-        catch (HttpOperationException absent) when (absent.IsNotFound)
-        {
-            return null;
-        }
-    }
 }

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Client;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Admin.Setup;
@@ -32,18 +31,8 @@ public static class Witnesses
 
     /// <summary>For a witness that has left, or is gone for good.</summary>
     /// <returns>False if there was none of that name.</returns>
-    public static async Task<bool> ForgetAsync(ApiClient api, string name, CancellationToken cancel)
-    {
-        try
-        {
-            await api.Resources<V1ConfigMap>().DeleteAsync(Namespace, MapOf(name), null, cancel);
-            return true;
-        }
-        catch (HttpOperationException gone) when (gone.IsNotFound)
-        {
-            return false;
-        }
-    }
+    public static Task<bool> ForgetAsync(ApiClient api, string name, CancellationToken cancel) =>
+        api.Resources<V1ConfigMap>().DeleteIfExistsAsync(Namespace, MapOf(name), cancel);
 
     /// <summary>What does the same as <see cref="ForgetAsync"/>, for a hint.</summary>
     public static string ForgetCommand(string name) => $"kubectl delete configmap -n {Namespace} {MapOf(name)}";

@@ -63,18 +63,7 @@ public sealed partial class BootstrapTokenSecrets(ApiClient client, TimeProvider
         ];
 
     /// <summary>False if there is none with this id.</summary>
-    public async Task<bool> DeleteAsync(string id, CancellationToken cancel)
-    {
-        try
-        {
-            await _secrets.DeleteAsync(Namespace, NameOf(id), null, cancel);
-            return true;
-        }
-        catch (HttpOperationException gone) when (gone.IsNotFound)
-        {
-            return false;
-        }
-    }
+    public Task<bool> DeleteAsync(string id, CancellationToken cancel) => _secrets.DeleteIfExistsAsync(Namespace, NameOf(id), cancel);
 
     private Dictionary<string, byte[]> Data(BootstrapToken token)
     {

@@ -3,7 +3,6 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.Cel;
 using Ballast.Client;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.AdmissionPolicies;
@@ -63,7 +62,7 @@ internal sealed class ObjectTypes(ApiClient client)
     private static bool IsOpen(IList<string>? names) => names?.Any(n => n.Contains('*', StringComparison.Ordinal)) != false;
 
     private async Task<IEnumerable<V1APIResource>> ResourcesOfAsync(GroupVersion version, CancellationToken cancel) =>
-        (await TryGetAsync<V1APIResourceList>(PathOf(version), cancel))?.Resources ?? [];
+        (await client.FindAsync<V1APIResourceList>(PathOf(version), cancel))?.Resources ?? [];
 
     private async Task<CelType?> FindAsync(GroupVersionKind kind, CancellationToken cancel)
     {
@@ -73,23 +72,10 @@ internal sealed class ObjectTypes(ApiClient client)
 
     private async Task<Schema?> FindCustomAsync(GroupVersionKind kind, CancellationToken cancel)
     {
-        var document = await TryGetAsync<JsonObject>($"openapi/v3/{PathOf(kind.GroupVersion)}", cancel);
+        var document = await client.FindAsync<JsonObject>($"openapi/v3/{PathOf(kind.GroupVersion)}", cancel);
         var schemas = document?["components"]?["schemas"] as JsonObject ?? [];
         var found = schemas.Select(s => s.Value).OfType<JsonObject>().FirstOrDefault(s => SchemaReader.Read(s).Kinds.Contains(kind));
         return found is null ? null : SchemaReader.ReadCustomResource(found);
-    }
-
-    private async Task<T?> TryGetAsync<T>(string path, CancellationToken cancel)
-        where T : class
-    {
-        try
-        {
-            return await client.GetAsync<T>(path, cancel);
-        }
-        catch (HttpOperationException e) when (e.IsNotFound)
-        {
-            return null;
-        }
     }
 
     private static string PathOf(GroupVersion version) => version.Group.Length == 0 ? $"api/{version}" : $"apis/{version}";

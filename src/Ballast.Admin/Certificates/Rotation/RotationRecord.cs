@@ -102,12 +102,12 @@ internal sealed class RotationRecord(ApiClient api)
     public async Task EndAsync(CancellationToken cancel)
     {
         foreach (var secret in new[] { UploadedCertificates.NewAuthorities.Name, UploadedCertificates.Certificates.Name })
-            await DeleteAsync<V1Secret>(Namespace, secret, cancel);
-        await DeleteAsync<V1ConfigMap>(Namespace, Name, cancel);
-        await DeleteAsync<V1RoleBinding>(Namespace, RoleName, cancel);
-        await DeleteAsync<V1Role>(Namespace, RoleName, cancel);
-        await DeleteAsync<V1ClusterRoleBinding>(null, RoleName, cancel);
-        await DeleteAsync<V1ClusterRole>(null, RoleName, cancel);
+            await api.Resources<V1Secret>().DeleteIfExistsAsync(Namespace, secret, cancel);
+        await api.Resources<V1ConfigMap>().DeleteIfExistsAsync(Namespace, Name, cancel);
+        await api.Resources<V1RoleBinding>().DeleteIfExistsAsync(Namespace, RoleName, cancel);
+        await api.Resources<V1Role>().DeleteIfExistsAsync(Namespace, RoleName, cancel);
+        await api.Resources<V1ClusterRoleBinding>().DeleteIfExistsAsync(null, RoleName, cancel);
+        await api.Resources<V1ClusterRole>().DeleteIfExistsAsync(null, RoleName, cancel);
         foreach (
             var node in (await _nodes.ListAsync(ListScope.All, cancel)).Items.Where(n =>
                 n.Metadata.Annotations?.ContainsKey(DoneAnnotation) == true
@@ -132,19 +132,6 @@ internal sealed class RotationRecord(ApiClient api)
         catch (HttpOperationException forbidden) when (forbidden.IsForbidden)
         {
             return []; // A worker may not see them. It never talks to one, so it need not wait for one.
-        }
-    }
-
-    private async Task DeleteAsync<T>(string? ns, string name, CancellationToken cancel)
-        where T : class, k8s.IKubernetesObject<V1ObjectMeta>
-    {
-        try
-        {
-            await api.Resources<T>().DeleteAsync(ns, name, null, cancel);
-        }
-        catch (HttpOperationException gone) when (gone.IsNotFound)
-        {
-            // Already in the desired state.
         }
     }
 
