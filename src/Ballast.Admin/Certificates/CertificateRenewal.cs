@@ -54,19 +54,7 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
     public static IDisposable Lock(HostPaths paths)
     {
         AtomicFile.Folder(paths.Kubernetes);
-        try
-        {
-            return new FileStream(
-                Path.Combine(paths.Kubernetes, ".certificates.lock"),
-                FileMode.OpenOrCreate,
-                FileAccess.ReadWrite,
-                FileShare.None
-            );
-        }
-        catch (IOException)
-        {
-            throw ClusterException.Locked($"the certificates in {paths.Kubernetes}");
-        }
+        return HostLock.TryTake(paths, ".certificates.lock") ?? throw ClusterException.Locked($"the certificates in {paths.Kubernetes}");
     }
 
     private bool IsDue(X509Certificate2 certificate)

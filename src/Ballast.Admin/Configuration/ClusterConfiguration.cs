@@ -229,6 +229,18 @@ public sealed record ClusterConfiguration
             : throw new ClusterException($"\"{endpoint}\" is not an endpoint: write NAME:6443 or ADDRESS:6443", 2);
     }
 
+    /// <summary>Without the settings that are stored beside kubeadm's document.</summary>
+    public ClusterConfiguration WithoutSeparateSettings() =>
+        this with
+        {
+            LoadBalancerServices = null,
+            EvictDeadNodes = null,
+            Fencing = null,
+            EtcdSelfRepair = null,
+            ForwardRules = null,
+            Dns = DnsSettings.None,
+        };
+
     /// <summary>In kubeadm's form, for the ConfigMap <c>kubeadm-config</c>.</summary>
     public string Render() => ClusterDocument.Write(this);
 

@@ -20,20 +20,19 @@ internal static class HostLock
     }
 
     /// <summary>Like <see cref="Take"/>, for operations allowed during a restore.</summary>
-    public static IDisposable TakeWhileRestoring(HostPaths paths)
+    public static IDisposable TakeWhileRestoring(HostPaths paths) =>
+        TryTake(paths, ".ballast.lock") ?? throw ClusterException.Locked(HostIdentity.NodeName(paths) ?? paths.Root);
+
+    /// <returns>Null if another command holds the lock of this name.</returns>
+    public static IDisposable? TryTake(HostPaths paths, string name)
     {
         try
         {
-            return new FileStream(
-                Path.Combine(paths.Kubernetes, ".ballast.lock"),
-                FileMode.OpenOrCreate,
-                FileAccess.ReadWrite,
-                FileShare.None
-            );
+            return new FileStream(Path.Combine(paths.Kubernetes, name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException)
         {
-            throw ClusterException.Locked(HostIdentity.NodeName(paths) ?? paths.Root);
+            return null;
         }
     }
 }

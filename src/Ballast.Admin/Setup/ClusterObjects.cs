@@ -64,20 +64,7 @@ public static class ClusterObjects
 
     private static Dictionary<string, string> Stored(ClusterConfiguration cluster)
     {
-        var data = new Dictionary<string, string>
-        {
-            [ConfigurationKey] = (
-                cluster with
-                {
-                    LoadBalancerServices = null,
-                    EvictDeadNodes = null,
-                    Fencing = null,
-                    EtcdSelfRepair = null,
-                    ForwardRules = null,
-                    Dns = DnsSettings.None,
-                }
-            ).Render(),
-        };
+        var data = new Dictionary<string, string> { [ConfigurationKey] = cluster.WithoutSeparateSettings().Render() };
         if (cluster.LoadBalancerServices is { } services)
             data[LoadBalancerServices.Key] = services.Render();
         if (cluster.EvictDeadNodes is { } evicts)

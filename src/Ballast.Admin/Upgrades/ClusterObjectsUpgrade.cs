@@ -27,7 +27,7 @@ internal sealed class ClusterObjectsUpgrade(IHostSet hostSet, string program, IS
             first.Host,
             new() { Runtime = runsContainers ? PodRuntime.Containerd : PodRuntime.Hollow },
             program,
-            new Substeps(steps),
+            new Substeps(steps.Warn),
             time
         )
         {

@@ -1,31 +1,13 @@
-using Ballast.Admin.Status;
-using Ballast.Drills.Checks;
 using Ballast.Drills.Stages;
 
 namespace Ballast.Drills.Scenarios;
 
 internal sealed class ControlPlaneFrozen()
-    : Scenario(
+    : ControlPlaneFailure(
         "control-plane-frozen",
         "Every process of the control plane with the leading scheduler hangs, as when its machine is paused, and wakes up again."
     )
 {
-    private static readonly Limit Replaced = NewLeader.AtMost(FailureBudget.FailoverSeconds);
-
-    internal override IReadOnlyList<Limit> Limits =>
-        [
-            Replaced,
-            OnlyWritesInFlightFail,
-            .. ClientsWait(seconds: 3),
-            .. CanariesWait(seconds: 8),
-            ApplicationUnharmed,
-            Measure.Recovery.AtMost(45),
-        ];
-
-    /// <summary>The drill sees the new leader through that balancer too.</summary>
-    private protected override IReadOnlyList<Limit> BehindAnotherBalancer =>
-        [NewLeader.AtMost(8), .. ClientsWait(seconds: 8), .. CanariesWait(seconds: 12)];
-
     internal override async Task PlayAsync(Stage stage)
     {
         stage.RequireQuorum();

@@ -42,7 +42,7 @@ internal sealed class ClusterPhases : IDisposable
         bool JoinsEtcd(ClusterHost host) => host.Role == HostRole.Etcd && spec.JoiningHosts.Contains(host);
 
         PhaseContext ContextOf(ClusterHost host) =>
-            new(spec.Configuration, directory.HostOf(host), spec.SettingsOf(host), program, new Substeps(steps), time)
+            new(spec.Configuration, directory.HostOf(host), spec.SettingsOf(host), program, new Substeps(steps.Warn), time)
             {
                 IsControlPlane = host.Role == HostRole.ControlPlane,
                 HasEtcd = spec.EtcdHosts.Contains(host),

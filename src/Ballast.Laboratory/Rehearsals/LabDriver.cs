@@ -24,7 +24,7 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
     private string Kubeconfig => directory.OperatorKubeconfig(directory.Load().Settled);
 
     public IAgent this[string host] =>
-        new HostAgent(directory.Paths(Named(host)), program, new Substeps(steps), time) { Kubeconfig = Kubeconfig };
+        new HostAgent(directory.Paths(Named(host)), program, new Substeps(steps.Warn), time) { Kubeconfig = Kubeconfig };
 
     public Task ProvisionAsync(StepAction action, ForEachStep each, CancellationToken cancel) =>
         action switch

@@ -5,7 +5,6 @@ using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Phases;
-using Ballast.ComponentBase.ClusterDns;
 using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Laboratory.Rehearsals;
@@ -101,19 +100,8 @@ public sealed class Rehearsal
 
         static string[] Fixed(ClusterSpec of) =>
             ClusterConfiguration
-                .Components.Aggregate(
-                    of.Configuration with
-                    {
-                        Volumes = [],
-                        Variables = [],
-                        LoadBalancerServices = null,
-                        EvictDeadNodes = null,
-                        Fencing = null,
-                        EtcdSelfRepair = null,
-                        ForwardRules = null,
-                        Dns = DnsSettings.None,
-                    },
-                    (all, component) => all.With(component, [])
+                .Components.Aggregate(of.Configuration.WithoutSeparateSettings() with { Volumes = [], Variables = [] }, (all, component) =>
+                    all.With(component, [])
                 )
                 .Render()
                 .Split('\n');

@@ -80,7 +80,7 @@ internal sealed class ClusterCopy : IDisposable
             AtomicFile.Write(Host.Paths.Pki(EncryptionKeys.FileName), await File.ReadAllTextAsync(_folder.Keys, cancel), AtomicFile.Secret);
         try
         {
-            await new ClusterUp(_directory, _program, new KeptWarnings(), _time).RunAsync(
+            await new ClusterUp(_directory, _program, new Substeps(warn: _ => { }), _time).RunAsync(
                 new(),
                 new HashSet<string>(),
                 StartTimeout,

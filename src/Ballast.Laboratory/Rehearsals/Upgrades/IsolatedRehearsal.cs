@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
@@ -138,14 +139,14 @@ public sealed class IsolatedRehearsal(RehearsalFolder folder, string program, IS
     private async Task<bool> TryChangeAsync(ClusterCopy copy, Stage stage, ClusterConfiguration to, bool force, CancellationToken cancel)
     {
         var (check, title) = stage == Stage.Upgraded ? ("upgrade", "Upgrade to") : ("way-back", "Go back to");
-        var (warnings, isDone) = (new KeptWarnings(), false);
+        var (warnings, isDone) = (new ConcurrentQueue<string>(), false);
         await steps.RunAsync(
             $"{title} Kubernetes {to.ServedVersion}",
             async token =>
             {
                 try
                 {
-                    await copy.ChangeAsync(to, force, warnings, token);
+                    await copy.ChangeAsync(to, force, new Substeps(warnings.Enqueue), token);
                     isDone = true;
                 }
                 catch (ClusterException failed)
@@ -156,7 +157,7 @@ public sealed class IsolatedRehearsal(RehearsalFolder folder, string program, IS
             },
             cancel
         );
-        _findings.AddRange(warnings.All.Select(warning => new Finding(check, Breaks: false, "", "", warning)));
+        _findings.AddRange(warnings.Select(warning => new Finding(check, Breaks: false, "", "", warning)));
         return isDone;
     }
 
