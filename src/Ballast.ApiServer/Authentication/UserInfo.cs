@@ -25,8 +25,6 @@ public sealed record UserInfo(string Name, IReadOnlyList<string> Groups)
     /// <summary>Someone whose credential was verified: gets the group that all of them have.</summary>
     public static UserInfo Authenticated(string name, params IEnumerable<string> groups) =>
         new(name, [.. groups.Append("system:authenticated").Distinct()]);
-
-    public bool IsAnonymous => ReferenceEquals(this, Anonymous);
 }
 
 /// <summary>One way to identify the caller. Authenticators run in order, and the first to recognize the caller decides.</summary>

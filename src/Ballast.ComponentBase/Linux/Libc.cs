@@ -10,7 +10,6 @@ public static partial class Libc
 {
     public const int SIGKILL = 9;
     public const int SIGTERM = 15;
-    public const int ECHILD = 10;
     public const int EINTR = 4;
     public const int ESRCH = 3;
     public const int O_RDONLY = 0;
@@ -18,7 +17,6 @@ public static partial class Libc
     public const int O_CREAT = 0x40;
     public const int O_APPEND = 0x400;
     public const int O_CLOEXEC = 0x80000;
-    public const int WNOHANG = 1;
     public const int EPOLL_CTL_ADD = 1;
     public const int EPOLL_CTL_DEL = 2;
     public const uint EPOLLIN = 1;

@@ -218,10 +218,7 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
         };
 
     private static ObjectKey? OwnerOf(V1EndpointSlice slice) =>
-        slice.Metadata.Labels is { } labels
-        && labels.TryGetValue(ManagedByLabel, out var manager)
-        && manager == ManagedBy
-        && labels.TryGetValue(ServiceNameLabel, out var name)
+        slice.GetLabel(ManagedByLabel) == ManagedBy && slice.GetLabel(ServiceNameLabel) is { } name
             ? new(slice.Metadata.NamespaceProperty, name)
             : null;
 }

@@ -53,17 +53,7 @@ public sealed class EndpointSliceController : IController
         _slicesByService = slices.Store.AddIndex(ServiceNameLabel, s => ServiceOf(s) is { } key ? [key.ToString()] : []);
         _loop = context.Loop<ObjectKey>("endpoint_slice", SyncAsync);
         _services.AddHandler(s => _loop.Queue.Add(ObjectKey.Of(s)));
-        _pods.AddHandler(
-            Enqueue,
-            (old, now) =>
-            {
-                if (!ServiceSelection.Matters(old, now))
-                    return;
-                Enqueue(old);
-                Enqueue(now);
-            },
-            Enqueue
-        );
+        ServiceSelection.OnChange(_pods, Enqueue);
         slices.AddHandler(Seen, Changed, Gone);
         _nodes.AddHandler(added => OnNode(null, added), OnNode, _ => WakeApportioned());
         _metrics = new(
@@ -237,10 +227,7 @@ public sealed class EndpointSliceController : IController
     }
 
     private static ObjectKey? ServiceOf(V1EndpointSlice slice) =>
-        slice.Metadata.Labels is { } labels
-        && labels.TryGetValue(ManagedByLabel, out var manager)
-        && manager == ManagedBy
-        && labels.TryGetValue(ServiceNameLabel, out var name)
+        slice.GetLabel(ManagedByLabel) == ManagedBy && slice.GetLabel(ServiceNameLabel) is { } name
             ? new(slice.Metadata.NamespaceProperty, name)
             : null;
 }

@@ -38,17 +38,7 @@ public sealed class EndpointsController : IController
         _endpoints = context.Informers.For<V1Endpoints>();
         _loop = context.Loop<ObjectKey>("endpoint", SyncAsync);
         _services.AddHandler(s => _loop.Queue.Add(ObjectKey.Of(s)), (_, s) => _loop.Queue.Add(ObjectKey.Of(s)), OnDeleted);
-        _pods.AddHandler(
-            Enqueue,
-            (old, now) =>
-            {
-                if (!ServiceSelection.Matters(old, now))
-                    return;
-                Enqueue(old);
-                Enqueue(now);
-            },
-            Enqueue
-        );
+        ServiceSelection.OnChange(_pods, Enqueue);
         // Endpoints that exist at startup may have lost their Service while there was no leader.
         _endpoints.AddHandler(added: e => _loop.Queue.Add(ObjectKey.Of(e)), deleted: e => _loop.Queue.Add(ObjectKey.Of(e)));
     }

@@ -81,8 +81,22 @@ internal static class ServiceSelection
             Uid = pod.Metadata.Uid,
         };
 
+    /// <summary>Reports each pod that may change a service's endpoints. One that has changed is reported as it was, and as it is.</summary>
+    public static void OnChange(Informer<V1Pod> pods, Action<V1Pod> report) =>
+        pods.AddHandler(
+            report,
+            (old, now) =>
+            {
+                if (!Matters(old, now))
+                    return;
+                report(old);
+                report(now);
+            },
+            report
+        );
+
     /// <summary>True if a change of the pod can change a service's endpoints.</summary>
-    public static bool Matters(V1Pod old, V1Pod now) =>
+    private static bool Matters(V1Pod old, V1Pod now) =>
         old.Status?.PodIP != now.Status?.PodIP
         || !(old.Status?.PodIPs ?? []).Select(i => i.Ip).SequenceEqual((now.Status?.PodIPs ?? []).Select(i => i.Ip))
         || old.Status?.Phase != now.Status?.Phase

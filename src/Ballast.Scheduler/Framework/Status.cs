@@ -20,8 +20,6 @@ public sealed record Status(StatusCode Code, string Plugin, params IReadOnlyList
 {
     public string Message => string.Join(", ", Reasons);
 
-    public bool IsRejected => Code is StatusCode.Unschedulable or StatusCode.UnschedulableAndUnresolvable;
-
     public static Status Unschedulable(string plugin, params string[] reasons) => new(StatusCode.Unschedulable, plugin, reasons);
 
     public static Status Unresolvable(string plugin, params string[] reasons) =>

@@ -102,7 +102,7 @@ public sealed class ClientCertificateTests : IDisposable
         context.Request.Path = path;
         var chain = new AuthenticatorChain([_authenticator]);
         if (open)
-            Assert.True((await chain.AuthenticateAsync(context, TestContext.Current.CancellationToken))!.IsAnonymous);
+            Assert.Same(UserInfo.Anonymous, await chain.AuthenticateAsync(context, TestContext.Current.CancellationToken));
         else
             Assert.Equal(
                 401,
