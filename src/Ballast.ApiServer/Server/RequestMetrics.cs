@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Ballast.ApiServer.Handlers;
+using Ballast.ApiServer.Storage;
 using Prometheus;
 
 namespace Ballast.ApiServer.Server;
@@ -9,33 +10,6 @@ namespace Ballast.ApiServer.Server;
 internal static class RequestMetrics
 {
     private const string Component = "apiserver";
-
-    private static readonly double[] DurationBuckets =
-    [
-        0.005,
-        0.025,
-        0.05,
-        0.1,
-        0.2,
-        0.4,
-        0.6,
-        0.8,
-        1.0,
-        1.25,
-        1.5,
-        2,
-        3,
-        4,
-        5,
-        6,
-        8,
-        10,
-        15,
-        20,
-        30,
-        45,
-        60,
-    ];
 
     private static readonly Counter Total = Metrics.CreateCounter(
         "apiserver_request_total",
@@ -58,7 +32,7 @@ internal static class RequestMetrics
             + "component.",
         new HistogramConfiguration
         {
-            Buckets = DurationBuckets,
+            Buckets = StorageMetrics.DurationBuckets,
             SuppressInitialValue = true,
             LabelNames = ["verb", "dry_run", "group", "version", "resource", "subresource", "scope", "component"],
         }
@@ -68,7 +42,7 @@ internal static class RequestMetrics
         "apiserver_request_sli_duration_seconds",
         "Response latency in seconds, without the time spent in admission webhooks and in the queues of priority and fairness.",
         ["verb", "group", "version", "resource", "subresource", "scope", "component"],
-        new() { Buckets = DurationBuckets[2..], SuppressInitialValue = true }
+        new() { Buckets = StorageMetrics.DurationBuckets[2..], SuppressInitialValue = true }
     );
 
     private static readonly Counter Terminations = Metrics.CreateCounter(

@@ -30,10 +30,7 @@ public sealed class StorageMetrics
             "etcd_request_duration_seconds",
             "Etcd request latency in seconds for each operation and object type.",
             ["operation", "group", "resource"],
-            new HistogramConfiguration
-            {
-                Buckets = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1.0, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60],
-            }
+            new HistogramConfiguration { Buckets = DurationBuckets }
         );
         _requests = factory.CreateCounter(
             "etcd_requests_total",
@@ -102,6 +99,10 @@ public sealed class StorageMetrics
             new HistogramConfiguration { Buckets = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1.0, 1.25, 1.5, 2, 3] }
         );
     }
+
+    /// <summary>For requests to etcd and to the API alike, so that their latencies can be compared.</summary>
+    internal static double[] DurationBuckets =>
+        [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1.0, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];
 
     internal Counter EventsReceived { get; }
 
