@@ -27,6 +27,9 @@ internal sealed class MonitoringPlanner
     /// <summary>Null for no monitoring.</summary>
     public MonitorSetup? Wanted { get; }
 
+    /// <summary>A file may lack the key by mistake, as an exported one does.</summary>
+    private bool IsLeftAlone => Wanted is null && !_survey.Prune;
+
     /// <summary>The others are left as they are.</summary>
     private IEnumerable<SurveyedHost> Reached => _survey.Hosts.Where(host => host.Facts is { IsStopped: false });
 
@@ -38,7 +41,9 @@ internal sealed class MonitoringPlanner
     public IEnumerable<string> Warnings()
     {
         if (Wanted is null && States.Any())
-            yield return "the file has no monitoring.alerts, so no more alerts are sent, and samples and silences are deleted";
+            yield return IsLeftAlone
+                ? "monitoring is in the cluster, but not in the file, so its targets are not updated: --prune removes it"
+                : "the file has no monitoring.alerts, so no more alerts are sent, and samples and silences are deleted";
         if (_survey.Monitoring?.Settings is { Heartbeat: null, ConfigFile: null } && Steps().Any())
             yield return $"no alert can tell of the loss of {string.Join(" and ", _monitors.Select(host => host.Name))}: "
                 + "set monitoring.alerts.heartbeat";
@@ -53,6 +58,8 @@ internal sealed class MonitoringPlanner
     /// <summary>etcd's hosts go first, or their members would count as lost. A monitor goes only when its successor runs.</summary>
     public IEnumerable<PlanStep> Steps()
     {
+        if (IsLeftAlone)
+            return [];
         var certificate = Wanted is null ? null : MonitorIdentity.CertificateOf(Wanted.Identity);
         var trust =
             from host in Reached

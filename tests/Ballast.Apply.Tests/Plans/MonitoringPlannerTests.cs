@@ -46,9 +46,25 @@ public sealed class MonitoringPlannerTests
         Assert.Equal("Monitoring cp2", Monitored.Facts("cp2", facts => facts with { Monitoring = new() }).Steps);
 
     [Fact]
-    public void Without_the_key_monitoring_is_removed_with_a_warning()
+    public void Without_the_key_monitoring_stays_with_a_warning()
     {
         var survey = Monitored with { Monitoring = null };
+        Assert.Equal("", survey.Steps);
+        Assert.Contains("--prune removes it", Assert.Single(survey.Plan.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Hosts_of_etcd_stay_open_to_the_monitors_until_those_are_pruned()
+    {
+        var survey = Scene.Empty("etcd1 cp1").Facts("etcd1", facts => facts with { Monitoring = new() { TrustedScraper = "a monitor" } });
+        Assert.DoesNotContain("TrustMonitors", survey.Steps, StringComparison.Ordinal);
+        Assert.EndsWith("TrustMonitors etcd1", survey.Pruned.Steps, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Without_the_key_prune_removes_monitoring_with_a_warning()
+    {
+        var survey = Monitored.Pruned with { Monitoring = null };
         Assert.Equal("RemoveMonitoring cp1 cp2", survey.Steps);
         Assert.Contains("no more alerts", Assert.Single(survey.Plan.Warnings), StringComparison.Ordinal);
     }

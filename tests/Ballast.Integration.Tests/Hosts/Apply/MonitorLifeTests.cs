@@ -42,7 +42,8 @@ public sealed class MonitorLifeTests
         Assert.DoesNotContain(Pager.Token, log, StringComparison.Ordinal);
 
         await laptop.DescribeAsync(machines[..2], "");
-        Assert.Equal("RemoveMonitoring cp1, TrustMonitors etcd1", await laptop.ApplyAsync());
+        Assert.Equal("", await laptop.ApplyAsync());
+        Assert.Equal("RemoveMonitoring cp1, TrustMonitors etcd1", await laptop.ApplyAsync("--prune"));
         Assert.Equal("", await monitor.MustAsync(Leftovers));
 
         await laptop.DescribeAsync(machines[..2], Pager.Settings);
