@@ -1,4 +1,5 @@
 using Ballast.Apply.Ssh;
+using Ballast.Backups.ChangeLogs;
 
 namespace Ballast.Apply;
 
@@ -32,4 +33,5 @@ public sealed record ApplyOptions(string ProgramFolder)
 /// <param name="Backup">Its name; null for the newest that is proven.</param>
 /// <param name="KeyFile">Null for that of the cluster's file.</param>
 /// <param name="Rehearse">Quarantine the copy even if no node of the original answers.</param>
-public sealed record RestoreOptions(string Target, string? Backup, string? KeyFile, bool Rehearse = false);
+/// <param name="To">See <see cref="PointInTime.FindAsync"/>.</param>
+public sealed record RestoreOptions(string Target, string? Backup, string? KeyFile, bool Rehearse = false, RecoveryTarget? To = null);

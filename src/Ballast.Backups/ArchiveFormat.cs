@@ -1,3 +1,5 @@
+using Ballast.Backups.Encryption;
+
 namespace Ballast.Backups;
 
 /// <summary>A way in which a snapshot is packed. It is recognised by its first bytes, because names get lost on the way.</summary>
@@ -6,6 +8,7 @@ internal sealed record ArchiveFormat(string Name, params string[] Flags)
 {
     public static readonly ArchiveFormat Zip = new("zip");
     public static readonly ArchiveFormat Tar = new("tar");
+    public static readonly ArchiveFormat Encrypted = new("age");
 
     private const int TarMagicAt = 257;
 
@@ -16,6 +19,7 @@ internal sealed record ArchiveFormat(string Name, params string[] Flags)
         return HeadOf(file) switch
         {
             var head when SnapshotFile.IsDatabase(head) => null,
+            var head when head.AsSpan().StartsWith(Age.Magic) => Encrypted,
             var head when head.AsSpan(TarMagicAt).StartsWith("ustar"u8) => Tar,
             [0x50, 0x4B, 3, 4, ..] or [0x50, 0x4B, 5, 6, ..] => Zip,
             // Not GZipStream, which takes a truncated file for a whole one.

@@ -17,7 +17,7 @@ namespace Ballast.Backups;
 /// <param name="Member">The etcd member that it came from.</param>
 /// <param name="Revision">The store's revision.</param>
 /// <param name="Keys">The number of keys.</param>
-/// <param name="Snapshot">As <c>etcdctl snapshot save</c> writes it.</param>
+/// <param name="Snapshot">As <c>etcdctl snapshot save</c> writes it; with a <see cref="Key"/>, compressed and encrypted.</param>
 /// <param name="Pki">A sealed <see cref="PkiArchive"/>.</param>
 public sealed partial record Backup(
     int Version,
@@ -39,6 +39,14 @@ public sealed partial record Backup(
     /// <summary>The <see cref="BackupOwner.Uid"/> of the cluster that it was taken of; null in those of earlier builds.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Cluster { get; init; }
+
+    /// <summary>The <see cref="BackupKey.Id"/> of the snapshot and of the log that continues it; null if the change log was off.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Key { get; init; }
+
+    /// <summary>What the keys in that log are below.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Prefix { get; init; }
 
     /// <summary>The name of the backup that is due at this time.</summary>
     public static string NameAt(DateTimeOffset due) =>
@@ -73,7 +81,7 @@ public sealed partial record Backup(
         }
     }
 
-    [GeneratedRegex(@"^(snapshot-\d{8}T\d{6}Z(?:-of-[0-9a-f]{8})?)(?:\.json|\.proof\.json|-[0-9a-f]{8}\.(?:db|pki))$")]
+    [GeneratedRegex(@"^(snapshot-\d{8}T\d{6}Z(?:-of-[0-9a-f]{8})?)(?:\.json|\.proof\.json|-[0-9a-f]{8}\.(?:db|db\.gz\.age|pki))$")]
     private static partial Regex FileName();
 }
 
@@ -88,7 +96,15 @@ public sealed record BackupPart(string File, long Bytes, string Sha256);
 /// <param name="Proven">The restored data matched the snapshot.</param>
 /// <param name="Time">When.</param>
 /// <param name="Reason">What was compared, or what was wrong, in one sentence.</param>
-public sealed record BackupProof(int Version, bool Proven, DateTimeOffset Time, string Reason);
+public sealed record BackupProof(int Version, bool Proven, DateTimeOffset Time, string Reason)
+{
+    /// <summary>A verdict of its own: a snapshot is needed most when the log before it is damaged. Null if none leads to it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ChangeLogProof? ChangeLog { get; init; }
+}
+
+/// <summary>Whether the change log, replayed on the backup before, gives this one.</summary>
+public sealed record ChangeLogProof(bool Proven, string Reason);
 
 /// <param name="Backup">The backup.</param>
 /// <param name="Proof">Null if it has not been restored yet.</param>

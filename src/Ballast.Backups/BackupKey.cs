@@ -1,10 +1,12 @@
 using System.Security.Cryptography;
+using System.Text;
 using Ballast.Admin;
+using Ballast.Backups.Encryption;
 
 namespace Ballast.Backups;
 
 /// <summary>
-/// The operator's key. It seals what a backup holds besides the snapshot, and is itself in no backup. Sealed bytes are
+/// The operator's key, which is in no backup. Its text is the <see cref="Age"/> passphrase of snapshots and segments. A sealed PKI is
 /// <code>
 ///  0   8  "BALLAST" and the version, 1
 ///  8   8  which key: HKDF-SHA256 of the key with the info "ballast backup key"
@@ -24,12 +26,18 @@ public sealed class BackupKey
 
     private readonly byte[] _data;
     private readonly byte[] _which;
+    private readonly byte[] _passphrase;
 
     private BackupKey(byte[] key)
     {
         _data = HKDF.DeriveKey(HashAlgorithmName.SHA256, key, KeyBytes, info: "ballast backup data"u8.ToArray());
         _which = HKDF.DeriveKey(HashAlgorithmName.SHA256, key, NonceAt - WhichAt, info: "ballast backup key"u8.ToArray());
+        _passphrase = Encoding.ASCII.GetBytes(Convert.ToBase64String(key));
+        Id = Convert.ToHexStringLower(_which.AsSpan(0, 4));
     }
+
+    /// <summary>Tells keys apart in the names of files.</summary>
+    internal string Id { get; }
 
     private static ReadOnlySpan<byte> Magic => "BALLAST"u8;
 
@@ -57,6 +65,20 @@ public sealed class BackupKey
         }
         return new(key[..KeyBytes]);
     }
+
+    /// <param name="path">Null if the user has named none.</param>
+    /// <param name="encrypted">What it is needed for.</param>
+    internal static BackupKey Require(string? path, string encrypted) =>
+        Read(path ?? throw new ClusterException($"{encrypted} is encrypted, and needs the backups' key", 2) { Hint = "--key FILE" });
+
+    internal static ClusterException Wrong(string name) =>
+        new($"{name} was encrypted with another key") { Hint = "use --key FILE with the key that was in use when the backup was taken" };
+
+    internal void Encrypt(Stream plain, Stream encrypted, CancellationToken cancel) => Age.Encrypt(_passphrase, plain, encrypted, cancel);
+
+    /// <inheritdoc cref="Age.TryDecrypt"/>
+    internal bool TryDecrypt(Stream encrypted, Stream plain, CancellationToken cancel) =>
+        Age.TryDecrypt(_passphrase, encrypted, plain, cancel);
 
     public byte[] Seal(ReadOnlySpan<byte> plain)
     {
@@ -91,10 +113,7 @@ public sealed class BackupKey
                 Hint = "open it with the version of ballast that created it",
             };
         if (!CryptographicOperations.FixedTimeEquals(sealedBytes[WhichAt..NonceAt], _which))
-            throw new ClusterException($"{name} was encrypted with another key")
-            {
-                Hint = "use --key FILE with the key that was in use when the backup was taken",
-            };
+            throw Wrong(name);
         var plain = new byte[sealedBytes.Length - DataAt];
         using var aes = new AesGcm(_data, DataAt - TagAt);
         try

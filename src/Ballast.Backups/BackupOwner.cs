@@ -59,6 +59,20 @@ public sealed record BackupOwner(string? Uid, DateTimeOffset Created)
             await keys.CreateAsync(KeyFor(prefix), Encoding.UTF8.GetBytes(Uid), 0, cancel);
     }
 
+    /// <summary>Makes it a new cluster to its backups, unless another control plane has just done so.</summary>
+    internal async Task ReplaceAsync(IKeyValues keys, string prefix, CancellationToken cancel)
+    {
+        var kept = await keys.GetAsync(KeyFor(prefix), cancel);
+        if (kept is null || Encoding.UTF8.GetString(kept.Value.Span) == Uid)
+            await keys.PutIfModRevisionAsync(
+                KeyFor(prefix),
+                kept?.ModRevision ?? 0,
+                Encoding.UTF8.GetBytes($"{Guid.NewGuid()}"),
+                0,
+                cancel
+            );
+    }
+
     /// <summary>Several clusters can share an etcd.</summary>
     private static string KeyFor(string prefix) => $"ballast/cluster/{prefix.Trim('/')}";
 

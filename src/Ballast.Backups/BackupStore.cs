@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using Ballast.Admin;
-using Ballast.Admin.Files;
+using Ballast.Admin.Status;
+using Ballast.Backups.ChangeLogs;
+using Ballast.Backups.Encryption;
 using Ballast.Backups.Targets;
 
 namespace Ballast.Backups;
@@ -15,21 +17,28 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
 
     public string Description => target.Description;
 
+    /// <summary>The backups' key; null if there is none. It is read for each use, so that it can be replaced.</summary>
+    public string? KeyFile { get; init; }
+
+    /// <summary>The prefix in etcd whose changes are logged; null if none are. With it, new snapshots are encrypted.</summary>
+    internal string? LoggedPrefix { get; init; }
+
+    internal IBackupTarget Target => target;
+
+    internal BackupKey RequireKey() => BackupKey.Require(KeyFile, $"what is in {Description}");
+
     /// <summary>All complete backups, oldest first.</summary>
     public async Task<IReadOnlyList<StoredBackup>> ListAsync(CancellationToken cancel)
     {
         var files = (await target.ListAsync(cancel)).Select(f => f.Name).ToHashSet();
         var found = new List<StoredBackup>();
-        foreach (
-            var name in files
-                .Select(f => Backup.NameOf(f) is { } n && f == Backup.ManifestOf(n) ? n : null)
-                .OfType<string>()
-                .Order(StringComparer.Ordinal)
-        )
+        var names = files.Select(Backup.NameOf).OfType<string>().Distinct().Where(name => files.Contains(Backup.ManifestOf(name)));
+        // Several at once, because status waits for this, and a bucket may be far away.
+        foreach (var some in names.Order(StringComparer.Ordinal).Chunk(32))
         {
-            // Gone meanwhile: it is being pruned.
-            if (await FindAsync(name, files.Contains(Backup.ProofOf(name)), cancel) is { } backup)
-                found.Add(backup);
+            var read = await Task.WhenAll(some.Select(name => FindAsync(name, files.Contains(Backup.ProofOf(name)), cancel)));
+            // One that is gone meanwhile is being pruned.
+            found.AddRange(read.OfType<StoredBackup>());
         }
         return found;
     }
@@ -96,12 +105,16 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     {
         var contents = SnapshotContents.Read(snapshot.Path, cancel);
         var attempt = $"{name}-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
+        var key = LoggedPrefix is null ? null : RequireKey();
+        var file = $"{attempt}.db{(key is null ? "" : EncryptedSnapshot.Suffix)}";
         try
         {
             BackupPart database;
-            await using (var content = File.OpenRead(snapshot.Path))
+            await using (
+                var content = key is null ? File.OpenRead(snapshot.Path) : await EncryptedSnapshot.CreateAsync(snapshot.Path, key, cancel)
+            )
             {
-                database = new($"{attempt}.db", content.Length, Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancel)));
+                database = new(file, content.Length, Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancel)));
                 content.Position = 0;
                 await target.WriteAsync(database.File, content, cancel);
             }
@@ -110,6 +123,8 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
             var backup = new Backup(Backup.CurrentVersion, name, taken, member, contents.Revision, contents.Count, database, keys)
             {
                 Cluster = owner.Uid,
+                Key = key?.Id,
+                Prefix = LoggedPrefix,
             };
             await target.WriteAsync(Backup.ManifestOf(name), new MemoryStream(Backup.Serialize(backup)), cancel);
             return backup;
@@ -117,33 +132,45 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
         // Return promptly on cancellation. Files without a manifest are cleaned up later.
         catch (ClusterException)
         {
-            await RemoveQuietlyAsync([$"{attempt}.db", $"{attempt}.pki"], cancel);
+            await RemoveQuietlyAsync([file, $"{attempt}.pki"], cancel);
             throw;
         }
     }
 
-    /// <summary>Downloads a backup file, unpacks a snapshot that was compressed since, and verifies it against the manifest.</summary>
+    /// <summary>Downloads a backup file, verifies it against the manifest, and leaves a snapshot as etcd wrote it.</summary>
     /// <returns>Null if it matches, otherwise what is wrong.</returns>
+    /// <exception cref="ClusterException">It needs another key.</exception>
     public async Task<string?> FetchAsync(BackupPart part, string path, CancellationToken cancel)
     {
+        var isEncrypted = part.File.EndsWith(EncryptedSnapshot.Suffix, StringComparison.Ordinal);
+        if (isEncrypted)
+            RequireKey();
         if (await DownloadAsync(part, path, cancel) is not { } name)
             return $"{part.File} is missing in {target.Description}";
+        var input = new SnapshotInput(path) { Name = $"{name} in {target.Description}", KeyFile = KeyFile };
         try
         {
-            if (new FileInfo(path).Length != part.Bytes)
-                await SnapshotInput.UnpackInPlaceAsync(path, $"{name} in {target.Description}", cancel);
+            // Somebody has compressed it since.
+            if (!isEncrypted && new FileInfo(path).Length != part.Bytes)
+                await input.UnpackInPlaceAsync(cancel);
+            if (await MismatchAsync(part, path, cancel) is { } mismatch)
+                return mismatch;
+            if (isEncrypted && ArchiveFormat.Of(path) != ArchiveFormat.Encrypted)
+                return $"{input.Name} is not encrypted, so it was replaced";
+            if (isEncrypted)
+                await input.UnpackInPlaceAsync(cancel);
+            return null;
         }
         catch (ClusterException damage) when (SnapshotFile.IsDamage(damage))
         {
             return damage.Message;
         }
-        await using var file = File.OpenRead(path);
-        var hash = Convert.ToHexStringLower(await SHA256.HashDataAsync(file, cancel));
-        return file.Length == part.Bytes && hash == part.Sha256
-            ? null
-            : $"{part.File} in {target.Description} is damaged: it has {file.Length} bytes with the hash {hash[..12]}…, but was written "
-                + $"with {part.Bytes} and {part.Sha256[..12]}…";
     }
+
+    /// <summary>How far back a cluster can go.</summary>
+    /// <param name="backups">Those of one cluster, oldest first.</param>
+    public async Task<ChangeLogStatus> ChangeLogOfAsync(IReadOnlyList<StoredBackup> backups, CancellationToken cancel) =>
+        (await ChangeLog.OpenAsync(target, backups is [.., var newest] ? newest.Backup.Cluster : null, cancel)).StatusWith(backups);
 
     public Task RecordAsync(string name, BackupProof proof, CancellationToken cancel) =>
         target.WriteAsync(Backup.ProofOf(name), new MemoryStream(Backup.Serialize(proof)), cancel);
@@ -187,18 +214,20 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
         }
     }
 
+    private async Task<string?> MismatchAsync(BackupPart part, string path, CancellationToken cancel)
+    {
+        await using var file = File.OpenRead(path);
+        var hash = Convert.ToHexStringLower(await SHA256.HashDataAsync(file, cancel));
+        return file.Length == part.Bytes && hash == part.Sha256
+            ? null
+            : $"{part.File} in {target.Description} is damaged: it has {file.Length} bytes with the hash {hash[..12]}…, but was written "
+                + $"with {part.Bytes} and {part.Sha256[..12]}…";
+    }
+
     /// <returns>The name that it has in the target; null if it is missing.</returns>
     private async Task<string?> DownloadAsync(BackupPart part, string path, CancellationToken cancel)
     {
-        await using var file = new FileStream(
-            path,
-            new FileStreamOptions
-            {
-                Mode = FileMode.Create,
-                Access = FileAccess.ReadWrite,
-                UnixCreateMode = AtomicFile.Secret,
-            }
-        );
+        await using var file = PrivateFile.Create(path);
         foreach (var name in Path.GetExtension(part.File) == ".db" ? SnapshotInput.NamesOf(part.File) : [part.File])
             if (await target.ReadAsync(name, file, cancel))
                 return name;

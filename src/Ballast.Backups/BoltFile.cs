@@ -18,11 +18,11 @@ namespace Ballast.Backups;
 internal sealed class BoltFile : IDisposable
 {
     private const int HeaderBytes = BoltMeta.HeaderBytes;
-    private const int BucketBytes = 16;
-    private const int ElementBytes = 16;
-    private const int BranchFlag = 1;
-    private const int LeafFlag = 2;
-    private const uint BucketFlag = 1;
+    public const int BucketBytes = 16;
+    public const int ElementBytes = 16;
+    public const ushort BranchFlag = 1;
+    public const ushort LeafFlag = 2;
+    public const uint BucketFlag = 1;
 
     // Far deeper than any tree of pages is; a damaged file may have a cycle.
     private const int MaxDepth = 32;
@@ -49,6 +49,9 @@ internal sealed class BoltFile : IDisposable
 
     /// <exception cref="InvalidDataException">It is not a bbolt database.</exception>
     public static BoltFile Open(string path) => new(File.OpenHandle(path));
+
+    /// <summary>The top buckets, in key order.</summary>
+    public IEnumerable<string> Buckets => Walk(ReadPage(_root), 0).Select(bucket => Encoding.UTF8.GetString(bucket.Key.Span));
 
     /// <summary>The entries of a top bucket, in key order; buckets inside it are left out.</summary>
     /// <exception cref="InvalidDataException">There is no such bucket, or a page is damaged.</exception>

@@ -64,6 +64,10 @@ public static class PkiArchive
         return [.. files.Select(f => f.Path)];
     }
 
+    /// <summary>Whether one of its files was written between two times.</summary>
+    internal static bool HasChanged(HostPaths host, DateTimeOffset since, DateTimeOffset now) =>
+        FilesOf(host).Select(File.GetLastWriteTimeUtc).Any(written => written > since && written <= now);
+
     internal static List<(string Name, string Text)> Entries(byte[] archive)
     {
         var entries = new List<(string, string)>();

@@ -12,8 +12,8 @@ namespace Ballast.Backups;
 /// </summary>
 internal sealed class SnapshotContents
 {
-    private const string Keys = "key";
-    private const string Meta = "meta";
+    public const string Keys = "key";
+    public const string Meta = "meta";
     private const int DeletionBytes = 18;
 
     private readonly string _path;
@@ -45,7 +45,7 @@ internal sealed class SnapshotContents
             {
                 cancel.ThrowIfCancellationRequested();
                 newest = Math.Max(newest, BinaryPrimitives.ReadInt64BigEndian(entry.Key.Span));
-                var key = NameOf(KeyValue.Parser.ParseFrom(entry.Value.Span));
+                var key = NameOf(KeyValue.Parser.ParseFrom(entry.Value.Span).Key.Span);
                 if (entry.Key.Length == DeletionBytes)
                     revisions.Remove(key);
                 else
@@ -72,7 +72,7 @@ internal sealed class SnapshotContents
             {
                 var entry = KeyValue.Parser.ParseFrom(stored.Value.Span);
                 if (entry.Lease == 0)
-                    found[NameOf(entry)] = (entry.Value.Memory, entry.ModRevision);
+                    found[NameOf(entry.Key.Span)] = (entry.Value.Memory, entry.ModRevision);
             }
         });
         return found;
@@ -93,17 +93,23 @@ internal sealed class SnapshotContents
     }
 
     /// <summary>Each key that exists, with its current value.</summary>
-    public void Visit(Action<string, ReadOnlyMemory<byte>> visit) => OnDatabase(_path, file =>
+    public void Visit(Action<string, ReadOnlyMemory<byte>> visit) => VisitEntries((name, _, value) => visit(name, value));
+
+    /// <summary>The same with its entry in the database, in the order of those.</summary>
+    public void VisitEntries(Action<string, BoltEntry, ReadOnlyMemory<byte>> visit) => OnDatabase(_path, file =>
         {
             foreach (var stored in file.Entries(Keys))
             {
                 var entry = KeyValue.Parser.ParseFrom(stored.Value.Span);
-                if (stored.Key.Span.SequenceEqual(_revisions.GetValueOrDefault(NameOf(entry))))
-                    visit(NameOf(entry), entry.Value.Memory);
+                if (NameOf(entry.Key.Span) is var name && stored.Key.Span.SequenceEqual(_revisions.GetValueOrDefault(name)))
+                    visit(name, stored, entry.Value.Memory);
             }
         });
 
-    private static string NameOf(KeyValue entry) => Encoding.Latin1.GetString(entry.Key.Span);
+    /// <summary>0 if there is no such key.</summary>
+    public long ModRevisionOf(string name) => _revisions.TryGetValue(name, out var at) ? BinaryPrimitives.ReadInt64BigEndian(at) : 0;
+
+    public static string NameOf(ReadOnlySpan<byte> key) => Encoding.Latin1.GetString(key);
 
     private static void OnDatabase(string path, Action<BoltFile> read)
     {

@@ -4,7 +4,7 @@ using Ballast.Admin.Files;
 namespace Ballast.Backups;
 
 /// <summary>
-/// A snapshot as an operator keeps it: perhaps compressed, perhaps without a hash. What comes after this class gets a plain
+/// A snapshot as an operator keeps it: compressed, encrypted, or without a hash. What comes after this class gets a plain
 /// <see cref="SnapshotFile"/>, which etcd's tools and hosts of older releases read too. The original is never changed.
 /// </summary>
 /// <param name="skipHashCheck">As etcdutl's flag: the hash may be missing or wrong.</param>
@@ -22,18 +22,16 @@ public sealed class SnapshotInput(string path, bool skipHashCheck = false)
         init;
     }
 
+    /// <summary>The backups' key; null if there is none.</summary>
+    public string? KeyFile { get; init; }
+
     internal Unpacker Unpacker { get; init; } = new();
 
     /// <summary>The name of a backup's snapshot, and those that it has once somebody has compressed it.</summary>
     public static IEnumerable<string> NamesOf(string file) => Suffixes.Select(suffix => file + suffix);
 
     /// <summary>Replaces a download with the snapshot in it, if it is packed.</summary>
-    /// <param name="name">What messages call it.</param>
-    public static async Task UnpackInPlaceAsync(string download, string name, CancellationToken cancel)
-    {
-        if (ArchiveFormat.Of(download) is not null)
-            await new SnapshotInput(download) { Name = name }.SaveAsAsync(download, cancel);
-    }
+    public Task UnpackInPlaceAsync(CancellationToken cancel) => IsPacked() ? SaveAsAsync(path, cancel) : Task.CompletedTask;
 
     /// <summary>Writes the plain snapshot to a file in a private folder.</summary>
     public Task SaveAsAsync(string destination, CancellationToken cancel) =>
@@ -96,7 +94,7 @@ public sealed class SnapshotInput(string path, bool skipHashCheck = false)
     {
         try
         {
-            await Unpacker.UnpackAsync(path, copy, cancel);
+            await Unpacker.UnpackAsync(path, copy, KeyFile, cancel);
             return await (skipHashCheck ? SnapshotFile.RehashAsync(copy, cancel) : SnapshotFile.CheckAsync(copy, cancel));
         }
         catch (IOException failure) when (DiskFull.Contains(failure.HResult))

@@ -1,11 +1,10 @@
 using Ballast.Admin;
-using Ballast.Admin.Files;
 using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Backups;
 
-/// <summary>Takes a snapshot out of its layers of compression and archives.</summary>
+/// <summary>Takes a snapshot out of its layers of encryption, compression and archives.</summary>
 internal sealed class Unpacker
 {
     /// <summary>A compressed snapshot in a compressed tar has three. An archive can also contain itself.</summary>
@@ -18,11 +17,11 @@ internal sealed class Unpacker
 
     /// <summary>Makes an owner-only file, also of one that is not packed.</summary>
     /// <param name="plain">In a private folder, which the caller removes.</param>
-    public async Task UnpackAsync(string path, string plain, CancellationToken cancel)
+    public async Task UnpackAsync(string path, string plain, string? keyFile, CancellationToken cancel)
     {
         for (var (layer, from) = (0, path); layer < MaxLayers; (layer, from) = (layer + 1, plain))
         {
-            await UnpackLayerAsync(from, plain + ".part", cancel);
+            await UnpackLayerAsync(from, plain + ".part", keyFile, cancel);
             File.Move(plain + ".part", plain, overwrite: true);
             if (ArchiveFormat.Of(plain) is null)
                 return;
@@ -30,17 +29,9 @@ internal sealed class Unpacker
         throw Unsupported(path, $"it is packed more than {MaxLayers} times");
     }
 
-    private async Task UnpackLayerAsync(string from, string to, CancellationToken cancel)
+    private async Task UnpackLayerAsync(string from, string to, string? keyFile, CancellationToken cancel)
     {
-        await using var output = new FileStream(
-            to,
-            new FileStreamOptions
-            {
-                Mode = FileMode.CreateNew,
-                Access = FileAccess.Write,
-                UnixCreateMode = AtomicFile.Secret,
-            }
-        );
+        await using var output = PrivateFile.Create(to);
         if (ArchiveFormat.Of(from) is not { } format)
         {
             await using var input = File.OpenRead(from);
@@ -51,6 +42,8 @@ internal sealed class Unpacker
         {
             if (format == ArchiveFormat.Zip || format == ArchiveFormat.Tar)
                 await ArchiveEntries.ReadAsync(from, format, CopyAsync);
+            else if (format == ArchiveFormat.Encrypted)
+                Decrypt(from, output, keyFile, cancel);
             else
                 await DecompressAsync(from, format, CopyAsync, cancel);
         }
@@ -73,6 +66,13 @@ internal sealed class Unpacker
                 await output.WriteAsync(buffer.AsMemory(0, read), cancel);
             }
         }
+    }
+
+    private static void Decrypt(string path, Stream output, string? keyFile, CancellationToken cancel)
+    {
+        using var input = File.OpenRead(path);
+        if (!BackupKey.Require(keyFile, path).TryDecrypt(input, output, cancel))
+            throw BackupKey.Wrong(path);
     }
 
     private async Task DecompressAsync(string path, ArchiveFormat format, Func<Stream, Task> read, CancellationToken cancel)

@@ -106,13 +106,15 @@ internal sealed class KeyValueCalls(Calls calls) : IKeyValues
         };
         foreach (var other in others)
         {
-            request.Compare.Add(At(other.Key, other.ModRevision));
+            var (compare, isCondition) = (At(other.Key, other.ModRevision), other.ModRevision != KeyRevision.Any);
+            if (isCondition)
+                request.Compare.Add(compare);
             if (other.NewValue is { } value)
-                request.Success.Add(Put(other.Key, value, 0));
+                request.Success.Insert(isCondition ? request.Success.Count : 0, Put(other.Key, value, 0));
             request.Failure.Add(
                 new RequestOp
                 {
-                    RequestRange = new RangeRequest { Key = request.Compare[^1].Key, KeysOnly = true },
+                    RequestRange = new RangeRequest { Key = compare.Key, KeysOnly = true },
                 }
             );
         }

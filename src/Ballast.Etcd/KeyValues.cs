@@ -56,7 +56,11 @@ public sealed record TransactionResult(bool Succeeded, long Revision, EtcdKeyVal
 /// <param name="Key">The whole key.</param>
 /// <param name="ModRevision">0: there is no such key.</param>
 /// <param name="NewValue">Written to this key in the same transaction; null to leave the key alone.</param>
-public readonly record struct KeyRevision(string Key, long ModRevision, ReadOnlyMemory<byte>? NewValue = null);
+public readonly record struct KeyRevision(string Key, long ModRevision, ReadOnlyMemory<byte>? NewValue = null)
+{
+    /// <summary>As <see cref="ModRevision"/>: nothing depends on the key. It is only written; etcd does that first.</summary>
+    public const long Any = -1;
+}
 
 /// <summary>
 /// etcd's keys, read and written as Kubernetes does it. Reads go to another member when one fails. A write goes to another member only when

@@ -7,13 +7,15 @@ namespace Ballast.Backups.Tests;
 /// <summary>What backups are made of, in tests.</summary>
 internal static class TestBackups
 {
+    public static BackupKey Key(string folder) => BackupKey.Read(KeyFile(folder));
+
     /// <summary>A new key in a file.</summary>
-    public static BackupKey Key(string folder)
+    public static string KeyFile(string folder)
     {
         var path = Path.Combine(folder, $"{Guid.NewGuid():N}.key");
         File.WriteAllText(path, Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        return BackupKey.Read(path);
+        return path;
     }
 
     /// <summary>A control plane's root folder with a PKI.</summary>

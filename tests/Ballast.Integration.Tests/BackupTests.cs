@@ -46,7 +46,7 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
         var scheduled = await Cluster.BallastAsync("etcd", "snapshot", "schedule", "30 2 1 1 *", "--target", Target, "--key", Key);
         Assert.Contains("The first one starts now.", scheduled.MustSucceed().Output, StringComparison.Ordinal);
         await TestCluster.EventuallyAsync(
-            () => Task.FromResult(Directory.Exists(Target) && Directory.EnumerateFiles(Target).Any()),
+            () => Task.FromResult(Directory.Exists(Target) && Directory.EnumerateFiles(Target, "*snapshot-*").Any()),
             Timeout,
             "a leader begins to write"
         );
@@ -134,7 +134,8 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
             bytes.WriteByte(0xAA);
         }
         var failed = await Cluster.BallastAsync("etcd", "snapshot", "verify", file);
-        Assert.Equal((3, $"failed: {file} cannot be used: its content does not match its hash\n"), (failed.Code, failed.Output));
+        Assert.Equal(3, failed.Code);
+        Assert.StartsWith($"failed: {file} cannot be used: the age archive is cut off or damaged", failed.Output, StringComparison.Ordinal);
         failed = await Cluster.BallastAsync("etcd", "snapshot", "verify", name);
         Assert.Equal(3, failed.Code);
         Assert.Equal("failed", (string)Assert.Single(await ListAsync())!["verdict"]!);

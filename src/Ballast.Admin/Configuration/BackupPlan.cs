@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.Admin.Manifests;
 using Ballast.ComponentBase.Configuration;
 
@@ -15,11 +16,17 @@ public sealed record BackupPlan
     /// <summary>A folder that all control planes share, or a bucket; null to keep backups on every control plane.</summary>
     public string? Target { get; init; }
 
-    /// <summary>The key that a backup's PKI is encrypted with, on the machine that reads the file; null to have one made.</summary>
+    /// <summary>The key that backups are encrypted with, on the machine that reads the file; null to have one made.</summary>
     public string? KeyFile { get; init; }
 
     /// <summary>On the machine that reads the file; null for the control planes' instance role.</summary>
     public string? S3CredentialsFile { get; init; }
+
+    /// <summary>Null if it is turned off.</summary>
+    public ChangeLogSettings? ChangeLog { get; init; } = ChangeLogSettings.Default;
+
+    /// <summary>If not, a cluster that takes backups already keeps its setting.</summary>
+    public bool NamesChangeLog { get; init; }
 
     internal static BackupPlan From(ConfigurationField backups, string folder)
     {
@@ -30,6 +37,8 @@ public sealed record BackupPlan
             Schedule = backups["schedule"].Parsed(BackupSchedule.Parse)?.ToString() ?? defaults.Schedule,
             Keep = backups["keep"].Between(1, 100_000) ?? defaults.Keep,
             Target = backups["target"].Text(),
+            ChangeLog = ChangeLogFrom(backups["changeLog"]),
+            NamesChangeLog = backups["changeLog"].IsSet,
             KeyFile = backups["keyFile"].LocalPath(folder),
             S3CredentialsFile = backups["s3CredentialsFile"].LocalPath(folder),
         };
@@ -41,5 +50,14 @@ public sealed record BackupPlan
         if (!plan.Enabled && plan with { Enabled = true } != defaults)
             backups["enabled"].Warn("is false, so the other settings of backups have no effect");
         return plan;
+    }
+
+    private static ChangeLogSettings? ChangeLogFrom(ConfigurationField log)
+    {
+        var usual = ChangeLogSettings.Default;
+        if (log.Value is not JsonObject)
+            return log.Flag() == false ? null : usual;
+        var aged = log["maxAge"].Parsed(text => usual.With(maxAge: text)) ?? usual;
+        return log["maxSize"].Parsed(text => aged.With(maxSize: text)) ?? aged;
     }
 }

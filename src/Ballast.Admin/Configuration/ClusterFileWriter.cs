@@ -63,7 +63,12 @@ internal static class ClusterFileWriter
         );
 
     private static JsonObject Backups(BackupPlan plan) =>
-        plan.Enabled ? Map(("schedule", plan.Schedule), ("keep", plan.Keep), ("target", plan.Target)) : Map(("enabled", false));
+        plan.Enabled
+            ? Map(("schedule", plan.Schedule), ("keep", plan.Keep), ("target", plan.Target), ("changeLog", ChangeLog(plan)))
+            : Map(("enabled", false));
+
+    private static JsonObject? ChangeLog(BackupPlan plan) =>
+        plan.NamesChangeLog && plan.ChangeLog?.Texts() is var (age, size) ? Map(("maxAge", age), ("maxSize", size)) : null;
 
     private static JsonObject Map(params (string Key, JsonNode? Value)[] fields) =>
         new(fields.Where(field => field.Value is not null).Select(field => KeyValuePair.Create(field.Key, field.Value)));

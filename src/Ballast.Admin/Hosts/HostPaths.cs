@@ -83,6 +83,9 @@ public sealed record HostPaths(string Root)
     /// <summary>Where the backup-controller works on a snapshot.</summary>
     public string BackupScratch => Path.Combine(Root, "var/lib/ballast/backup");
 
+    /// <summary>Segments of the change log that the backups' target does not have yet.</summary>
+    public string ChangeLogSpool => Path.Combine(Root, "var/lib/ballast/change-log");
+
     /// <summary>The journal and working folder for restores of this host's etcd. It cannot collide with a cluster name.</summary>
     public string RestoreFolder => Path.Combine(Root, "var/lib/ballast/.restore");
 

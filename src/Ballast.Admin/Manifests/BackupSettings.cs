@@ -24,6 +24,9 @@ public sealed record BackupSettings(string Schedule, int Keep, string Target)
     /// <summary>The target is a folder that each control plane has for itself, so each takes and proves backups of its own.</summary>
     public bool OnEveryControlPlane { get; init; }
 
+    /// <summary>Null if changes are not logged, and snapshots not encrypted.</summary>
+    public ChangeLogSettings? ChangeLog { get; init; }
+
     /// <summary>Whether the target is a folder, and needs no credentials.</summary>
     public bool IsFolder => Path.IsPathRooted(Target);
 
@@ -40,6 +43,13 @@ public sealed record BackupSettings(string Schedule, int Keep, string Target)
         )
         {
             OnEveryControlPlane = ManifestDifference.FlagOf(pod, "own-target") == "true",
+            ChangeLog =
+                ManifestDifference.FlagOf(pod, "change-log") == "true"
+                    ? ChangeLogSettings.Default.With(
+                        ManifestDifference.FlagOf(pod, "change-log-max-age"),
+                        ManifestDifference.FlagOf(pod, "change-log-max-size")
+                    )
+                    : null,
         };
 
     /// <summary>The operator's key on a control plane.</summary>

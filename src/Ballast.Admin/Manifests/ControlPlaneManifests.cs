@@ -213,6 +213,9 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
             [
                 BackupSettings.Component,
                 $"--bind-address={address}",
+                .. settings.ChangeLog?.Texts() is var (age, size)
+                    ? new[] { "--change-log=true", $"--change-log-max-age={age}", $"--change-log-max-size={size}" }
+                    : [],
                 $"--client-ca-file={paths.Pki("ca.crt")}",
                 $"--etcd-servers={string.Join(',', etcdUrls)}",
                 $"--etcd-cafile={externalEtcd?.CaFile ?? paths.Pki("etcd/ca.crt")}",
@@ -244,6 +247,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 ("backups", settings.Target),
             }
                 .Where(p => !s3 || p.Item1 != "backups")
+                .Concat(settings.ChangeLog is null ? [] : [("change-log", paths.ChangeLogSpool)])
                 .Concat(FoldersOf(externalEtcd).Select(f => (f.Key, f.Value)))
                 .ToDictionary(p => p.Item1, p => p.Item2),
         };

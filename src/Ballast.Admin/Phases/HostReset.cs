@@ -249,6 +249,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
                 Path.GetDirectoryName(paths.AdmissionConfiguration)!,
                 Path.Combine(paths.Kubernetes, "tmp"),
                 Path.GetDirectoryName(BackupSettings.KeyOn(paths))!,
+                paths.ChangeLogSpool,
                 paths.EtcdData,
                 paths.KubeletData,
             }.Where(Directory.Exists)

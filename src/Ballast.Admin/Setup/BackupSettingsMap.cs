@@ -11,6 +11,8 @@ public static class BackupSettingsMap
 {
     private const string Namespace = "kube-system";
     private const string OwnTarget = "onEveryControlPlane";
+    private const string MaxAge = "changeLogMaxAge";
+    private const string MaxSize = "changeLogMaxSize";
     private const string Name = BackupSettings.Component;
 
     /// <summary>Null if backups are not scheduled.</summary>
@@ -26,7 +28,14 @@ public static class BackupSettingsMap
             && data.TryGetValue("keep", out var text)
             && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var keep)
             && keep > 0
-            ? new(BackupSchedule.Parse(schedule).ToString(), keep, target) { OnEveryControlPlane = data.ContainsKey(OwnTarget) }
+            ? new(BackupSchedule.Parse(schedule).ToString(), keep, target)
+            {
+                OnEveryControlPlane = data.ContainsKey(OwnTarget),
+                ChangeLog =
+                    data.TryGetValue(MaxAge, out var age) && data.TryGetValue(MaxSize, out var size)
+                        ? ChangeLogSettings.Default.With(age, size)
+                        : null,
+            }
             : throw new ClusterException($"the ConfigMap {Namespace}/{Name} is damaged: it must have schedule, keep and target")
             {
                 Hint = "ballast etcd snapshot schedule SCHEDULE --target TARGET writes it again",
@@ -44,6 +53,8 @@ public static class BackupSettingsMap
         };
         if (settings.OnEveryControlPlane)
             data[OwnTarget] = "true";
+        if (settings.ChangeLog is { } log)
+            (data[MaxAge], data[MaxSize]) = log.Texts();
         if (await maps.FindAsync(Namespace, Name, cancel) is not { } map)
             await maps.CreateAsync(
                 new()
@@ -53,7 +64,7 @@ public static class BackupSettingsMap
                 },
                 cancel
             );
-        else if (map.Data is not { } there || there.ContainsKey(OwnTarget) != settings.OnEveryControlPlane || data.Except(there).Any())
+        else if (map.Data is not { } there || there.Keys.Except(data.Keys).Intersect([OwnTarget, MaxAge]).Any() || data.Except(there).Any())
             await maps.UpdateAsync(map with { Data = data }, cancel);
     }
 

@@ -38,6 +38,8 @@ public sealed class ClusterExport(ApiClient api)
                     {
                         Schedule = backups.Schedule,
                         Keep = backups.Keep,
+                        ChangeLog = backups.ChangeLog,
+                        NamesChangeLog = backups.ChangeLog != Manifests.ChangeLogSettings.Default,
                         Target = backups.OnEveryControlPlane ? null : backups.Target,
                     }
                     : new() { Enabled = false },

@@ -30,6 +30,9 @@ public sealed record ClusterStatus(string Name, string Topology, string Endpoint
 
     public RemediationStatus Remediation { get; init; } = RemediationStatus.None;
 
+    /// <summary>Null if it is off, or was not asked for.</summary>
+    public ChangeLogStatus? ChangeLog { get; init; }
+
     /// <summary>How many more failures the cluster can tolerate.</summary>
     public FailureBudget Budget { get; init; } = FailureBudget.None;
 

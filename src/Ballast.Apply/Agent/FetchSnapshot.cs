@@ -14,7 +14,7 @@ internal sealed record FetchSnapshot(string Backup, string To) : Request<bool>
     {
         var settings = BackupSettings.Find(agent.Paths) ?? throw new ClusterException("no backups are scheduled");
         using var target = BackupTarget.Open(settings.Target, BackupSettings.S3CredentialsOn(agent.Paths), agent.Paths);
-        var store = new BackupStore(target, agent.Time);
+        var store = new BackupStore(target, agent.Time) { KeyFile = BackupSettings.KeyOn(agent.Paths) };
         var backup = await store.ChooseAsync(Backup, proven: false, cancel);
         AtomicFile.Folder(Path.GetDirectoryName(To)!);
         AtomicFile.Delete(To);

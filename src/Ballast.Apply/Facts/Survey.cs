@@ -30,6 +30,8 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
     /// <summary>False if the file says nothing of backups.</summary>
     public bool NamesBackups { get; init; }
 
+    public bool NamesChangeLog { get; init; }
+
     /// <summary>Null if the file asks for none.</summary>
     public WantedMonitoring? Monitoring { get; init; }
 

@@ -5,6 +5,7 @@ using Ballast.Admin.HostSets;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
 using Ballast.Backups;
+using Ballast.Backups.ChangeLogs;
 using Ballast.Backups.Targets;
 
 namespace Ballast.Apply.Machines;
@@ -42,19 +43,18 @@ internal sealed class FetchedBackup : IDisposable
             {
                 Hint = "name the folder that has snapshot-*.json and the .pki file: a snapshot alone lacks the cluster's CAs",
             };
-        var key = BackupKey.Read(
-            from.KeyFile
-                ?? file.Backups.KeyFile
-                ?? throw new ClusterException("--restore-from needs the backup's key: --backup-key FILE", 2)
-        );
+        var keyFile = from.KeyFile
+            ?? file.Backups.KeyFile
+            ?? throw new ClusterException("--restore-from needs the backup's key: --backup-key FILE", 2);
+        var key = BackupKey.Read(keyFile);
         var isBucket = from.Target.Contains("://", StringComparison.Ordinal);
         using var target = BackupTarget.Open(isBucket ? from.Target : Path.GetFullPath(from.Target), file.Backups.S3CredentialsFile);
-        var store = new BackupStore(target, time);
-        var backup = await store.ChooseAsync(from.Backup, proven: true, cancel);
+        var store = new BackupStore(target, time) { KeyFile = keyFile };
+        var point = await PointInTime.FindAsync(store, from.Backup, from.To, BackupOwner.Unknown, cancel);
         var fetched = new FetchedBackup();
         try
         {
-            await fetched.OpenAsync(store, backup, key, cancel);
+            await fetched.OpenAsync(store, point, key, cancel);
             fetched.Facts = fetched.Facts with { IsRehearsal = from.Rehearse };
             fetched.Pki = Usable(fetched.Pki, hasEtcdHosts: file.Cluster.ExternalEtcd is not null);
             return fetched;
@@ -95,8 +95,9 @@ internal sealed class FetchedBackup : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private async Task OpenAsync(BackupStore store, Backup backup, BackupKey key, CancellationToken cancel)
+    private async Task OpenAsync(BackupStore store, PointInTime point, BackupKey key, CancellationToken cancel)
     {
+        var backup = point.Backup;
         var (archive, root) = (Path.Combine(_folder.FullName, backup.Name + ".pki"), Path.Combine(_folder.FullName, "root"));
         if (await store.FetchAsync(backup.Pki, archive, cancel) is { } damaged)
             throw new ClusterException(damaged);
@@ -106,10 +107,9 @@ internal sealed class FetchedBackup : IDisposable
                 .Unpack(archive, key, root)
                 .Select(f => new HostFile(f[root.Length..], File.ReadAllText(f), File.GetUnixFileMode(f))),
         ];
-        Facts = new(backup.Name, Authorities.In(new Admin.Hosts.HostPaths(root).Pki("ca.crt")));
+        Facts = new(point.ToString(), Authorities.In(new Admin.Hosts.HostPaths(root).Pki("ca.crt")));
         Directory.Delete(root, recursive: true);
-        if (await store.FetchAsync(backup.Snapshot, Snapshot, cancel) is { } cut)
-            throw new ClusterException(cut);
+        await point.SaveAsync(Snapshot, cancel);
         Configuration = SnapshotConfiguration.Read(Snapshot, cancel);
         Nodes = SnapshotNodes.Read(Snapshot, cancel);
     }

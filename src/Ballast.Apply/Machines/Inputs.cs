@@ -77,7 +77,11 @@ internal sealed class Inputs(ClusterFile file, ApplyOptions options) : IDisposab
         if (keyFile is not null)
             BackupKey.Read(keyFile);
         return new(
-            new(plan.Schedule, plan.Keep, plan.Target ?? OwnBackups) { OnEveryControlPlane = plan.Target is null },
+            new(plan.Schedule, plan.Keep, plan.Target ?? OwnBackups)
+            {
+                OnEveryControlPlane = plan.Target is null,
+                ChangeLog = plan.ChangeLog,
+            },
             TextOf(keyFile),
             TextOf(plan.S3CredentialsFile)
         );

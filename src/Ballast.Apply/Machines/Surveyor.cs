@@ -23,6 +23,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             Configuration = _file.Cluster,
             Backups = inputs.Backups,
             NamesBackups = _file.Given.Contains("backups"),
+            NamesChangeLog = _file.Backups.NamesChangeLog,
             Monitoring = inputs.Monitoring,
             Manifests = inputs.Manifests.Files.Count,
             Restore = inputs.Restore?.Facts,

@@ -36,6 +36,9 @@ public sealed class MachineRestore(ClusterMachines machines, ISteps steps, TimeP
     /// <summary>See <see cref="SnapshotInput"/>.</summary>
     public bool SkipHashCheck { get; init; }
 
+    /// <inheritdoc cref="SnapshotInput.KeyFile"/>
+    public string? KeyFile { get; init; }
+
     /// <summary>Finishes a restore that was begun with another snapshot: a target's newest backup changes between runs.</summary>
     internal bool ContinuesAny { get; init; }
 
@@ -140,7 +143,7 @@ public sealed class MachineRestore(ClusterMachines machines, ISteps steps, TimeP
     private async Task<bool> FromSnapshotAsync(string[] command, string snapshot, CancellationToken cancel)
     {
         using var local = await new MachineSnapshots(machines).FetchAsync(snapshot, cancel);
-        var (host, path) = await new SnapshotInput(local.Path, SkipHashCheck).UseAsync(
+        var (host, path) = await new SnapshotInput(local.Path, SkipHashCheck) { KeyFile = KeyFile }.UseAsync(
             Path.GetTempPath(),
             async plain =>
             {

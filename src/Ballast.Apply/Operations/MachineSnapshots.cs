@@ -14,14 +14,20 @@ public sealed class MachineSnapshots(ClusterMachines machines)
 
     /// <summary>Takes a new snapshot. The file is either complete and verified, or absent.</summary>
     /// <returns>The file, and the control plane that took it.</returns>
-    public async Task<(SnapshotFile File, string From)> SaveAsync(string path, CancellationToken cancel)
+    public Task<(SnapshotFile File, string From)> SaveAsync(string path, CancellationToken cancel) => MakeAsync(path, ["save"], cancel);
+
+    /// <summary>The same for <c>etcd snapshot export</c> with these flags.</summary>
+    public Task<(SnapshotFile File, string From)> ExportAsync(string path, string[] flags, CancellationToken cancel) =>
+        MakeAsync(path, ["export", .. flags], cancel);
+
+    private async Task<(SnapshotFile File, string From)> MakeAsync(string path, string[] command, CancellationToken cancel)
     {
         // The folder goes however the command ends.
         const string Save = """
             folder=$(mktemp -d /var/tmp/ballast-snapshot.XXXXXXXX)
             trap 'rm -rf "$folder"' EXIT
             trap 'exit 143' TERM
-            ballast etcd snapshot save --root-dir / "$folder/snapshot.db" >/dev/null
+            ballast etcd snapshot "$@" --root-dir / "$folder/snapshot.db" >/dev/null
             cat "$folder/snapshot.db"
             """;
         path = Path.GetFullPath(path);
@@ -31,7 +37,12 @@ public sealed class MachineSnapshots(ClusterMachines machines)
         return (await SnapshotFile.CreateAsync(path, WriteAsync, before: null, cancel), host.Name);
 
         Task WriteAsync(Stream file, CancellationToken token) =>
-            new HostBallast(host).PipeAsync(new("sh", "-ec", Save) { Timeout = TimeSpan.FromHours(6) }, Stream.Null, file, token);
+            new HostBallast(host).PipeAsync(
+                new("sh", ["-ec", Save, "sh", .. command]) { Timeout = TimeSpan.FromHours(6) },
+                Stream.Null,
+                file,
+                token
+            );
     }
 
     /// <param name="snapshot">A file on this machine, or the name of a scheduled backup.</param>
@@ -66,7 +77,7 @@ public sealed class MachineSnapshots(ClusterMachines machines)
                 await using (var file = File.Create(local.Path))
                     if (!await host.DownloadAsync(name, file, cancel))
                         continue;
-                await SnapshotInput.UnpackInPlaceAsync(local.Path, $"{name} on {host.Name}", cancel);
+                await new SnapshotInput(local.Path) { Name = $"{name} on {host.Name}" }.UnpackInPlaceAsync(cancel);
                 return local;
             }
             throw new ClusterException($"{host.Name} has no {path}");
@@ -78,14 +89,14 @@ public sealed class MachineSnapshots(ClusterMachines machines)
         }
     }
 
-    /// <returns>Null if the backup is in a bucket.</returns>
+    /// <returns>Null if the backup is in a bucket, or encrypted.</returns>
     private async Task<string?> PathOnAsync(SshHost host, string name, CancellationToken cancel)
     {
         var manifest = await host.ReadFileAsync(host.Paths.Manifest(BackupSettings.Component), cancel);
         var settings = manifest is null ? null : BackupSettings.Of(ManifestDifference.Parse(Encoding.UTF8.GetString(manifest)));
         var backups = settings is null ? [] : await new HostBallast(host).AskAsync<Listed[]>(["etcd", "snapshot", "list"], cancel);
         return Array.Find(backups, backup => backup.Name == name) is { } found
-            ? (settings!.IsFolder ? Path.Combine(settings.Target, found.File) : null)
+            ? (settings!.IsFolder && Path.GetExtension(found.File) == ".db" ? Path.Combine(settings.Target, found.File) : null)
             : throw new ClusterException($"{host.Name} has no backup {name}") { Hint = $"ballast etcd snapshot list{machines.Flags}" };
     }
 

@@ -16,6 +16,9 @@ internal sealed class BackupPlanner(Survey survey)
             var present = ControlPlanes.Select(h => h.Facts!.Backups).OfType<BackupSetup>().ToList();
             // A file that does not mention backups must not move them from a bucket to the control planes' own disks.
             var settings = survey.NamesBackups ? asked.Settings : survey.Cluster?.Backups ?? asked.Settings;
+            // Nor must an upgrade encrypt the snapshots that somebody's scripts read.
+            if (!survey.NamesChangeLog && survey.Cluster?.Backups is { } scheduled)
+                settings = settings with { ChangeLog = scheduled.ChangeLog };
             return new(
                 settings,
                 asked.Key ?? present.Select(p => p.Key).FirstOrDefault(key => key is not null),
@@ -40,6 +43,7 @@ internal sealed class BackupPlanner(Survey survey)
             differing.AddRange(ControlPlanes.Take(1));
         var description = wanted?.Settings is { } settings
             ? $"Take backups at \"{settings.Schedule}\" (UTC) into {settings.Target}"
+                + (settings.ChangeLog is null ? "" : ", with the change log")
             : "Stop taking backups";
         return differing.Select(host => new PlanStep(host.Name, StepAction.Backups, description));
     }

@@ -23,8 +23,10 @@ public sealed class BackupProving(BackupStore store, SnapshotProof proof, Backup
                 ?? WhyNotOpened(pki, backup.Pki.File)
                 ?? await store.FetchAsync(backup.Snapshot, snapshot, cancel);
             var verdict = damage is null ? await proof.RunAsync(snapshot, cancel) : new Verdict(false, damage);
-            await store.RecordAsync(backup.Name, new(Backup.CurrentVersion, verdict.Proven, time.GetUtcNow(), verdict.Reason), cancel);
-            return verdict;
+            var log = verdict.Proven ? await new ChangeLogProving(store, time).RunAsync(backup, snapshot, cancel) : null;
+            var recorded = new BackupProof(Backup.CurrentVersion, verdict.Proven, time.GetUtcNow(), verdict.Reason) { ChangeLog = log };
+            await store.RecordAsync(backup.Name, recorded, cancel);
+            return verdict with { ChangeLog = log };
         }
         finally
         {

@@ -48,6 +48,9 @@ public sealed class SnapshotProof(
     /// <summary>See <see cref="SnapshotInput"/>.</summary>
     public bool SkipHashCheck { get; init; }
 
+    /// <inheritdoc cref="SnapshotInput.KeyFile"/>
+    public string? KeyFile { get; init; }
+
     /// <exception cref="ClusterException">Verification cannot run on this machine, or with these keys.</exception>
     public async Task<Verdict> RunAsync(string file, CancellationToken cancel)
     {
@@ -58,7 +61,11 @@ public sealed class SnapshotProof(
         AtomicFile.Folder(scratch);
         try
         {
-            return await new SnapshotInput(file, SkipHashCheck).UseAsync(scratch, plain => JudgeAsync(plain.Path, cancel), cancel);
+            return await new SnapshotInput(file, SkipHashCheck) { KeyFile = KeyFile }.UseAsync(
+                scratch,
+                plain => JudgeAsync(plain.Path, cancel),
+                cancel
+            );
         }
         catch (ClusterException damage) when (SnapshotFile.IsDamage(damage))
         {

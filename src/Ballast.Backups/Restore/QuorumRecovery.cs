@@ -18,6 +18,9 @@ public sealed class QuorumRecovery(EtcdHosts etcdHosts, ISteps steps, TimeProvid
     /// <summary>See <see cref="SnapshotInput"/>.</summary>
     public bool SkipHashCheck { get; init; }
 
+    /// <inheritdoc cref="SnapshotInput.KeyFile"/>
+    public string? KeyFile { get; init; }
+
     /// <param name="from">A host with etcd data, or the file of a snapshot.</param>
     /// <param name="confirm">Receives the plan; returning false aborts.</param>
     /// <param name="cancel">Stops it; the same command continues.</param>
@@ -81,7 +84,11 @@ public sealed class QuorumRecovery(EtcdHosts etcdHosts, ISteps steps, TimeProvid
         CancellationToken cancel
     )
     {
-        await using var prepared = await preparation.FromSnapshotAsync(new(file, SkipHashCheck), [etcdHosts.Hosts[0].Name], cancel);
+        await using var prepared = await preparation.FromSnapshotAsync(
+            new(file, SkipHashCheck) { KeyFile = KeyFile },
+            [etcdHosts.Hosts[0].Name],
+            cancel
+        );
         return confirm(prepared.Plan) ? await swap.CommitAsync(Command, prepared.Source, prepared.Plan, cancel) : null;
     }
 

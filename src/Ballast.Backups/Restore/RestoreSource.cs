@@ -1,5 +1,4 @@
 using Ballast.Admin;
-using Ballast.Admin.Files;
 using Ballast.Etcd;
 
 namespace Ballast.Backups.Restore;
@@ -84,17 +83,7 @@ internal sealed class RestoreSource : IAsyncDisposable
     {
         await RevisionRaise.RunAsync(_scratch, revision, cancel);
         var file = Path.Combine(_workFolder, "raised.db");
-        await using (
-            var stream = new FileStream(
-                file,
-                new FileStreamOptions
-                {
-                    Mode = FileMode.Create,
-                    Access = FileAccess.Write,
-                    UnixCreateMode = AtomicFile.Secret,
-                }
-            )
-        )
+        await using (var stream = PrivateFile.Create(file))
             await _scratch.Client.Maintenance.SnapshotAsync(_scratch.Endpoint, stream, cancel);
         await _scratch.DisposeAsync();
         return file;

@@ -20,6 +20,9 @@ public sealed class SnapshotRaise(IHostSet hostSet, ISteps steps, TimeProvider t
     /// <summary>See <see cref="SnapshotInput"/>.</summary>
     public bool SkipHashCheck { get; init; }
 
+    /// <inheritdoc cref="SnapshotInput.KeyFile"/>
+    public string? KeyFile { get; init; }
+
     private HostPaths Paths => hostSet.First;
 
     private string WorkFolder => Path.Combine(Paths.RestoreFolder, "raise");
@@ -44,7 +47,7 @@ public sealed class SnapshotRaise(IHostSet hostSet, ISteps steps, TimeProvider t
         RemoveLeftovers();
         try
         {
-            return await new SnapshotInput(file, SkipHashCheck).UseAsync(
+            return await new SnapshotInput(file, SkipHashCheck) { KeyFile = KeyFile }.UseAsync(
                 WorkFolder,
                 plain => MakeAsync(file, plain, raised, cancel),
                 cancel

@@ -18,6 +18,9 @@ public sealed class SnapshotRestore(EtcdHosts etcdHosts, ISteps steps, TimeProvi
     /// <summary>See <see cref="SnapshotInput"/>.</summary>
     public bool SkipHashCheck { get; init; }
 
+    /// <inheritdoc cref="SnapshotInput.KeyFile"/>
+    public string? KeyFile { get; init; }
+
     /// <param name="confirm">Receives the plan; returning false aborts.</param>
     /// <param name="cancel">Stops it: before anything was touched, or after, to be finished by the same command.</param>
     /// <returns>The restore that was made; null if it was not confirmed.</returns>
@@ -38,7 +41,7 @@ public sealed class SnapshotRestore(EtcdHosts etcdHosts, ISteps steps, TimeProvi
             ?? await swap.BeginAsync(async () =>
             {
                 await using var prepared = await new RestorePreparation(etcdHosts, swap.WorkFolder, steps, time).FromSnapshotAsync(
-                    new(file, SkipHashCheck),
+                    new(file, SkipHashCheck) { KeyFile = KeyFile },
                     [.. etcdHosts.Hosts.Select(h => h.Name)],
                     cancel
                 );

@@ -26,10 +26,18 @@ internal sealed class BackupController(
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LastRetry = TimeSpan.FromMinutes(5);
 
+    /// <summary>Each backup pushes an old one out, so a fault that keeps asking for one must not get it every time.</summary>
+    private static readonly TimeSpan BetweenUnscheduled = TimeSpan.FromMinutes(10);
+
     private BackupOwner _owner = BackupOwner.Unknown;
+    private IReadOnlyList<StoredBackup> _stored = [];
+    private long? _lastUnscheduled;
 
     /// <summary>Until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancel)
+    public Task RunAsync(CancellationToken cancel) => RunAsync(_ => null, cancel);
+
+    /// <param name="whyUnscheduled">Given the cluster's backups, says why one more is needed now; or null.</param>
+    public async Task RunAsync(Func<IReadOnlyList<StoredBackup>, string?> whyUnscheduled, CancellationToken cancel)
     {
         var done = "";
         var retry = TimeSpan.Zero;
@@ -43,10 +51,21 @@ internal sealed class BackupController(
                 else
                     retry = new Backoff(FirstRetry, LastRetry).Next(retry);
             }
+            if (whyUnscheduled(_stored) is { } reason && retry == TimeSpan.Zero && MayTakeUnscheduled)
+            {
+                reports.Unscheduled(reason);
+                // After a failure, the round of the due time is repeated, which proves what is unproven.
+                if (!await TryRoundAsync(time.GetUtcNow(), cancel))
+                    (done, retry) = ("", Glance);
+                if (_stored is [.., var newest] && newest.Backup.Time >= now)
+                    _lastUnscheduled = time.GetTimestamp();
+            }
             now = time.GetUtcNow();
             await Task.Delay(Least(retry > TimeSpan.Zero ? retry : Glance, schedule.NextDue(now) - now), time, cancel);
         }
     }
+
+    private bool MayTakeUnscheduled => _lastUnscheduled is not { } last || time.GetElapsedTime(last) >= BetweenUnscheduled;
 
     private async Task<bool> TryRoundAsync(DateTimeOffset due, CancellationToken cancel)
     {
@@ -72,7 +91,7 @@ internal sealed class BackupController(
             if (await NameToTakeAsync(due, cancel) is { } name)
                 await TakeAsync(name, cancel);
             // Check all unproven backups: a leader may have died before it had proven its own.
-            foreach (var unproven in (await store.ListAsync(_owner, cancel)).Where(b => b.Proof is null))
+            foreach (var unproven in (await store.ListAsync(_owner, cancel)).Where(b => b.Proof is null && HasKeyOf(b.Backup)))
                 reports.Proven(unproven.Backup, await work.ProveAsync(unproven.Backup, cancel));
             if (await store.PruneAsync(keep, _owner, cancel) is { Count: > 0 } removed)
                 reports.Pruned(removed);
@@ -80,7 +99,7 @@ internal sealed class BackupController(
         finally
         {
             // After a failure too, or a new leader would report that no backup was ever proven.
-            reports.Stored(await store.ListAsync(_owner, cancel));
+            reports.Stored(_stored = await store.ListAsync(_owner, cancel));
         }
     }
 
@@ -101,6 +120,8 @@ internal sealed class BackupController(
         var backup = await work.TakeAsync(name, _owner, cancel);
         reports.Taken(backup, time.GetElapsedTime(start));
     }
+
+    private bool HasKeyOf(Backup backup) => backup.Key is null || backup.Key == store.RequireKey().Id;
 
     private static TimeSpan Least(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }

@@ -4,6 +4,7 @@ using Ballast.Admin;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.Backups.ChangeLogs.Recording;
 using Ballast.Backups.Proofs;
 using Ballast.Backups.Targets;
 using Ballast.Client;
@@ -52,7 +53,14 @@ public static class BackupControllerCommand
                 isOwn || process.MayAct
             );
             using var etcd = new EtcdClient(flags.Etcd, context.Time);
-            var store = new BackupStore(target, context.Time);
+            var changeLog = flags.ChangeLog;
+            var store = new BackupStore(target, context.Time)
+            {
+                KeyFile = flags.Key.Value,
+                LoggedPrefix = changeLog is null ? null : flags.EtcdPrefix.Value,
+            };
+            var logger = context.Logs.CreateLogger<BackupController>();
+            using var spool = new Spool(host.ChangeLogSpool, target.Unguarded, context.Time, logger);
             var proof = new SnapshotProof(
                 Environment.ProcessPath!,
                 host.BackupScratch,
@@ -66,13 +74,17 @@ public static class BackupControllerCommand
             };
             var work = new BackupWork(store, etcd, host, flags.Key.Value, proof, context.Time) { Prefix = flags.EtcdPrefix.Value };
             var server = Server(flags, process.Health, context);
-            if (!isOwn)
-                return await process.RunAsync(server, term => TakeBackupsAsync(process.Fence, term), cancel);
+            await using var unelected = new Supervisor(logger, cancel);
+            _ = unelected.Start("spool", stop => Task.Run(() => spool.RunAsync(stop), stop).WaitAsync(stop));
             // Nobody else writes to this target. The election goes on only because status and upgrades look at the Lease.
-            await using var own = new Supervisor(context.Logs.CreateLogger<BackupController>(), cancel);
-            _ = own.Start(Component, stop => TakeBackupsAsync(null, stop));
-            var elected = process.RunAsync(server, term => Task.Delay(Timeout.Infinite, term), own.Stopping);
-            await await Task.WhenAny(elected, own.Failed);
+            if (isOwn)
+                _ = unelected.Start(Component, stop => TakeBackupsAsync(null, stop));
+            var elected = process.RunAsync(
+                server,
+                term => isOwn ? Task.Delay(Timeout.Infinite, term) : TakeBackupsAsync(process.Fence, term),
+                unelected.Stopping
+            );
+            await await Task.WhenAny(elected, unelected.Failed);
             return await elected;
 
             async Task TakeBackupsAsync(WriteFence? fence, CancellationToken term)
@@ -88,9 +100,13 @@ public static class BackupControllerCommand
                         NamespaceProperty = settings.Election.ResourceNamespace,
                         Name = settings.Election.ResourceName,
                     },
-                    context.Logs.CreateLogger<BackupController>()
+                    logger
                 );
-                await new BackupController(settings.Schedule, flags.Keep.Value, store, work, reports, context.Time).RunAsync(term);
+                var controller = new BackupController(settings.Schedule, flags.Keep.Value, store, work, reports, context.Time);
+                if (changeLog is null)
+                    await controller.RunAsync(term);
+                else
+                    await new LoggedBackups(host, store, spool, changeLog, context.Time, logger).RunAsync(controller, etcd, reports, term);
             }
         }
         catch (ClusterException wrong)
@@ -137,6 +153,17 @@ public static class BackupControllerCommand
 
     private sealed class Flags(FlagSet flags)
     {
+        private readonly Flag<bool> _changeLog = flags.Bool("change-log", false, "Record every change, and encrypt the snapshots.");
+        private readonly Flag<string> _maxAge = flags.String(
+            "change-log-max-age",
+            ChangeLogSettings.Default.Texts().MaxAge,
+            "How long changes are kept."
+        );
+        private readonly Flag<string> _maxSize = flags.String(
+            "change-log-max-size",
+            ChangeLogSettings.Default.Texts().MaxSize,
+            "How much of them is kept."
+        );
         private readonly Flag<IReadOnlyList<string>> _etcd = flags.StringSlice("etcd-servers", [], "The client URLs of the etcd members.");
         private readonly Flag<string> _etcdCa = flags.String("etcd-cafile", "", "The CA of the etcd members.");
         private readonly Flag<string> _etcdCertificate = flags.String("etcd-certfile", "", "The client certificate for etcd.");
@@ -144,6 +171,8 @@ public static class BackupControllerCommand
 
         public Flag<string> BindAddress { get; } =
             flags.String("bind-address", "0.0.0.0", "The IP address on which to listen for the --secure-port port.");
+
+        public ChangeLogSettings? ChangeLog => _changeLog.Value ? ChangeLogSettings.Default.With(_maxAge.Value, _maxSize.Value) : null;
 
         public Flag<string> ClientCa { get; } =
             flags.String("client-ca-file", "", "Administrators and system:monitoring with a certificate of this CA may read /metrics.");
@@ -157,7 +186,7 @@ public static class BackupControllerCommand
 
         public Flag<int> Keep { get; } = flags.Int("keep", 28, "How many backups to keep, besides the last proven one.");
 
-        public Flag<string> Key { get; } = flags.String("key", "", "The file with the key that encrypts the PKI in the backups.");
+        public Flag<string> Key { get; } = flags.String("key", "", "The file with the key that encrypts the backups.");
 
         public Flag<string> Kubeconfig { get; } =
             flags.String("kubeconfig", "", "Path to kubeconfig file with authorization and master location information.");

@@ -63,6 +63,8 @@ internal sealed class BackupReports(IEventRecorder events, V1ObjectReference abo
             Emit(EventType.Normal, "BackupProven", $"{backup.Name}: {verdict.Reason}");
         else
             Emit(EventType.Warning, "BackupProofFailed", $"{backup.Name}: {verdict.Reason}");
+        if (verdict.ChangeLog is { Proven: false } log)
+            Warn("ChangeLogProofFailed", $"the change log up to {backup.Name}: {log.Reason}");
     }
 
     public void Pruned(IReadOnlyList<StoredBackup> removed) =>
@@ -84,6 +86,10 @@ internal sealed class BackupReports(IEventRecorder events, V1ObjectReference abo
         LastBytes.Set(backups[^1].Backup.Snapshot.Bytes);
         LastVerdict.Set(backups[^1].Proven ? 1 : 0);
     }
+
+    public void Unscheduled(string reason) => Emit(EventType.Normal, "BackupNeeded", reason);
+
+    public void Warn(string reason, string message) => Emit(EventType.Warning, reason, message);
 
     private void Emit(string type, string reason, string message)
     {

@@ -25,6 +25,9 @@ internal interface IBackupReports
 
     void Failed(string name, string reason);
 
+    /// <summary>Says why a backup is taken although none is due.</summary>
+    void Unscheduled(string reason);
+
     /// <summary>Reports the stored backups after each round.</summary>
     void Stored(IReadOnlyList<StoredBackup> backups);
 }

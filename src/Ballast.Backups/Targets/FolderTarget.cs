@@ -94,15 +94,7 @@ internal sealed class FolderTarget(string folder, BackupMount? mount) : IBackupT
     private static async Task<byte[]> WriteSyncedAsync(string path, Stream content, CancellationToken cancel)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        await using var file = new FileStream(
-            path,
-            new FileStreamOptions
-            {
-                Mode = FileMode.CreateNew,
-                Access = FileAccess.Write,
-                UnixCreateMode = AtomicFile.Secret,
-            }
-        );
+        await using var file = PrivateFile.Create(path);
         var buffer = new byte[1 << 16];
         for (int read; (read = await content.ReadAsync(buffer, cancel)) > 0; )
         {

@@ -9,6 +9,8 @@ internal sealed class GuardedTarget(IBackupTarget inner, Func<bool> mayWrite) : 
 {
     public string Description => inner.Description;
 
+    public IBackupTarget Unguarded => inner;
+
     public Task<IReadOnlyList<BackupFile>> ListAsync(CancellationToken cancel) => inner.ListAsync(cancel);
 
     public Task<bool> ReadAsync(string name, Stream destination, CancellationToken cancel) => inner.ReadAsync(name, destination, cancel);

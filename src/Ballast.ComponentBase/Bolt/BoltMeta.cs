@@ -20,6 +20,25 @@ public sealed record BoltMeta(int PageSize, long Root, long Pages, ulong Transac
         return second is null || first?.Transaction >= second.Transaction ? first : second;
     }
 
+    /// <summary>As page 0 for an even transaction, else as page 1. It has no free list, so bbolt finds the free pages itself.</summary>
+    public byte[] ToPage()
+    {
+        const int MetaFlag = 4,
+            Version = 2;
+        var page = new byte[PageSize];
+        (page[0], page[8]) = ((byte)(Transaction % 2), MetaFlag);
+        var fields = page.AsSpan(HeaderBytes);
+        BinaryPrimitives.WriteUInt32LittleEndian(fields, Magic);
+        BinaryPrimitives.WriteInt32LittleEndian(fields[4..], Version);
+        BinaryPrimitives.WriteInt32LittleEndian(fields[8..], PageSize);
+        BinaryPrimitives.WriteInt64LittleEndian(fields[16..], Root);
+        BinaryPrimitives.WriteInt64LittleEndian(fields[32..], -1);
+        BinaryPrimitives.WriteInt64LittleEndian(fields[40..], Pages);
+        BinaryPrimitives.WriteUInt64LittleEndian(fields[48..], Transaction);
+        BinaryPrimitives.WriteUInt64LittleEndian(fields[56..], Fnv64(fields[..56]));
+        return page;
+    }
+
     private static BoltMeta? At(SafeFileHandle file, long offset)
     {
         var page = new byte[HeaderBytes + 64];

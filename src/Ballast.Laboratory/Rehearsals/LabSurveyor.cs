@@ -43,6 +43,7 @@ internal sealed class LabSurveyor(ClusterDirectory directory, Rehearsal? rehears
             Others = [.. _spec.LeavingHosts.Select(Inspect)],
             Backups = ManagesBackups ? Backups(hasKey: survey.Hosts.Any(host => host.Facts!.Backups?.Key is not null)) : null,
             NamesBackups = NamesBackups,
+            NamesChangeLog = rehearsal?.File.Backups.NamesChangeLog == true,
             KeepsLabels = rehearsal is null,
             Prune = true,
         };
@@ -87,6 +88,10 @@ internal sealed class LabSurveyor(ClusterDirectory directory, Rehearsal? rehears
         var (target, key) = (Path.Combine(directory.Path, "backups"), Path.Combine(directory.Path, "backup.key"));
         if (!hasKey && !File.Exists(key))
             AtomicFile.Write(key, Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n", AtomicFile.Secret);
-        return new(new(plan.Schedule, plan.Keep, target), hasKey ? null : File.ReadAllText(key).Trim(), null);
+        return new(
+            new(plan.Schedule, plan.Keep, target) { ChangeLog = plan.ChangeLog },
+            hasKey ? null : File.ReadAllText(key).Trim(),
+            null
+        );
     }
 }

@@ -1,6 +1,7 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Status;
 using Ballast.Backups;
 using Ballast.Backups.Targets;
 
@@ -12,6 +13,9 @@ namespace Ballast.Monitoring.Observations;
 /// <param name="Stored">Those of this cluster, oldest first.</param>
 internal sealed record BackupHistory(BackupSchedule? Schedule, DateTimeOffset Since, IReadOnlyList<StoredBackup> Stored)
 {
+    /// <summary>Null if it is off.</summary>
+    public ChangeLogStatus? ChangeLog { get; init; }
+
     /// <summary>Asks the backup target itself, so it needs no API.</summary>
     public static async Task<BackupHistory> ReadAsync(HostPaths controlPlane, TimeProvider time, CancellationToken cancel)
     {
@@ -19,10 +23,15 @@ internal sealed record BackupHistory(BackupSchedule? Schedule, DateTimeOffset Si
             return new(null, default, []);
         using var target = BackupTarget.Open(settings.Target, new HostBackups(controlPlane).S3CredentialsFile, controlPlane);
         var owner = await BackupOwner.OfAsync(controlPlane, TimeSpan.FromSeconds(1), time, cancel);
+        var store = new BackupStore(target, time);
+        var stored = await store.ListAsync(owner, cancel);
         return new(
             BackupSchedule.Parse(settings.Schedule),
             File.GetLastWriteTimeUtc(controlPlane.Manifest(BackupSettings.Component)),
-            await new BackupStore(target, time).ListAsync(owner, cancel)
-        );
+            stored
+        )
+        {
+            ChangeLog = settings.ChangeLog is null ? null : await store.ChangeLogOfAsync(stored, cancel),
+        };
     }
 }

@@ -24,7 +24,7 @@ internal sealed class ApplyCommand
     {
         Description =
             "Drain and remove the hosts that the file does not have. Delete the namespaces, CustomResourceDefinitions, claims and "
-            + "volumes that have left its manifests.",
+            + "volumes that have left its manifests, and monitoring that has left the file.",
     };
 
     private readonly Option<int> _parallel = Limit(
@@ -55,7 +55,7 @@ internal sealed class ApplyCommand
 
     private readonly Option<string?> _backup = new("--backup")
     {
-        Description = "The backup to restore. Default: the newest that is proven, if the target has those of only one cluster.",
+        Description = "The backup to restore. Default: the last before --to, if the target has those of only one cluster.",
         HelpName = "NAME",
     };
 
@@ -76,6 +76,7 @@ internal sealed class ApplyCommand
         HelpName = "FILE",
     };
 
+    private readonly TimeOption _to;
     private readonly Output _output;
 
     private ApplyCommand(Command command)
@@ -97,6 +98,7 @@ internal sealed class ApplyCommand
         ];
         foreach (var option in options)
             command.Options.Add(option);
+        _to = new(command, "--to", "The moment to restore. Default: that of --backup, or else latest.");
         _output = new(command);
     }
 
@@ -109,7 +111,8 @@ internal sealed class ApplyCommand
             "ballast apply -f cluster.yaml --dry-run",
             "ballast apply -f cluster.yaml",
             "ballast apply -f cluster.yaml --prune",
-            "ballast apply -f cluster.yaml --restore-from ./backups --backup-key backup.key"
+            "ballast apply -f cluster.yaml --restore-from ./backups --backup-key backup.key",
+            "ballast apply -f cluster.yaml --restore-from s3://bucket/prod --to '2027-01-05 10:42'"
         );
         command.OnRun(new ApplyCommand(command).RunAsync);
         return command;
@@ -171,6 +174,8 @@ internal sealed class ApplyCommand
             throw new ClusterException($"{(backup is null ? _backupKey : _backup).Name} is only for --restore-from", 2);
         if (from is null && result.GetValue(_rehearse))
             throw new ClusterException($"{_rehearse.Name} is only for --restore-from", 2);
+        if (from is null && _to.Of(result) is not null)
+            throw new ClusterException("--to is only for --restore-from", 2);
         return new(AppContext.BaseDirectory)
         {
             DryRun = result.GetValue(_dryRun),
@@ -179,7 +184,7 @@ internal sealed class ApplyCommand
             MaxUnavailable = result.GetValue(_maxUnavailable),
             Packages = result.GetValue(_packages) ?? [],
             Archives = result.GetValue(_archives),
-            Restore = from is null ? null : new(from, backup, key, result.GetValue(_rehearse)),
+            Restore = from is null ? null : new(from, backup, key, result.GetValue(_rehearse), _to.Of(result)),
         };
     }
 

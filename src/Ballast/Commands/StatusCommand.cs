@@ -2,8 +2,10 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
 using Ballast.Apply.Operations;
+using Ballast.Monitoring.Doctor.Checks;
 using Spectre.Console;
 
 namespace Ballast.Commands;
@@ -41,7 +43,7 @@ internal static class StatusCommand
                     result,
                     result.GetValue(thisHost) is { } name && scope.Machine(result) is { } paths
                         ? await StatusReader.ReadHostAsync(name, paths, TimeProvider.System, cancel)
-                        : await new StatusReader(scope.Of(result).StatusSource, TimeProvider.System).ReadAsync(cancel)
+                        : await ReadAsync(scope.Of(result), cancel)
                 )
         );
         return command.WithFile(async (machines, result, cancel) => Show(result, await new MachineStatus(machines).ReadAsync(cancel)));
@@ -54,6 +56,12 @@ internal static class StatusCommand
                 Print(status);
             return status.Problems.Count == 0 ? 0 : 3;
         }
+    }
+
+    private static Task<ClusterStatus> ReadAsync(IHostSet hosts, CancellationToken cancel)
+    {
+        var reading = new StatusReader(hosts.StatusSource, TimeProvider.System).ReadAsync(cancel);
+        return ChangeLogCheck.AddToAsync(reading, hosts.First, hosts.Flags, TimeProvider.System, cancel);
     }
 
     private static void Print(ClusterStatus status)
@@ -120,6 +128,8 @@ internal static class StatusCommand
         );
         RemediationCommand.Print(status.Remediation);
         Console.WriteLine($"Failure budget: {status.Budget.MayFail}. {status.Budget.Summary}");
+        if (status.ChangeLog is { } log)
+            Console.WriteLine($"Backups: {log.Describe(TimeProvider.System.GetUtcNow())}.");
         if (status.Certificates is [var first, ..])
             Console.WriteLine(
                 $"The first certificate to expire is {first.Name} on {first.Host}, on {first.NotAfter:yyyy-MM-dd} "

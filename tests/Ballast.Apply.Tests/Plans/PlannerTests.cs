@@ -303,6 +303,20 @@ public sealed class PlannerTests
     }
 
     [Fact]
+    public void A_cluster_that_takes_backups_gets_the_change_log_only_if_its_file_names_it()
+    {
+        var logged = Scene.Backups with
+        {
+            Settings = Scene.Backups.Settings with { ChangeLog = Admin.Manifests.ChangeLogSettings.Default },
+        };
+        var survey = Scene.Running("cp1") with { Backups = logged, NamesBackups = true };
+
+        Assert.Equal("", survey.Steps);
+        Assert.NotNull((survey with { NamesChangeLog = true }).Plan.Backups!.Settings.ChangeLog);
+        Assert.NotNull(survey.WithCluster(cluster => cluster with { Backups = null }).Plan.Backups!.Settings.ChangeLog);
+    }
+
+    [Fact]
     public void A_file_that_says_nothing_of_backups_leaves_them_in_their_bucket()
     {
         var bucket = new BackupSetup(new("0 0 * * *", 7, "s3://bucket/prod"), "key", "credentials");

@@ -46,6 +46,20 @@ public sealed class BackupControllerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_log_that_keeps_asking_for_a_backup_gets_one_every_ten_minutes()
+    {
+        var controller = new BackupController(BackupSchedule.Parse("0 * * * *"), 28, _store, _work, _reports, _time);
+        await using (new Term(term => controller.RunAsync(_ => "a gap", term)))
+        {
+            await ToldAsync("stored 2");
+            await MoveAsync(TimeSpan.FromMinutes(9));
+            await MoveAsync(TimeSpan.FromMinutes(1));
+            await ToldAsync("stored 3");
+        }
+        Assert.Equal(["120000", "121000", "122000"], (await _store.ListAsync(Cancel)).Where(b => b.Proven).Select(b => Time(b.Name)));
+    }
+
+    [Fact]
     public async Task Of_many_missed_times_one_is_made_up()
     {
         await using (Lead())
@@ -407,6 +421,8 @@ public sealed class BackupControllerTests : IDisposable
             _told.Enqueue("pruned " + string.Join(' ', removed.Select(b => Time(b.Name))));
 
         public void Failed(string name, string reason) => _told.Enqueue($"failed {Time(name)} {reason}");
+
+        public void Unscheduled(string reason) => _told.Enqueue("unscheduled " + reason);
 
         public void Stored(IReadOnlyList<StoredBackup> backups) => _told.Enqueue($"stored {backups.Count}");
     }

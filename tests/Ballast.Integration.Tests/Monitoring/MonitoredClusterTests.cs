@@ -85,7 +85,7 @@ public sealed class MonitoredClusterTests(MonitoredCluster fixture) : IClassFixt
         await File.WriteAllTextAsync(Stored("*Z.json"), manifest.ToJsonString(), Cancel);
         await NextRoundAsync("floor(ballast:proven_backup_age:seconds / 3600) == 26", Firing(TooOld), Quiet(NotProven));
 
-        await File.AppendAllTextAsync(Stored("*.db"), "damage", Cancel);
+        await File.AppendAllTextAsync(Stored("*.db.gz.age"), "damage", Cancel);
         File.Delete(Stored("*.proof.json"));
         await NextRoundAsync(Firing(NotProven));
 

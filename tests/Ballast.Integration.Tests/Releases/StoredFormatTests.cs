@@ -44,7 +44,7 @@ public sealed class StoredFormatTests
 
         (await cluster.BallastAsync(Timeout, "upgrade", "apply", "--yes")).MustSucceed();
         var (backups, key) = ($"{release.Home}/backups", $"{release.Home}/backup.key");
-        var snapshot = Assert.Single(Directory.GetFiles(backups, "*.db"));
+        var snapshot = Assert.Single(Directory.GetFiles(backups, "*.db*"));
         var pki = $"{release.Home}/pki";
         string[] open = ["etcd", "snapshot", "pki", Path.ChangeExtension(snapshot, "pki"), "--key", key, "--to", pki];
         (await Shell.RunAsync(TestCluster.Program, open)).MustSucceed();

@@ -78,7 +78,7 @@ internal sealed record Page(string Cluster, IReadOnlyDictionary<string, Item[]> 
             ["leases"] = [.. panels.Leases()],
             ["backends"] = [.. panels.Backends()],
             ["certificates"] = [.. panels.Certificates()],
-            ["backups"] = [panels.Backup()],
+            ["backups"] = [panels.Backup(), .. panels.ChangeLog()],
             ["drills"] = [.. panels.Drills()],
             ["remediations"] = [.. panels.Remediations()],
             ["survey"] = [.. panels.Survey()],

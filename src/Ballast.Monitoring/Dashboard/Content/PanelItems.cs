@@ -135,6 +135,23 @@ internal sealed class PanelItems(ClusterView view, Runbook runbook, DateTimeOffs
         };
     }
 
+    public IEnumerable<Item> ChangeLog()
+    {
+        if (
+            view.Backups.OrNull is not { ChangeLog: { } log } history
+            || ChangeLogCheck.Judge(history, now, runbook.Remedies.Flags) is not { } finding
+        )
+            yield break;
+        var isWrong = finding.Severity != Severity.Ok;
+        var help = isWrong ? new("Start here", finding.Command) : runbook.Ballast("List the backups", "etcd snapshot list");
+        yield return new("change-log", "Change log", HealthOf(finding.Severity), "", [help])
+        {
+            Note = !isWrong && log.Windows is [.., var window] ? $"any second since {window.From:u}" : finding.Summary,
+            Detail = finding.Evidence,
+            Since = log.Newest,
+        };
+    }
+
     /// <summary>Failed ones first.</summary>
     public IEnumerable<Item> Drills() =>
         view

@@ -16,11 +16,13 @@ internal sealed class BackupsCheck : ICheck
     public string Passed => "there is a recent, proven backup";
 
     public IEnumerable<Finding> Run(ClusterFacts cluster) =>
-        [
-            cluster.Remedies.Distribution == Distribution.K3s
-                ? JudgeK3s(cluster)
-                : Judge(cluster.Backups.Value, cluster.Now, cluster.Remedies.Flags),
-        ];
+        cluster.Remedies.Distribution == Distribution.K3s
+            ? [JudgeK3s(cluster)]
+            : new[]
+            {
+                Judge(cluster.Backups.Value, cluster.Now, cluster.Remedies.Flags),
+                ChangeLogCheck.Judge(cluster.Backups.Value, cluster.Now, cluster.Remedies.Flags),
+            }.OfType<Finding>();
 
     public static Finding Judge(BackupHistory history, DateTimeOffset now, string flags)
     {

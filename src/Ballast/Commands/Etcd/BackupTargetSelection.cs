@@ -27,6 +27,8 @@ internal sealed class BackupTargetSelection
         HelpName = "FILE",
     };
 
+    private BackupKeyOption? _key;
+
     public BackupTargetSelection(Command command, HostSetSelection scope)
     {
         _scope = scope;
@@ -38,11 +40,35 @@ internal sealed class BackupTargetSelection
 
     public string? Credentials(ParseResult result) => result.GetValue(_credentials);
 
+    /// <summary>Adds <c>--key</c>, for a command that reads what is encrypted.</summary>
+    public BackupTargetSelection WithKey(Command command)
+    {
+        _key = new(command);
+        return this;
+    }
+
+    public string? NamedKey(ParseResult result) => _key?.Named(result);
+
+    public string? KeyFile(ParseResult result) => NamedKey(result) ?? _key?.Of(result, _scope.Find(result)?.First);
+
+    /// <summary>The selected cluster, unless a target is named or its etcd is down.</summary>
+    public async Task<BackupOwner> OwnerAsync(ParseResult result, CancellationToken cancel) =>
+        Named(result) is null
+            ? await BackupOwner.OfAsync(_scope.Of(result).First, TimeSpan.FromSeconds(2), TimeProvider.System, cancel)
+            : BackupOwner.Unknown;
+
+    /// <summary>With <c>-f</c> a control plane does the work, which does not have this machine's files.</summary>
+    public void RefuseWithFile(ParseResult result)
+    {
+        if ((Named(result) ?? Credentials(result) ?? NamedKey(result)) is not null)
+            throw new ClusterException("--file uses the cluster's own target and key, so it cannot be combined with others", 2);
+    }
+
     /// <summary>Runs with the backups of the target.</summary>
-    public async Task<int> WithStoreAsync(ParseResult result, Func<BackupStore, Task<int>> run)
+    public async Task<int> WithStoreAsync(ParseResult result, Func<BackupStore, Task<int>> run, string? keyFile = null)
     {
         using var target = Open(result);
-        return await run(new BackupStore(target, TimeProvider.System));
+        return await run(new BackupStore(target, TimeProvider.System) { KeyFile = keyFile ?? KeyFile(result) });
     }
 
     private IBackupTarget Open(ParseResult result)

@@ -27,6 +27,7 @@ internal static class RecoverCommand
         var confirmation = new RestoreConfirmation(command);
         command.Options.Add(from);
         var skipHashCheck = SkipHashCheckOption.AddTo(command);
+        var key = new BackupKeyOption(command);
         var apiServers = new ApiServersOption(command);
         command.OnRun(
             (result, cancel) =>
@@ -41,6 +42,7 @@ internal static class RecoverCommand
                         )
                         {
                             SkipHashCheck = result.GetValue(skipHashCheck),
+                            KeyFile = key.Of(result, scope.Of(result).First),
                         };
                         var done = await recovery.RunAsync(result.GetValue(from)!, plan => confirmation.Given(result, plan), cancel);
                         Console.WriteLine(
@@ -58,7 +60,9 @@ internal static class RecoverCommand
             async (machines, result, cancel) =>
             {
                 Console.WriteLine(
-                    await confirmation.For(machines, result, result.GetValue(skipHashCheck)).RecoverAsync(result.GetValue(from)!, cancel)
+                    await confirmation
+                        .For(machines, result, result.GetValue(skipHashCheck), key.Named(result))
+                        .RecoverAsync(result.GetValue(from)!, cancel)
                         ? $"etcd has its quorum again. Check with: ballast etcd member list{machines.Flags}"
                         : $"Nothing was touched. See which members etcd has: ballast etcd health{machines.Flags}"
                 );

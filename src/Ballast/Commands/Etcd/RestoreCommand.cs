@@ -30,6 +30,7 @@ internal static class RestoreCommand
         var confirmation = new RestoreConfirmation(command);
         command.Arguments.Add(file);
         var skipHashCheck = SkipHashCheckOption.AddTo(command);
+        var key = new BackupKeyOption(command);
         var apiServers = new ApiServersOption(command);
         command.OnRun(
             (result, cancel) =>
@@ -42,6 +43,7 @@ internal static class RestoreCommand
                             await new SnapshotRestore(hosts, new ConsoleSteps(TimeProvider.System), TimeProvider.System)
                             {
                                 SkipHashCheck = result.GetValue(skipHashCheck),
+                                KeyFile = key.Of(result, hostSet.First),
                             }.RunAsync(result.GetValue(file)!, plan => confirmation.Given(result, plan), cancel)
                             is not { } done
                         )
@@ -64,7 +66,9 @@ internal static class RestoreCommand
             async (machines, result, cancel) =>
             {
                 Console.WriteLine(
-                    await confirmation.For(machines, result, result.GetValue(skipHashCheck)).RestoreAsync(result.GetValue(file)!, cancel)
+                    await confirmation
+                        .For(machines, result, result.GetValue(skipHashCheck), key.Named(result))
+                        .RestoreAsync(result.GetValue(file)!, cancel)
                         ? $"The cluster is back at {result.GetValue(file)}. Each host keeps its old data beside etcd's folder; delete it "
                             + $"when you no longer need it.\nCheck with: ballast etcd health{machines.Flags}"
                         : "Nothing was touched."

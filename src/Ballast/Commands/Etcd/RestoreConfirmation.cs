@@ -16,11 +16,12 @@ internal sealed class RestoreConfirmation
     public bool Given(ParseResult result, RestorePlan plan) => Given(result, Lines(plan));
 
     /// <summary>A restore of machines that asks in the same way.</summary>
-    public MachineRestore For(ClusterMachines machines, ParseResult result, bool skipHashCheck = false) =>
+    public MachineRestore For(ClusterMachines machines, ParseResult result, bool skipHashCheck = false, string? keyFile = null) =>
         new(machines, new ConsoleSteps(TimeProvider.System), TimeProvider.System)
         {
             Confirm = result.GetValue(_yes) ? null : plan => Given(result, plan),
             SkipHashCheck = skipHashCheck,
+            KeyFile = keyFile ?? machines.File.Backups.KeyFile,
         };
 
     private bool Given(ParseResult result, IEnumerable<string> plan)

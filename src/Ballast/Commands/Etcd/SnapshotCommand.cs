@@ -17,6 +17,7 @@ internal static class SnapshotCommand
             SnapshotRaiseCommand.Create(),
             SnapshotListCommand.Create(),
             SnapshotVerifyCommand.Create(),
+            SnapshotExportCommand.Create(),
             SnapshotPruneCommand.Create(),
             SnapshotPkiCommand.Create(),
             SnapshotScheduleCommand.Create(),
@@ -61,12 +62,16 @@ internal static class SnapshotCommand
             "ballast etcd snapshot status backup.db"
         );
         var skipHashCheck = SkipHashCheckOption.AddTo(command);
+        var key = new BackupKeyOption(command);
         var output = new Output(command);
         var file = FileArgument(command);
         command.OnRun(
             async (result, cancel) =>
             {
-                var input = new SnapshotInput(result.GetValue(file)!, result.GetValue(skipHashCheck));
+                var input = new SnapshotInput(result.GetValue(file)!, result.GetValue(skipHashCheck))
+                {
+                    KeyFile = key.Of(result, new("/")),
+                };
                 var snapshot = await input.UseAsync(Path.GetTempPath(), plain => Task.FromResult(plain with { Path = input.Name }), cancel);
                 output.Write(
                     result,

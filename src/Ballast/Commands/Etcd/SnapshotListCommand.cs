@@ -26,7 +26,10 @@ internal static class SnapshotListCommand
                         ("REVISION", b => b.Revision.ToString(CultureInfo.InvariantCulture)),
                         ("KEYS", b => b.Keys.ToString(CultureInfo.InvariantCulture)),
                         ("SIZE", b => $"{b.Bytes >> 10}Ki"),
-                        ("PROOF", b => b.Verdict == "failed" ? $"failed: {b.Reason}" : b.Verdict)
+                        ("PROOF", b => b.Verdict == "failed" ? $"failed: {b.Reason}" : b.Verdict),
+                        ("LOG BEFORE IT", b => b.ChangeLog is not { } log ? ""
+                            : log.Proven ? "proven"
+                            : $"failed: {log.Reason}")
                     );
                     return 0;
                 }));
@@ -56,7 +59,8 @@ internal static class SnapshotListCommand
         string Verdict,
         string? Reason,
         DateTimeOffset? ProvenAt,
-        string? Cluster
+        string? Cluster,
+        ChangeLogProof? ChangeLog
     )
     {
         public static Row Of(StoredBackup stored) =>
@@ -71,7 +75,8 @@ internal static class SnapshotListCommand
                 stored.Verdict,
                 stored.Proof?.Reason,
                 stored.Proof?.Time,
-                stored.Backup.Cluster
+                stored.Backup.Cluster,
+                stored.Proof?.ChangeLog
             );
     }
 }

@@ -15,9 +15,8 @@ internal static class SnapshotPkiCommand
         ).WithExamples("ballast etcd snapshot pki snapshot-20261125T060000Z-0123abcd.pki --key backup.key --to /tmp/pki");
         var file = new Argument<string>("FILE") { Description = "The backup's .pki file." };
         command.Arguments.Add(file);
-        var key = KeyOption();
+        var key = new BackupKeyOption(command).Option;
         key.Required = true;
-        command.Options.Add(key);
         var to = new Option<string>("--to")
         {
             Description = "The folder to write etc/kubernetes/… to. Nothing is overwritten.",
@@ -37,14 +36,4 @@ internal static class SnapshotPkiCommand
         );
         return command;
     }
-
-    /// <summary>The operator's key.</summary>
-    public static Option<string> KeyOption() =>
-        new("--key")
-        {
-            Description =
-                "The file with the key that encrypts the PKI in backups: 32 bytes in base64, mode 0600. Keep it apart from the "
-                + "backups.",
-            HelpName = "FILE",
-        };
 }

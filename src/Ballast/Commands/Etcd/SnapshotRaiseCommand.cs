@@ -22,6 +22,7 @@ internal static class SnapshotRaiseCommand
         command.Arguments.Add(raised);
         var scope = new HostSetSelection(command);
         var skipHashCheck = SkipHashCheckOption.AddTo(command);
+        var key = new BackupKeyOption(command);
         command.OnRun(
             (result, cancel) =>
                 EtcdCommand.TranslateAsync(
@@ -30,6 +31,7 @@ internal static class SnapshotRaiseCommand
                         var revision = await new SnapshotRaise(scope.Of(result), new ConsoleSteps(TimeProvider.System), TimeProvider.System)
                         {
                             SkipHashCheck = result.GetValue(skipHashCheck),
+                            KeyFile = key.Of(result, scope.Of(result).First),
                         }.RunAsync(result.GetValue(file)!, result.GetValue(raised)!, cancel);
                         Console.WriteLine(
                             string.Create(

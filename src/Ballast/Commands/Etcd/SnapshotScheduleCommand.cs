@@ -17,6 +17,7 @@ internal static class SnapshotScheduleCommand
             "ballast etcd snapshot schedule \"0 */6 * * *\" --target https://s3.example.com/bucket/prod --s3-credentials FILE --key "
                 + "backup.key",
             "ballast etcd snapshot schedule --key backup.key      # on a further control plane, on real machines",
+            "ballast etcd snapshot schedule --change-log on",
             "ballast etcd snapshot schedule",
             "ballast etcd snapshot schedule --remove"
         );
@@ -25,8 +26,8 @@ internal static class SnapshotScheduleCommand
         var keep = SnapshotPruneCommand.KeepOption();
         keep.DefaultValueFactory = _ => DefaultKeep;
         command.Options.Add(keep);
-        var key = SnapshotPkiCommand.KeyOption();
-        command.Options.Add(key);
+        var key = new BackupKeyOption(command).Option;
+        var changeLog = new ChangeLogOptions(command);
         var remove = new Option<bool>("--remove") { Description = "Stop taking backups. Existing ones are kept." };
         command.Options.Add(remove);
         var scope = new HostSetSelection(command);
@@ -64,7 +65,7 @@ internal static class SnapshotScheduleCommand
                         cancel
                     );
                 }
-                else if (result.GetValue(key) is not null)
+                else if (result.GetValue(key) is not null || changeLog.IsGiven(result))
                     await SetAsync(result, schedule, await schedule.FindAsync(cancel) ?? throw Missing("SCHEDULE"), cancel);
                 else
                     Show(result, await schedule.FindAsync(cancel));
@@ -76,7 +77,10 @@ internal static class SnapshotScheduleCommand
         async Task SetAsync(ParseResult result, ScheduledBackups schedule, BackupSettings settings, CancellationToken cancel)
         {
             var hosts = await schedule.ApplyAsync(
-                settings,
+                settings with
+                {
+                    ChangeLog = changeLog.Of(result, await schedule.FindAsync(cancel)),
+                },
                 result.GetValue(key) ?? schedule.KeyFile ?? throw Missing("--key FILE"),
                 target.Credentials(result) ?? schedule.S3CredentialsFile,
                 cancel
@@ -111,7 +115,8 @@ internal static class SnapshotScheduleCommand
                 [settings],
                 ("SCHEDULE", s => s.Schedule),
                 ("KEEP", s => s.Keep.ToString(System.Globalization.CultureInfo.InvariantCulture)),
-                ("TARGET", s => s.Target)
+                ("TARGET", s => s.Target),
+                ("CHANGE LOG", s => s.ChangeLog?.Texts() is var (age, size) ? $"{age}, {size}" : "off")
             );
         }
     }

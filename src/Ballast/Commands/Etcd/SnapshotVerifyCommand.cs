@@ -31,7 +31,7 @@ internal static class SnapshotVerifyCommand
         };
         command.Options.Add(keys);
         var cluster = new HostSetSelection(command);
-        var target = new BackupTargetSelection(command, cluster);
+        var target = new BackupTargetSelection(command, cluster).WithKey(command);
         var skipHashCheck = SkipHashCheckOption.AddTo(command);
         command.OnRun(
             async (result, cancel) =>
@@ -54,6 +54,7 @@ internal static class SnapshotVerifyCommand
                     {
                         EncryptionConfig = () => result.GetValue(keys) ?? (host is null ? null : ClusterEtcd.EncryptionConfigOf(host)),
                         KeysMayBeWrong = true,
+                        KeyFile = target.KeyFile(result),
                         SkipHashCheck = result.GetValue(skipHashCheck),
                     };
                     return IsName(result.GetValue(what)!)
@@ -94,6 +95,8 @@ internal static class SnapshotVerifyCommand
         Console.WriteLine(verdict.Proven ? $"proven: {verdict.Reason}" : $"failed: {verdict.Reason}");
         if (verdict.Hint is { } hint)
             Console.Error.WriteLine(hint);
-        return verdict.Proven ? 0 : 3;
+        if (verdict.ChangeLog is { } log)
+            Console.WriteLine($"the change log before it {(log.Proven ? "is proven" : "has failed")}: {log.Reason}");
+        return verdict is { Proven: true, ChangeLog: not { Proven: false } } ? 0 : 3;
     }
 }

@@ -25,7 +25,6 @@ internal sealed class RehearsalOptions
         HelpName = "FILE",
     };
 
-    private readonly Option<string> _key = SnapshotPkiCommand.KeyOption();
     private readonly Option<bool> _skipHashCheck;
     private readonly HostSetSelection _cluster;
     private readonly BackupTargetSelection _target;
@@ -34,8 +33,7 @@ internal sealed class RehearsalOptions
     {
         command.Options.Add(_backup);
         _cluster = new(command);
-        _target = new(command, _cluster);
-        command.Options.Add(_key);
+        _target = new BackupTargetSelection(command, _cluster).WithKey(command);
         command.Options.Add(_keys);
         _skipHashCheck = SkipHashCheckOption.AddTo(command);
     }
@@ -64,8 +62,11 @@ internal sealed class RehearsalOptions
     {
         private readonly string? _backup = result.GetValue(options._backup);
 
-        private BackupKey? Key =>
-            (result.GetValue(options._key) ?? machines?.File.Backups.KeyFile) is { } file ? BackupKey.Read(file) : null;
+        private string? NamedKey => options._target.NamedKey(result) ?? machines?.File.Backups.KeyFile;
+
+        private string? KeyFile => NamedKey ?? options._target.KeyFile(result);
+
+        private BackupKey? Key => NamedKey is { } file ? BackupKey.Read(file) : null;
 
         public async Task<string> FetchSnapshotAsync(RehearsalFolder folder, CancellationToken cancel)
         {
@@ -86,11 +87,15 @@ internal sealed class RehearsalOptions
                     cancel
                 );
             else
-                await options._target.WithStoreAsync(result, async store =>
-                {
-                    found = await CopiedBackup.FetchAsync(store, _backup, Key, folder.Snapshot, folder.Keys, cancel);
-                    return 0;
-                });
+                await options._target.WithStoreAsync(
+                    result,
+                    async store =>
+                    {
+                        found = await CopiedBackup.FetchAsync(store, _backup, Key, folder.Snapshot, folder.Keys, cancel);
+                        return 0;
+                    },
+                    KeyFile
+                );
             return found;
         }
 
@@ -112,9 +117,19 @@ internal sealed class RehearsalOptions
             if (Backup.NameOf(Path.GetFileName(file)) is { } name && File.Exists(Path.Combine(beside, Backup.ManifestOf(name))))
             {
                 using var target = BackupTarget.Open(beside, null);
-                return await CopiedBackup.FetchAsync(new(target, TimeProvider.System), name, Key, folder.Snapshot, folder.Keys, cancel);
+                return await CopiedBackup.FetchAsync(
+                    new(target, TimeProvider.System) { KeyFile = KeyFile },
+                    name,
+                    Key,
+                    folder.Snapshot,
+                    folder.Keys,
+                    cancel
+                );
             }
-            await new SnapshotInput(file, result.GetValue(options._skipHashCheck)).SaveAsAsync(folder.Snapshot, cancel);
+            await new SnapshotInput(file, result.GetValue(options._skipHashCheck)) { KeyFile = KeyFile }.SaveAsAsync(
+                folder.Snapshot,
+                cancel
+            );
             return file;
         }
     }

@@ -132,7 +132,7 @@ public sealed partial class DebianTests
         );
         Assert.Matches(@"\bproven\b", await plane.MustAsync("ballast etcd snapshot list"));
         site.Print("a backup is proven");
-        return await plane.MustAsync("ls /srv/backups/*.db");
+        return await plane.MustAsync("ls /srv/backups/*.db.gz.age");
     }
 
     /// <summary>As the runbook says.</summary>

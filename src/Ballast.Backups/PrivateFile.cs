@@ -1,0 +1,19 @@
+using Ballast.Admin.Files;
+
+namespace Ballast.Backups;
+
+/// <summary>A file with a cluster's data, which only its owner may read.</summary>
+internal static class PrivateFile
+{
+    public static FileStream Create(string path, FileOptions options = FileOptions.None) =>
+        new(
+            path,
+            new FileStreamOptions
+            {
+                Mode = FileMode.Create,
+                Access = FileAccess.ReadWrite,
+                UnixCreateMode = AtomicFile.Secret,
+                Options = options,
+            }
+        );
+}

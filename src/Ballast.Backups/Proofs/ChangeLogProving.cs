@@ -1,0 +1,73 @@
+using System.Security.Cryptography;
+using Ballast.Admin;
+using Ballast.Backups.ChangeLogs;
+using Ballast.ComponentBase.Waiting;
+
+namespace Ballast.Backups.Proofs;
+
+/// <summary>Proves the change log: replayed on the backup before, it must give this one's snapshot.</summary>
+internal sealed class ChangeLogProving(BackupStore store, TimeProvider time)
+{
+    /// <summary>Even a quiet cluster has written a segment by then.</summary>
+    private static readonly TimeSpan Lag = TimeSpan.FromSeconds(45);
+
+    /// <param name="snapshot">The backup's plain file, in a private folder.</param>
+    /// <returns>Null if no log leads to it, as to the first backup, or to the one after a gap.</returns>
+    public async Task<ChangeLogProof?> RunAsync(Backup backup, string snapshot, CancellationToken cancel)
+    {
+        if (backup.Key is null || await PredecessorAsync(backup, cancel) is not { } previous)
+            return null;
+        var replayed = snapshot + ".replayed";
+        try
+        {
+            var point = await PointInTime.FindAsync(store, previous.Name, new(Revision: backup.Revision), BackupOwner.Unknown, cancel);
+            await point.SaveAsync(replayed, cancel);
+            var (actual, expected) = (Digest(replayed, backup, cancel), Digest(snapshot, backup, cancel));
+            actual.SymmetricExceptWith(expected);
+            return actual.Count == 0
+                ? new(true, $"replayed on {previous.Name}, it gives the same {expected.Count} keys")
+                : new(false, $"replayed on {previous.Name}, it gives another {actual.Min(entry => entry.Key)}");
+        }
+        catch (ClusterException damage) when (SnapshotFile.IsDamage(damage))
+        {
+            return new(false, damage.Message);
+        }
+        finally
+        {
+            File.Delete(replayed);
+        }
+    }
+
+    private async Task<Backup?> PredecessorAsync(Backup backup, CancellationToken cancel)
+    {
+        var earlier = (await store.ListAsync(cancel)).Where(stored => stored.Proven).Select(stored => stored.Backup);
+        if (
+            earlier.LastOrDefault(b => (b.Cluster, b.Key) == (backup.Cluster, backup.Key) && b.Revision < backup.Revision)
+            is not { } previous
+        )
+            return null;
+        var poll = new Poll(TimeSpan.FromSeconds(2), Lag, time);
+        do
+        {
+            var log = await ChangeLog.OpenAsync(store.Target, backup.Cluster, cancel);
+            if (log.Runs.FirstOrDefault(run => run.Last >= backup.Revision) is { } reaching)
+                return reaching.Continues(previous) ? previous : null;
+        } while (await poll.NextAsync(cancel));
+        return null;
+    }
+
+    private static HashSet<(string Key, UInt128 Hash)> Digest(string snapshot, Backup backup, CancellationToken cancel)
+    {
+        var (keys, digest) = (new LoggedKeys(backup.Prefix!), new HashSet<(string, UInt128)>());
+        SnapshotContents
+            .Read(snapshot, cancel)
+            .VisitEntries(
+                (name, entry, _) =>
+                {
+                    if (keys.Of(name) is { } key)
+                        digest.Add((key, LoggedKeys.IsLease(key) ? 0 : BitConverter.ToUInt128(SHA256.HashData(entry.Value.Span))));
+                }
+            );
+        return digest;
+    }
+}

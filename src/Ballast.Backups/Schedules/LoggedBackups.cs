@@ -1,0 +1,50 @@
+using Ballast.Admin;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Manifests;
+using Ballast.Backups.ChangeLogs.Recording;
+using Ballast.ComponentBase.Supervision;
+using Ballast.Etcd;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Backups.Schedules;
+
+/// <summary>A leader's work with the change log: it records, prunes, and takes a backup whenever the log needs a new base.</summary>
+internal sealed class LoggedBackups(
+    HostPaths host,
+    BackupStore store,
+    Spool spool,
+    ChangeLogSettings settings,
+    TimeProvider time,
+    ILogger logger
+)
+{
+    public Task RunAsync(BackupController controller, EtcdClient etcd, BackupReports reports, CancellationToken term)
+    {
+        var recorder = new ChangeRecorder(etcd, store.LoggedPrefix!, store, spool, reports.Warn, time, logger);
+        var keeper = new ChangeLogKeeper(store, settings, time, logger);
+        spool.Sent += keeper.Sent;
+        return Supervisor.RunAsync([("recorder", recorder.RunAsync), ("retention", keeper.RunAsync), ("backups", TakeAsync)], logger, term);
+
+        async Task TakeAsync(CancellationToken token)
+        {
+            await recorder.Started.WaitAsync(token);
+            await controller.RunAsync(stored => keeper.WhySnapshot(stored) ?? WhyOutdated(stored), token);
+        }
+    }
+
+    /// <summary>The log has no files, so the newest backup must have those that its changes need.</summary>
+    private string? WhyOutdated(IReadOnlyList<StoredBackup> stored)
+    {
+        try
+        {
+            return stored is [.., var newest] && PkiArchive.HasChanged(host, newest.Backup.Time, time.GetUtcNow())
+                ? "the CAs or the keys of Secrets have changed"
+                : null;
+        }
+        catch (Exception unreadable) when (unreadable is ClusterException or IOException)
+        {
+            logger.LogWarning("Failed to look for changes of the PKI: {Reason}", unreadable.Message);
+            return null;
+        }
+    }
+}

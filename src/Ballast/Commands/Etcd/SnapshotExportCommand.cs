@@ -1,0 +1,67 @@
+using System.CommandLine;
+using Ballast.Admin;
+using Ballast.Apply.Operations;
+using Ballast.Backups;
+using Ballast.Backups.ChangeLogs;
+
+namespace Ballast.Commands.Etcd;
+
+/// <summary><c>ballast etcd snapshot export</c>.</summary>
+internal static class SnapshotExportCommand
+{
+    public static Command Create()
+    {
+        var command = new Command(
+            "export",
+            "Write etcd's plain snapshot of a backup, or of any second that the change log has."
+        ).WithExamples(
+            "ballast etcd snapshot export etcd.db --to 10:42",
+            "ballast etcd snapshot export etcd.db --to 10:42 -f cluster.yaml",
+            "ballast etcd snapshot export etcd.db --backup snapshot-20261125T060000Z --target s3://bucket/prod --key backup.key"
+        );
+        var file = new Argument<string>("FILE") { Description = "The file to write." };
+        command.Arguments.Add(file);
+        var to = new TimeOption(command, "--to", "The moment. Default: that of --backup, or else latest.");
+        var backup = new Option<string?>("--backup")
+        {
+            Description = "The backup to begin with. Default: the last before --to.",
+            HelpName = "NAME",
+        };
+        command.Options.Add(backup);
+        var target = new BackupTargetSelection(command, new(command)).WithKey(command);
+        command.OnRun(
+            async (result, cancel) =>
+            {
+                var (path, moment) = (NewFile(result), to.Of(result));
+                return await target.WithStoreAsync(result, async store =>
+                {
+                    var owner = await target.OwnerAsync(result, cancel);
+                    var point = await PointInTime.FindAsync(store, result.GetValue(backup), moment, owner, cancel);
+                    await Console.Error.WriteLineAsync($"Fetching {point}");
+                    return Print(await point.ExportAsync(path, cancel));
+                });
+            }
+        );
+        return command.WithFile(
+            async (machines, result, cancel) =>
+            {
+                target.RefuseWithFile(result);
+                string[] named = result.GetValue(backup) is { } name ? [$"--backup={name}"] : [];
+                return Print(
+                    (await new MachineSnapshots(machines).ExportAsync(NewFile(result), [.. named, .. to.Flag(result)], cancel)).File
+                );
+            }
+        );
+
+        string NewFile(ParseResult result) =>
+            Path.GetFullPath(result.GetValue(file)!) is var path && !Path.Exists(path)
+                ? path
+                : throw new ClusterException($"{path} already exists: snapshots are never overwritten") { Hint = "choose another name" };
+    }
+
+    private static int Print(SnapshotFile exported)
+    {
+        Console.WriteLine($"{exported.Path}: {exported.Bytes >> 10}Ki, not encrypted. It has every Secret, so delete it after use.");
+        return 0;
+    }
+}
