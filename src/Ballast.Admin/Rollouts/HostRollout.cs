@@ -36,6 +36,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
     private const int RestartsOfABrokenOne = 3;
 
     private readonly ManifestBackups _backups = new(host.Paths);
+    private readonly ApiServerDrain _apiServer = new(host, time);
 
     /// <summary>In rollout order.</summary>
     public static IReadOnlyList<string> Components { get; } =
@@ -65,14 +66,21 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
             var well = await IsWellAsync(component, cancel);
             if (current == wanted && well)
                 continue;
+            var isDrained = false;
             if (current != wanted)
             {
                 await UntilAsync($"{component}@{host.Name} is not touched", token => OthersProblemAsync(component, token), cancel);
+                isDrained = component == "etcd" && await DrainApiServerAsync(cancel);
                 if (well || _backups.Find(component) is null)
                     _backups.Keep(component, current);
                 AtomicFile.Write(host.Paths.Manifest(component), wanted, AtomicFile.Secret);
             }
             await BackAsync(component, cancel);
+            if (isDrained)
+            {
+                await _apiServer.BackAsync(cancel);
+                await Task.Delay(UntilBalanced, time, cancel);
+            }
             taken.Add(component);
         }
         return taken;
@@ -113,6 +121,15 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
             }
         }
         return first is null ? changed : throw first;
+    }
+
+    /// <summary>Load balancers reset the connections of an API server that is without etcd for as long as a restart takes.</summary>
+    private async Task<bool> DrainApiServerAsync(CancellationToken cancel)
+    {
+        var isDrained = await _apiServer.TryStopAsync(scope.ApiServers, cancel);
+        // That may have taken seconds.
+        await UntilAsync($"etcd@{host.Name} is not touched", token => EtcdProblemAsync(m => m.Name != host.Name, token), cancel);
+        return isDrained;
     }
 
     /// <summary>An unhealthy member, if the quorum now depends on this host's. Another machine's death is one reason for an undo.</summary>

@@ -1,4 +1,5 @@
 using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.Rollouts;
 using Ballast.Client.Remediation;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;

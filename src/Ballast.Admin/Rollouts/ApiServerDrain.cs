@@ -1,13 +1,14 @@
+using System.Net;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.ComponentBase.Waiting;
 
-namespace Ballast.Admin.SelfRepair;
+namespace Ballast.Admin.Rollouts;
 
 /// <summary>
-/// As with kubeadm, a machine's API server knows only the member beside it, and would fail its clients while that is defragmented. So it
-/// is stopped gracefully first. The kubelet starts it again at once, but it is not ready before its member answers.
+/// As with kubeadm, a machine's API server knows only the member beside it, and would fail its clients while that is defragmented or
+/// restarted. So it is stopped gracefully first. The kubelet starts it again at once, but it is not ready before its member answers.
 /// </summary>
 internal sealed class ApiServerDrain(Host host, TimeProvider time)
 {
@@ -15,6 +16,9 @@ internal sealed class ApiServerDrain(Host host, TimeProvider time)
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>A server that has not been ready for this long has sent its clients away, or has none.</summary>
+    private static readonly TimeSpan UntilDeserted = TimeSpan.FromSeconds(10);
 
     private bool IsNeeded =>
         HostIdentity.IsControlPlane(host.Paths)
@@ -27,8 +31,19 @@ internal sealed class ApiServerDrain(Host host, TimeProvider time)
         if (!IsNeeded)
             return;
         var others = members.Where(m => m.PeerUrl != ClusterEtcd.PeerUrlOf(host)).Select(m => new Uri(m.ClientUrl).Host);
-        if (!(await Task.WhenAll(others.Select(address => IsReadyAsync(address, cancel)))).Contains(true))
+        if (!await IsAnyReadyAsync(others, cancel))
             throw new ClusterException("no other API server is ready");
+    }
+
+    /// <summary>Stops the server if it is ready, and another of <paramref name="servers"/> can take its clients.</summary>
+    public async Task<bool> TryStopAsync(IEnumerable<IPAddress> servers, CancellationToken cancel)
+    {
+        var others = servers.Where(a => !a.Equals(host.Address)).Select(a => new UriBuilder("https", a.ToString()).Host).ToList();
+        // An interrupted run may have signalled it already, and a second signal would end it at once.
+        if (others.Count == 0 || !IsNeeded || !await UntilReadyAsync(UntilDeserted, cancel) || !await IsAnyReadyAsync(others, cancel))
+            return false;
+        await StopAsync(cancel);
+        return true;
     }
 
     /// <summary>Returns once the server has exited.</summary>
@@ -48,8 +63,14 @@ internal sealed class ApiServerDrain(Host host, TimeProvider time)
     public async Task BackAsync(CancellationToken cancel)
     {
         if (IsNeeded)
-            await new Poll(PollEvery * 5, Timeout, time).UntilAsync(() => IsReadyAsync(ClusterEtcd.ClientUrlOf(host).Host, cancel), cancel);
+            await UntilReadyAsync(Timeout, cancel);
     }
+
+    private Task<bool> UntilReadyAsync(TimeSpan within, CancellationToken cancel) =>
+        new Poll(PollEvery * 5, within, time).UntilAsync(() => IsReadyAsync(ClusterEtcd.ClientUrlOf(host).Host, cancel), cancel);
+
+    private async Task<bool> IsAnyReadyAsync(IEnumerable<string> addresses, CancellationToken cancel) =>
+        (await Task.WhenAll(addresses.Select(address => IsReadyAsync(address, cancel)))).Contains(true);
 
     /// <param name="address">As in a URL.</param>
     private async Task<bool> IsReadyAsync(string address, CancellationToken cancel)
