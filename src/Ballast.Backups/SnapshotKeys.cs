@@ -13,7 +13,7 @@ public static class SnapshotKeys
     /// <exception cref="ClusterException">A key is missing.</exception>
     public static void Require(IReadOnlyCollection<string> used, string? configuration)
     {
-        if (used.Count == 0 || used.Except(NamesIn(Read(configuration))).FirstOrDefault() is not { } missing)
+        if (FirstMissing(used, configuration) is not { } missing)
             return;
         throw new ClusterException(
             $"the snapshot has objects that are encrypted with the key \"{missing}\", "
@@ -30,6 +30,9 @@ public static class SnapshotKeys
         {
             ["keys"] = new JsonArray([.. NamesIn(Read(configuration)).Select(name => new JsonObject { ["name"] = name })]),
         }.ToJsonString();
+
+    internal static string? FirstMissing(IReadOnlyCollection<string> used, string? configuration) =>
+        used.Count == 0 ? null : used.Except(NamesIn(Read(configuration))).FirstOrDefault();
 
     private static JsonNode? Read(string? configuration)
     {

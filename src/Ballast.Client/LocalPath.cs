@@ -11,6 +11,9 @@ public static class LocalPath
     /// <summary>Followed by a volume's name, an annotation that asks a Node to delete its data. The kubelet removes it when done.</summary>
     public const string DeleteAnnotation = "delete.local-path.ballast.dev/";
 
+    /// <summary>How long a volume outlasts its claim, for <c>ballast undo</c>. A new volume gets the annotation from its class.</summary>
+    public const string KeepDeletedAnnotation = "local-path.ballast.dev/keep-deleted";
+
     /// <summary>An annotation of a volume whose folder has been made. From then on a missing folder is an error.</summary>
     public const string CreatedAnnotation = "local-path.ballast.dev/created";
 

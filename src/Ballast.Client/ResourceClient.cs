@@ -219,6 +219,24 @@ public sealed class ResourceClient<T>
         }
     }
 
+    /// <summary>Whole objects, with the fields that no model has.</summary>
+    public async Task<IEnumerable<JsonObject>> ListDocumentsAsync(string? ns, CancellationToken cancel) =>
+        (
+            (await ReadAsync<JsonObject>(HttpMethod.Get, Path(ns), null, JsonAccept, cancel))["items"] as JsonArray ?? []
+        ).OfType<JsonObject>();
+
+    public Task CreateDocumentAsync(JsonObject document, string manager, CancellationToken cancel) =>
+        WriteDocumentAsync(HttpMethod.Post, null, document, $"fieldManager={Uri.EscapeDataString(manager)}", cancel);
+
+    public Task UpdateDocumentAsync(JsonObject document, string manager, bool dryRun, CancellationToken cancel) =>
+        WriteDocumentAsync(
+            HttpMethod.Put,
+            document.Name,
+            document,
+            $"fieldManager={Uri.EscapeDataString(manager)}{(dryRun ? "&dryRun=All" : "")}",
+            cancel
+        );
+
     /// <summary>Server-side apply. It takes fields over from other managers, refuses unknown ones, and returns the whole object.</summary>
     public Task<JsonObject> ApplyAsync(string? ns, string name, JsonObject fields, string manager, bool dryRun, CancellationToken cancel) =>
         ReadAsync<JsonObject>(
@@ -336,6 +354,12 @@ public sealed class ResourceClient<T>
             Accept,
             cancel
         );
+
+    private async Task WriteDocumentAsync(HttpMethod method, string? name, JsonObject document, string query, CancellationToken cancel)
+    {
+        var path = $"{Path(document.Metadata.StringAt("namespace"), name)}?{query}";
+        using var response = await _api.SendAsync(method, path, Json.Content(document), JsonAccept, cancel);
+    }
 
     private async Task<TAnswer> ReadAsync<TAnswer>(
         HttpMethod method,

@@ -7,6 +7,7 @@ using Ballast.Commands.Certs;
 using Ballast.Commands.Drill;
 using Ballast.Commands.Envtest;
 using Ballast.Commands.Etcd;
+using Ballast.Commands.History;
 using Ballast.Commands.Upgrade;
 using Ballast.ControllerManager;
 using Ballast.Kubelet;
@@ -32,6 +33,8 @@ internal static class CommandTree
         ["dashboard"] = () => DashboardCommand.Create(),
         ["kubeconfig"] = () => KubeconfigCommand.Create(),
         ["logs"] = () => LogsCommand.Create(),
+        ["history"] = () => HistoryCommand.Create(),
+        ["undo"] = () => UndoCommand.Create(),
         ["monitoring"] = () => MonitoringCommand.Create(),
         ["node"] = () => NodeCommand.Create(),
         ["component"] = () => ComponentCommands.Create(),

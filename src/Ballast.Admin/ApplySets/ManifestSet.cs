@@ -62,7 +62,7 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
     public async Task<bool> IsEmptyAsync(CancellationToken cancel) =>
         manifests.Objects.Count == 0 && (await ApplySetParent.ReadAsync(api, cancel)).Kinds.Count == 0;
 
-    internal static int StageOf(string groupKind) =>
+    public static int StageOf(string groupKind) =>
         Array.FindIndex(Stages, stage => stage.Contains(groupKind)) is >= 0 and var stage ? stage
         : groupKind.EndsWith(".admissionregistration.k8s.io", StringComparison.Ordinal) ? Stages.Length + 1
         : Stages.Length;
@@ -203,7 +203,7 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
     private static string NotServed(ManifestObject item) => $"the cluster has no kind {item.Kind.Kind} in {item.Kind.GroupVersion}";
 
     /// <summary>A definition that one API server lacks yet, a namespace's first service account, or a webhook without pods.</summary>
-    private static bool MayPass(HttpOperationException refused) =>
+    public static bool MayPass(HttpOperationException refused) =>
         refused.Code is 409 or 429 or 503 or 504
         || (refused.IsNotFound && refused.Status?.Details?.Kind != "namespaces")
         || (refused.IsForbidden && refused.Words.Contains("found", StringComparison.Ordinal))

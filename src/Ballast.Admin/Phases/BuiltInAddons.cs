@@ -66,7 +66,15 @@ internal static class BuiltInAddons
         await access.EnsureAsync(
             new V1StorageClass
             {
-                Metadata = new() { Name = StorageClass, Annotations = Marked("storageclass.kubernetes.io/is-default-class") },
+                Metadata = new()
+                {
+                    Name = StorageClass,
+                    Annotations = new Dictionary<string, string>
+                    {
+                        ["storageclass.kubernetes.io/is-default-class"] = "true",
+                        [LocalPath.KeepDeletedAnnotation] = "24h",
+                    },
+                },
                 Provisioner = LocalPath.Provisioner,
                 VolumeBindingMode = "WaitForFirstConsumer",
             },

@@ -24,6 +24,9 @@ public sealed class HostBackups(HostPaths host)
     public bool Apply(BackupSettings settings, HostFiles files, IReadOnlyList<string> etcdUrls, string key, string? s3Credentials)
     {
         var manifest = files.BackupControllerPod(settings, etcdUrls, s3Credentials is not null).Render();
+        // What an earlier schedule has not sent belongs to its target.
+        if (!File.Exists(host.Manifest(BackupSettings.Component)) && Directory.Exists(host.ChangeLogSpool))
+            Directory.Delete(host.ChangeLogSpool, recursive: true);
         var changed = Write(BackupSettings.KeyOn(host), key);
         if (s3Credentials is not null)
             changed |= Write(BackupSettings.S3CredentialsOn(host), s3Credentials);

@@ -115,6 +115,7 @@ public static class AdmissionPlugins
             new Policies.ParameterAccess(catalog, authorization.Authorizer),
             new DeviceAdminAccess(dependencies.Objects),
             new DnsWarnings(dependencies.Objects),
+            new DeletionProtection(catalog),
             .. Ordered
                 .Where(e => (e.OnByDefault || enable.Contains(e.Name)) && !disable.Contains(e.Name))
                 .Select(e => e.Make?.Invoke(dependencies))

@@ -22,6 +22,13 @@ public sealed record UserInfo(string Name, IReadOnlyList<string> Groups)
 
     public static UserInfo Anonymous { get; } = new("system:anonymous", ["system:unauthenticated"]);
 
+    /// <summary>A kubelet, a part of the control plane, or a controller in kube-system. It grants nothing.</summary>
+    internal bool IsComponent =>
+        Name is "system:apiserver" or "ballast:backup-controller"
+        || Name.StartsWith("system:node:", StringComparison.Ordinal)
+        || Name.StartsWith("system:kube-", StringComparison.Ordinal)
+        || Name.StartsWith("system:serviceaccount:kube-system:", StringComparison.Ordinal);
+
     /// <summary>Someone whose credential was verified: gets the group that all of them have.</summary>
     public static UserInfo Authenticated(string name, params IEnumerable<string> groups) =>
         new(name, [.. groups.Append("system:authenticated").Distinct()]);

@@ -31,6 +31,9 @@ public sealed class ApiRequest(HttpContext http)
     /// <summary>The Lease that the client acts under, if it names one.</summary>
     public LeaseFence? Fence { get; set; }
 
+    /// <inheritdoc cref="ResourceRequest.Author"/>
+    public string? Author { get; set; }
+
     /// <summary>Messages for the Warning header, sent when the answer begins.</summary>
     public List<string> Warnings { get; } = [];
 

@@ -123,6 +123,7 @@ internal sealed class DeleteHandlers(ObjectResponder responder, bool allowsUnsaf
             AuditAnnotations = request.AuditAnnotations,
             ApiVersion = scope.GroupVersion.ToString(),
             Fence = request.Fence,
+            Author = request.Author,
             Permit = request.Permit,
             Waits = request.Waits,
         };

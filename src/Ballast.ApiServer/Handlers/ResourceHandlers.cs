@@ -9,6 +9,7 @@ namespace Ballast.ApiServer.Handlers;
 public sealed class ResourceHandlers
 {
     private readonly IResourceCatalog _catalog;
+    private readonly WriteAuthors _authors;
     private readonly ReadHandlers _reads;
     private readonly WatchHandler _watch;
     private readonly WriteHandlers _writes;
@@ -29,6 +30,7 @@ public sealed class ResourceHandlers
     )
     {
         _catalog = catalog;
+        _authors = new(time);
         var responder = new ObjectResponder(time);
         _reads = new(responder);
         _watch = new(responder, minimumWatch, gates?.IsEnabled(KnownFeatures.WatchListCompression) == true, time);
@@ -67,7 +69,10 @@ public sealed class ResourceHandlers
             ReportDeprecated(request, warning);
 
         if (info.Verb is not ("get" or "list" or "watch"))
+        {
             request.Fence = LeaseHeaders.Read(request.Http.Request, _catalog);
+            request.Author = _authors.Of(request.User, deletes: info.Verb is "delete" or "deletecollection");
+        }
         await DispatchAsync(request, scope);
         return true;
     }

@@ -138,6 +138,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
             ApiVersion = scope.GroupVersion.ToString(),
             Authorize = request.Authorize,
             Fence = request.Fence,
+            Author = request.Author,
             Permit = request.Permit,
             Waits = request.Waits,
         };

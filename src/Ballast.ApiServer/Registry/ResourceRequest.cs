@@ -41,6 +41,9 @@ public sealed record ResourceRequest(UserInfo User, string Namespace, string Nam
     /// <summary>An extra condition on the client's writes; usually null.</summary>
     public LeaseFence? Fence { get; init; }
 
+    /// <summary>The user to name beside the write in etcd; null for none.</summary>
+    public string? Author { get; init; }
+
     /// <summary>Webhooks and policies do not see this write. It follows from one that they saw, as a deletion from an eviction.</summary>
     public bool SkipsDynamicAdmission { get; init; }
 }

@@ -25,9 +25,10 @@ internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceR
     public Task<T> CommitAsync<T>(Func<IObjectWriter, Task<T>> write, CancellationToken cancel)
     {
         Request.Permit?.Dispose();
+        var all = Request.Author is { } user ? [.. Conditions, WriteCondition.By(user)] : Conditions;
         return Charge is null && Request.Fence is null
-            ? write(Conditions.Count == 0 ? Objects : Objects.While(Conditions))
-            : CommitGuardedAsync(write, cancel);
+            ? write(all.Count == 0 ? Objects : Objects.While(all))
+            : (this with { Conditions = all }).CommitGuardedAsync(write, cancel);
     }
 
     private async Task<T> CommitGuardedAsync<T>(Func<IObjectWriter, Task<T>> write, CancellationToken cancel)

@@ -86,7 +86,7 @@ internal sealed class StoredObjectsReport(IKeyValues etcd, string root, StorageF
     )
     {
         var key = stored.Key[root.Length..];
-        if (key.Split('/') is not [var first, var second, ..] || first is "ranges" or "masterleases" or "peerserverleases")
+        if (key.Split('/') is not [var first, var second, ..] || first is "ranges" or "masterleases" or "peerserverleases" or "ballast")
             return null;
         var hasGroup = first.Contains('.', StringComparison.Ordinal);
         var prefix = hasGroup || served.Contains($"{first}/{second}") ? $"{first}/{second}" : first;

@@ -117,9 +117,10 @@ internal sealed class EtcdWriter(
     }
 
     private KeyRevision Encode(WriteCondition condition) =>
-        condition.Replacement is var (other, json)
+        condition.IsAuthor ? WriteAuthor.Of(registry, condition.Key)
+        : condition.Replacement is var (other, json)
             ? new(registry + condition.Key, condition.Version, codec.For(registry, other).Encode(condition.Key, json).Value)
-            : new(registry + condition.Key, condition.Version);
+        : new(registry + condition.Key, condition.Version);
 
     private async Task<Outcome> FindAsync(KeyRevision sentIn, long since, Func<long, long, Task<Outcome>> find, CancellationToken cancel)
     {
@@ -184,7 +185,7 @@ internal sealed class EtcdWriter(
     {
         for (var i = 0; i < conditions.Count; i++)
         {
-            if (result.Others[i + 1] != conditions[i].Version)
+            if (!conditions[i].IsAuthor && result.Others[i + 1] != conditions[i].Version)
                 return new(
                     StorageError.ConditionFailed,
                     $"{conditions[i].Key} is at {result.Others[i + 1]}, not at {conditions[i].Version}"

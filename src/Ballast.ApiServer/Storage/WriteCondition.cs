@@ -6,7 +6,13 @@ namespace Ballast.ApiServer.Storage;
 /// <param name="Key">Below <c>/registry/</c>: <c>leases/kube-system/kube-scheduler</c>.</param>
 /// <param name="Version">0: the object does not exist.</param>
 /// <param name="Replacement">Replaces the object in the same transaction; null to leave it alone.</param>
-public readonly record struct WriteCondition(string Key, long Version, Replacement? Replacement = null);
+public readonly record struct WriteCondition(string Key, long Version, Replacement? Replacement = null)
+{
+    public bool IsAuthor => Version == Etcd.KeyRevision.Any;
+
+    /// <summary>Always holds. It brings the <see cref="Etcd.WriteAuthor"/> into the transaction.</summary>
+    public static WriteCondition By(string user) => new(user, Etcd.KeyRevision.Any);
+}
 
 /// <param name="Resource">Selects the encryption providers.</param>
 /// <param name="Json">The object without <c>metadata.resourceVersion</c>.</param>

@@ -6,10 +6,12 @@ namespace Ballast.Backups.ChangeLogs;
 /// <param name="prefix">Where the API servers keep their objects.</param>
 internal sealed class LoggedKeys(string prefix)
 {
-    /// <summary>They say which API servers live, for seconds.</summary>
-    private static readonly string[] Transient = ["masterleases/", "peerserverleases/"];
+    /// <summary>They say which API servers live, and who wrote last.</summary>
+    private static readonly string[] Transient = ["masterleases/", "peerserverleases/", WriteAuthor.Key];
 
     public string Registry { get; } = prefix.TrimEnd('/') + "/";
+
+    public string Author => field ??= Registry + WriteAuthor.Key;
 
     /// <summary>The key as a <see cref="Change"/> has it; null if none of its changes is logged.</summary>
     public string? Of(string etcdKey)

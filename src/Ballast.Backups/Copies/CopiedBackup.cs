@@ -27,7 +27,7 @@ public static class CopiedBackup
         return await store.FetchAsync(backup.Snapshot, snapshot, cancel) is { } damage ? throw new ClusterException(damage) : backup.Name;
     }
 
-    private static async Task UnsealAsync(BackupStore store, Backup backup, BackupKey key, string keys, CancellationToken cancel)
+    internal static async Task UnsealAsync(BackupStore store, Backup backup, BackupKey key, string keys, CancellationToken cancel)
     {
         var archive = Path.Combine(Path.GetDirectoryName(keys)!, "backup.pki");
         if (await store.FetchAsync(backup.Pki, archive, cancel) is { } damage)

@@ -30,7 +30,7 @@ public sealed class SnapshotProof(
     private const int MostObjects = 200;
 
     /// <summary>Kept by the API server for itself, and served by none of its paths.</summary>
-    private static readonly string[] Internal = ["ranges/", "masterleases/", "peerserverleases/"];
+    private static readonly string[] Internal = ["ranges/", "masterleases/", "peerserverleases/", "ballast/"];
 
     private readonly string _registry = prefix.TrimEnd('/') + "/";
 

@@ -1,6 +1,9 @@
 using System.Text.Json.Nodes;
 using Ballast.Client;
+using Ballast.Client.Events;
+using Ballast.Client.Informers;
 using Ballast.Client.Volumes;
+using Ballast.ComponentBase.Flags;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -15,6 +18,11 @@ internal sealed class LocalPathDeleter(ControllerContext context)
 {
     public const string Finalizer = LocalPath.Provisioner;
 
+    /// <summary>How often a kept volume looks at its node's disk.</summary>
+    private static readonly TimeSpan Glance = TimeSpan.FromSeconds(5);
+
+    private readonly Store<V1Node> _nodes = context.Informers.For<V1Node>().Store;
+
     private protected override bool Concerns(V1PersistentVolume? old, V1PersistentVolume now) => now.HasFinalizer(Finalizer);
 
     private protected override async Task SyncAsync(V1PersistentVolume volume, CancellationToken cancel)
@@ -24,7 +32,9 @@ internal sealed class LocalPathDeleter(ControllerContext context)
         var isDeleted = volume.DeletionTimestamp() is not null;
         var isUnwanted =
             volume is { Status.Phase: "Released", Spec: { PersistentVolumeReclaimPolicy: "Delete", ClaimRef.Uid.Length: > 0 } };
-        if (isUnwanted && !isDeleted)
+        if (isUnwanted && !isDeleted && IsKept(volume))
+            Queue.AddAfter(ObjectKey.Of(volume), Glance);
+        else if (isUnwanted && !isDeleted)
         {
             // Only in this version: somebody may just have changed the policy to Retain.
             var unchanged = new V1Preconditions { Uid = volume.Uid(), ResourceVersion = volume.ResourceVersion() };
@@ -42,6 +52,24 @@ internal sealed class LocalPathDeleter(ControllerContext context)
                 cancel
             );
         }
+    }
+
+    /// <summary>Pods that run need the disk more than a mistake that may never have been one.</summary>
+    private bool IsKept(V1PersistentVolume volume)
+    {
+        var node = _nodes.Get("", volume.GetAnnotation(StorageAnnotations.SelectedNode) ?? "");
+        var isShort = node?.Status?.Conditions?.Any(condition => condition is { Type: "DiskPressure", Status: "True" }) == true;
+        if (isShort || volume.GetAnnotation(LocalPath.KeepDeletedAnnotation) is not { } text)
+            return false;
+        if (GoDuration.TryParse(text, out var kept))
+            return !(Context.Time.GetUtcNow().UtcDateTime - volume.Status.LastPhaseTransitionTime >= kept);
+        Context.Events.Event(
+            volume,
+            EventType.Warning,
+            "VolumeFailedDelete",
+            $"{LocalPath.KeepDeletedAnnotation} is not a duration like 24h"
+        );
+        return true;
     }
 
     private async Task RequestDeletionAsync(string node, string volume, CancellationToken cancel)

@@ -100,9 +100,13 @@ public sealed class LocalPathProvisioner : ObjectController<V1PersistentVolumeCl
             OperatorProperty = "In",
             Values = [node.GetLabel(Hostname) ?? node.Name()],
         };
+        var metadata = new V1ObjectMeta { Name = name, Finalizers = [LocalPathDeleter.Finalizer] };
+        // Nobody wants a pod's ephemeral volume back.
+        if (storageClass.GetAnnotation(LocalPath.KeepDeletedAnnotation) is { } kept && claim.GetController()?.Kind != V1Pod.KubeKind)
+            metadata = metadata.With(LocalPath.KeepDeletedAnnotation, kept);
         return new()
         {
-            Metadata = new V1ObjectMeta { Name = name, Finalizers = [LocalPathDeleter.Finalizer] }
+            Metadata = metadata
                 .With(StorageAnnotations.ProvisionedBy, LocalPath.Provisioner)
                 .With(StorageAnnotations.SelectedNode, node.Name()),
             Spec = new()

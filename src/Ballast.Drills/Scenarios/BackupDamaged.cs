@@ -52,7 +52,21 @@ internal sealed class BackupDamaged()
         async Task<bool> IsProvenAsync(CancellationToken cancel) => await store.ListAsync(cancel) is [.., { Proven: true }];
     }
 
-    internal static async Task ScheduleAsync(Stage stage, string folder)
+    /// <summary>Completes when the log has a proven backup to begin with.</summary>
+    internal static async Task<BackupStore> StartChangeLogAsync(Stage stage)
+    {
+        var folder = Path.Combine(stage.Up.EtcdHosts.Folder, "drill-backups");
+        await ScheduleAsync(stage, folder, ChangeLogSettings.Default);
+        var store = new BackupStore(BackupTarget.Open(folder, s3Credentials: null), stage.Target.Time)
+        {
+            KeyFile = Path.Combine(folder, "key"),
+        };
+        await stage.UntilAsync("a backup is proven", async cancel => await store.ListAsync(cancel) is [.., { Proven: true }]);
+        await stage.SettleAsync();
+        return store;
+    }
+
+    internal static async Task ScheduleAsync(Stage stage, string folder, ChangeLogSettings? changeLog = null)
     {
         var backups = new ScheduledBackups(stage.Up, stage.Target.Time);
         Stage.Require(await backups.FindAsync(stage.Cancel) is null, "backups are scheduled, and a drill never damages real ones");
@@ -63,13 +77,18 @@ internal sealed class BackupDamaged()
         {
             await backups.RemoveAsync(CancellationToken.None);
             await stage.Target.Cluster.UpdateMonitoringAsync(stage, CancellationToken.None);
+            await stage.InsistAsync(async cancel =>
+                (await stage.Target.StatusAsync(cancel)).Hosts.Any(host => host.Runs(BackupSettings.Component))
+                    ? "a backup controller still runs"
+                    : null
+            );
             Directory.Delete(folder, recursive: true);
         });
 
         stage.Print($"schedule backups to {folder}");
         var key = Path.Combine(folder, "key");
         AtomicFile.Write(key, Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)), AtomicFile.Secret);
-        await backups.ApplyAsync(new(Yearly, Keep: 1, folder), key, s3Credentials: null, stage.Cancel);
+        await backups.ApplyAsync(new(Yearly, Keep: 1, folder) { ChangeLog = changeLog }, key, s3Credentials: null, stage.Cancel);
     }
 
     /// <summary>A new leader begins by taking the backup that is missing, and by proving those without a proof.</summary>

@@ -16,9 +16,7 @@ internal sealed class BackupRestored()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var (hosts, time) = (stage.Up.EtcdHosts, stage.Target.Time);
-        var name = $"drill-{EtcdDataFolders.Moment(time)}";
-        var snapshot = Path.Combine(hosts.Folder, $"{name}.db");
+        var (snapshot, time) = (NewFile(stage), stage.Target.Time);
         // The backup comes from a follower, which may not have applied the very last writes yet.
         var safe = stage.Seen.Now;
         await stage.PauseAsync(1);
@@ -28,6 +26,16 @@ internal sealed class BackupRestored()
 
         stage.Seen.ExcuseRelists();
         await stage.PowerOffAsync([.. stage.Target.ControlPlanes.Union(stage.Target.Members)]);
+        await LoseDataAsync(stage, snapshot, safe);
+    }
+
+    internal static string NewFile(Stage stage) =>
+        Path.Combine(stage.Up.EtcdHosts.Folder, $"drill-{EtcdDataFolders.Moment(stage.Target.Time)}.db");
+
+    /// <summary>The hosts must be off. The repair restores the snapshot, which has all writes up to <paramref name="safe"/>.</summary>
+    internal static async Task LoseDataAsync(Stage stage, string snapshot, double safe)
+    {
+        var (hosts, time, name) = (stage.Up.EtcdHosts, stage.Target.Time, Path.GetFileNameWithoutExtension(snapshot));
         stage.Seen.Undone = new(safe, stage.Seen.Now);
         stage.Fault("take away the data of every etcd member");
         stage.Repairs.Add($"restore {snapshot}", RestoreAsync);

@@ -43,6 +43,8 @@ public abstract class Scenario
         new BackupRestored(),
         new CertificatesExpiring(),
         new BackupDamaged(),
+        new AllControlPlanesLost(),
+        new NamespaceDeleted(),
         new WorkerLost(),
         new WorkerCutOff(),
         new ZoneLost(),

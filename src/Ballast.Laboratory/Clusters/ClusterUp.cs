@@ -278,7 +278,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         if (Directory.Exists(folder) && Directory.GetDirectories(folder) is [var volume, ..])
             throw new ClusterException($"{leaving.Name} cannot be removed: it has the only copy of the volume {Path.GetFileName(volume)}")
             {
-                Hint = $"delete the claims of its volumes (kubectl get pv shows them), or move their data out of {folder}",
+                Hint = $"delete its volumes and their claims (kubectl get pv shows them), or move their data out of {folder}",
             };
     }
 

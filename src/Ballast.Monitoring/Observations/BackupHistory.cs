@@ -3,6 +3,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Status;
 using Ballast.Backups;
+using Ballast.Backups.History;
 using Ballast.Backups.Targets;
 
 namespace Ballast.Monitoring.Observations;
@@ -15,6 +16,17 @@ internal sealed record BackupHistory(BackupSchedule? Schedule, DateTimeOffset Si
 {
     /// <summary>Null if it is off.</summary>
     public ChangeLogStatus? ChangeLog { get; init; }
+
+    public async Task<IReadOnlyList<HistoryEntry>> RecentChangesAsync(HostPaths controlPlane, TimeProvider time, CancellationToken cancel)
+    {
+        if (BackupSettings.Find(controlPlane) is not { } settings || Stored is not [.., var newest])
+            return [];
+        using var target = BackupTarget.Open(settings.Target, new HostBackups(controlPlane).S3CredentialsFile, controlPlane);
+        var search = new HistorySearch(ObjectSelection.Parse([])) { Limit = 20, Since = new(time.GetUtcNow().AddHours(-1)) };
+        return (
+            await search.RunAsync(new(target, time) { KeyFile = BackupSettings.KeyOn(controlPlane) }, newest.Backup.Cluster, cancel)
+        ).Entries;
+    }
 
     /// <summary>Asks the backup target itself, so it needs no API.</summary>
     public static async Task<BackupHistory> ReadAsync(HostPaths controlPlane, TimeProvider time, CancellationToken cancel)

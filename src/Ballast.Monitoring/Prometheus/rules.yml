@@ -299,6 +299,22 @@ groups:
           runbook_url: runbooks/backups.md
           drills: backup-damaged
 
+      - alert: BallastChangeLogLagging
+        expr: time() - ballast_change_log_newest_timestamp_seconds > 120
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backups' target lacks the changes of the last minutes."
+          runbook_url: runbooks/backups.md#change-log
+
+      - alert: BallastChangeLogNotProven
+        expr: ballast_change_log_last_verdict == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replay of the change log did not give the newest backup."
+          runbook_url: runbooks/backups.md#change-log
+
       - alert: BallastAlertmanagerDown
         expr: up{job="alertmanager"} == 0
         for: 5m

@@ -76,15 +76,16 @@ internal static class ClusterFileSelection
         return ClusterMachines.OpenAsync(ClusterFile.Read(path), path, new SshOptions(), cancel);
     }
 
-    /// <summary>The command line without the file.</summary>
-    private static string[] Typed(ParseResult result)
+    /// <summary>The command line for a host: without the file, and with times that mean the same there.</summary>
+    public static string[] Typed(ParseResult result)
     {
-        var file = (OptionResult)result.GetResult(Name)!;
+        var local = result.CommandResult.Children.OfType<OptionResult>().Where(given => given.Option is TimeOption or { Name: Name });
         return
         [
             .. result
-                .Tokens.Where(token => !file.Tokens.Append(file.IdentifierToken).Any(own => ReferenceEquals(own, token)))
+                .Tokens.Where(token => !local.SelectMany(o => o.Tokens.Append(o.IdentifierToken)).Any(own => ReferenceEquals(own, token)))
                 .Select(token => token.Value),
+            .. local.Select(given => given.Option).OfType<TimeOption>().SelectMany(time => time.Flag(result)),
         ];
     }
 }

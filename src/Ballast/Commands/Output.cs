@@ -45,11 +45,16 @@ internal sealed class Output
     }
 
     /// <summary>Columns as wide as their widest cell.</summary>
-    public static void WriteTable(string[] columns, IEnumerable<string[]> rows)
+    /// <param name="below">More lines for the row of that index.</param>
+    public static void WriteTable(string[] columns, IEnumerable<string[]> rows, Func<int, IEnumerable<string>>? below = null)
     {
         var lines = rows.Prepend(columns).ToArray();
         var widths = columns.Select((_, i) => lines.Max(l => l[i].Length)).ToArray();
-        foreach (var line in lines)
+        foreach (var (index, line) in lines.Index())
+        {
             Console.WriteLine(string.Join("   ", line.Select((cell, i) => cell.PadRight(widths[i]))).TrimEnd());
+            if (index > 0 && below is not null)
+                WriteLines(below(index - 1));
+        }
     }
 }

@@ -4,19 +4,18 @@ using Ballast.Backups.ChangeLogs;
 namespace Ballast.Commands;
 
 /// <summary>A flag that names a moment of the cluster's past.</summary>
-internal sealed class TimeOption
+internal sealed class TimeOption : Option<string?>
 {
     public TimeOption(Command command, string name, string description)
+        : base(name)
     {
-        Option = new(name) { Description = $"{description} Like {RecoveryTarget.Forms}.", HelpName = "TIME" };
-        command.Options.Add(Option);
+        (Description, HelpName) = ($"{description} Like {RecoveryTarget.Forms}.", "TIME");
+        command.Options.Add(this);
     }
 
-    public Option<string?> Option { get; }
-
     public RecoveryTarget? Of(ParseResult result) =>
-        result.GetValue(Option) is { } text ? RecoveryTarget.Parse(Option.Name, text, TimeProvider.System) : null;
+        result.GetValue(this) is { } text ? RecoveryTarget.Parse(Name, text, TimeProvider.System) : null;
 
     /// <summary>For another machine, whose time zone may differ.</summary>
-    public string[] Flag(ParseResult result) => Of(result) is { } moment ? [$"{Option.Name}={moment}"] : [];
+    public string[] Flag(ParseResult result) => Of(result) is { } moment ? [$"{Name}={moment}"] : [];
 }

@@ -54,6 +54,8 @@ public sealed class MonitoringFilesTests : IDisposable
     /// <summary>Samples are a minute apart, in promtool's notation. These alerts have no drill, or a corner that drills miss.</summary>
     [Theory]
     [InlineData("BallastBackupTooOld", 16, 21, "ballast_backup_last_proven_timestamp_seconds -99000x20 1200")]
+    [InlineData("BallastChangeLogLagging", 7, 9, "ballast_change_log_newest_timestamp_seconds 0x8 540")]
+    [InlineData("BallastChangeLogNotProven", 6, 9, "ballast_change_log_last_verdict 0x8 1")]
     [InlineData("BallastBackupNotProven", 6, 9, "ballast_backups 3x9", "ballast_backup_last_verdict 0x8 1")]
     [InlineData("BallastPodNetworkFailing", 2, 3, "kubeproxy_network_failing 1x2 0")]
     [InlineData("BallastPodSyncFailing", 5, 6, "ballast_pod_sync_failing 1x5 0")]

@@ -104,7 +104,7 @@ internal sealed class ChangeRecorder(
         foreach (var change in batch.Events)
         {
             var (stored, previous) = (change.KeyValue, change.Previous);
-            if (stored.Key == WriteAuthor.Key)
+            if (stored.Key == _keys.Author)
                 author = (stored.ModRevision, Encoding.UTF8.GetString(stored.Value.Span));
             else if (_keys.Of(stored.Key) is { } key && !LoggedKeys.IsHeartbeat(key, change))
                 yield return new(key, stored.ModRevision, now)

@@ -82,6 +82,7 @@ internal sealed record Page(string Cluster, IReadOnlyDictionary<string, Item[]> 
             ["drills"] = [.. panels.Drills()],
             ["remediations"] = [.. panels.Remediations()],
             ["survey"] = [.. panels.Survey()],
+            ["history"] = [.. HistoryItems.Of(view.History, runbook)],
             ["events"] = [.. panels.Events()],
         };
         // An etcd member has its host's label, so a lost host is listed once.

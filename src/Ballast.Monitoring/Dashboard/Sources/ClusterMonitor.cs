@@ -3,6 +3,7 @@ using Ballast.Admin.HostSets;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Status;
+using Ballast.Backups.History;
 using Ballast.ComponentBase.Supervision;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Monitoring.Observations;
@@ -31,6 +32,7 @@ internal sealed class ClusterMonitor
     private volatile Survey _survey;
     private volatile Fact<BackupHistory> _backups = new(null, "not read yet");
     private volatile IReadOnlyList<BackendStatus> _backends;
+    private volatile Fact<IReadOnlyList<HistoryEntry>> _history = new([]);
     private volatile bool _changed;
 
     /// <param name="hostSet">Called again for every survey, because hosts come and go.</param>
@@ -58,6 +60,7 @@ internal sealed class ClusterMonitor
             Endpoint = _probes.Answers.TryGetValue(("", Probes.Endpoint), out var answer) ? answer : null,
             Traffic = _probes.Traffic,
             Backups = _backups,
+            History = _history,
             Drills = _watches.Drills,
             Events = _watches.Events.All,
         };
@@ -73,6 +76,7 @@ internal sealed class ClusterMonitor
                 Repeated("backends", ReadBackendsAsync),
                 Repeated("watches", token => _watches.RunAsync(BestServers, token)),
                 Repeated("backups", ReadBackupsAsync),
+                Repeated("history", ReadHistoryAsync),
             ],
             _log,
             cancel
@@ -171,6 +175,14 @@ internal sealed class ClusterMonitor
 
         RecentEvent? LastReport() =>
             _watches.Events.All.FirstOrDefault(e => e is { Namespace: "kube-system", Name: BackupSettings.Component });
+    }
+
+    private async Task ReadHistoryAsync(CancellationToken cancel)
+    {
+        if (_backups.OrNull is not { ChangeLog: not null } backups)
+            return;
+        _history = await Fact.TryAsync("the change log", () => backups.RecentChangesAsync(_hostSet().First, _time, cancel));
+        await Task.Delay(SurveyInterval, _time, cancel);
     }
 
     private Task WaitAsync(TimeSpan atMost, Func<bool> until, CancellationToken cancel) =>

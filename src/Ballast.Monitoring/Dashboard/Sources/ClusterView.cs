@@ -1,4 +1,5 @@
 using Ballast.Admin.Status;
+using Ballast.Backups.History;
 using Ballast.Monitoring.Observations;
 
 namespace Ballast.Monitoring.Dashboard.Sources;
@@ -18,6 +19,9 @@ internal sealed record ClusterView(ClusterStatus Survey, ClusterStatus Live)
     public IReadOnlyDictionary<string, Traffic> Traffic { get; init; } = new Dictionary<string, Traffic>();
 
     public Fact<BackupHistory> Backups { get; init; } = new(null, "not read yet");
+
+    /// <summary>Oldest first, without the values of Secrets.</summary>
+    public Fact<IReadOnlyList<HistoryEntry>> History { get; init; } = new([]);
 
     public IReadOnlyList<LastDrill> Drills { get; init; } = [];
 

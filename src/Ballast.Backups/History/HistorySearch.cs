@@ -1,0 +1,114 @@
+using Ballast.Admin;
+using Ballast.ApiMachinery.Objects;
+using Ballast.Backups.ChangeLogs;
+
+namespace Ballast.Backups.History;
+
+/// <summary>Searches the change log from its end. Keys decide where they can, so most values are never decompressed.</summary>
+public sealed class HistorySearch(ObjectSelection selection)
+{
+    private readonly (ObjectName Name, string[] Resources)[] _names = [.. selection.Names.Select(n => (n, StoredKey.ResourcesOf(n.Type)))];
+
+    public RecoveryTarget? Since { get; init; }
+
+    public RecoveryTarget? Until { get; init; }
+
+    /// <summary>A part of the user's name.</summary>
+    public string? User { get; init; }
+
+    public required int Limit { get; init; }
+
+    public bool WithDiff { get; init; }
+
+    public bool ShowsSecrets { get; init; }
+
+    /// <param name="cluster">Its UID; null for the one in the target that was last changed.</param>
+    /// <exception cref="ClusterException">There is no log, or a segment cannot be read.</exception>
+    public async Task<Timeline> RunAsync(BackupStore store, string? cluster, CancellationToken cancel)
+    {
+        var (key, all) = (store.RequireKey(), await Segment.ListAsync(store.Target, cancel));
+        var own = cluster is null ? all.MaxBy(segment => segment.Until)?.Cluster : Segment.ClusterOf(cluster);
+        var log = new ChangeLog(store.Target, [.. all.Where(segment => segment.Cluster == own)]);
+        if (log.Runs is [])
+            throw new ClusterException($"{store.Description} has no change log of this cluster")
+            {
+                Hint = "ballast etcd snapshot schedule --change-log on",
+            };
+        if (log.Segments.All(segment => segment.Key != key.Id))
+            throw BackupKey.Wrong($"the change log in {store.Description}");
+
+        var found = await log.ReadAsync(s => s.Key == key.Id && Overlaps(s.First, s.From, s.Last, s.Until), newestFirst: true, key, cancel)
+            .SelectMany(changes => Enumerable.Reverse(changes).Select(EntryOf).OfType<HistoryEntry>())
+            .Take(Limit + 1)
+            .ToListAsync(cancel);
+        List<string> notes = [.. Holes(log, key)];
+        if (cluster is null && all.Select(segment => segment.Cluster).Except([own]).ToList() is [_, ..] others)
+            notes.Add($"this is cluster {own}; for {string.Join(", ", others)}, add --cluster");
+        if (found.Count > Limit)
+            notes.Add($"only the last {Limit} are shown; for earlier ones, add --until rev:{found[^1].Revision} or raise --limit");
+        return new([.. found.Take(Limit).Reverse()], log.Runs[0].From, log.Runs[^1].Until, notes);
+    }
+
+    private bool Overlaps(long first, DateTimeOffset from, long last, DateTimeOffset until) =>
+        Since?.Includes(last, until) != true && Until?.Includes(first, from) != false;
+
+    private IEnumerable<string> Holes(ChangeLog log, BackupKey key)
+    {
+        foreach (var (before, after) in log.Runs.Zip(log.Runs.Skip(1)))
+        {
+            if (before.Last + 1 < after.First && Overlaps(before.Last, before.Until, after.First, after.From))
+                yield return $"the log lacks {before.Until:u} to {after.From:u}: etcd was restored, or segments are missing";
+        }
+        foreach (var run in log.Runs.Where(run => run.Segments[0].Key != key.Id && Overlaps(run.First, run.From, run.Last, run.Until)))
+            yield return $"{run.From:u} to {run.Until:u} needs another --key";
+    }
+
+    private HistoryEntry? EntryOf(Change change)
+    {
+        if (!MayMatch(change) || StoredKey.Of(change.Key) is not { } key || !IsInNamespace(key))
+            return null;
+        var (isNamed, isEvent) = (IsNamed(key), key.Is("events"));
+        // An Event's deletion is only its hour's end.
+        if (isEvent ? change.IsDelete : !isNamed)
+            return null;
+        var described = new ChangeDescription(change, key);
+        if (!(isNamed || IsAboutNamed(described)) || !new[] { described.Before, described.After }.Any(HasLabels))
+            return null;
+        return described.ToEntry(WithDiff, ShowsSecrets);
+
+        bool HasLabels(System.Text.Json.Nodes.JsonObject? version) =>
+            selection.Labels.IsEverything || (version is not null && selection.Labels.Matches(version.Labels));
+    }
+
+    /// <summary>Without taking the key apart. An Event's name begins with that of its object.</summary>
+    private bool MayMatch(Change change)
+    {
+        return Overlaps(change.Revision, change.Time, change.Revision, change.Time)
+            && Has(change.User, User)
+            && (_names is [] ? Has(change.Key, selection.Namespace) : Array.Exists(_names, named => Has(change.Key, named.Name.Name)));
+
+        static bool Has(string text, string? part) => part is null || text.Contains(part, StringComparison.Ordinal);
+    }
+
+    private bool IsInNamespace(StoredKey key) =>
+        selection.Namespace is not { } ns
+        || key.Namespace == ns
+        || (key.Namespace.Length == 0 && (_names is not [] || (key.Is("namespaces") && key.Name == ns)));
+
+    private bool IsNamed(StoredKey key) =>
+        _names is []
+        || Array.Exists(_names, named =>
+            named.Resources.Contains(key.Resource)
+            && (named.Name.Name ?? key.Name) == key.Name
+            && (key.Group.Length == 0 || (named.Name.Group ?? key.Group) == key.Group)
+        );
+
+    private bool IsAboutNamed(ChangeDescription said) =>
+        said.After?["involvedObject"] is { } about
+        && Array.Exists(StoredKey.ResourcesOf($"{about["kind"]}"), resource => IsNamed(new("", resource, "", $"{about["name"]}")));
+}
+
+/// <param name="Entries">Oldest first.</param>
+/// <param name="From">Where the whole log begins.</param>
+/// <param name="Notes">What is left out, a sentence each.</param>
+public sealed record Timeline(IReadOnlyList<HistoryEntry> Entries, DateTimeOffset From, DateTimeOffset Until, IReadOnlyList<string> Notes);

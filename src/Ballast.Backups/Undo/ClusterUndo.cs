@@ -1,0 +1,118 @@
+using Ballast.Admin;
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.Hosts;
+using Ballast.Backups.ChangeLogs;
+using Ballast.Backups.Copies;
+using Ballast.Backups.History;
+using Ballast.Client;
+using Ballast.ComponentBase.Waiting;
+using k8s.Models;
+
+namespace Ballast.Backups.Undo;
+
+/// <summary>
+/// Brings objects of the past into the running cluster. The past is served by a scratch API server, which knows the kinds of that time
+/// and decrypts what was encrypted at rest.
+/// </summary>
+/// <param name="api">An administrator's client.</param>
+/// <param name="host">A control plane.</param>
+public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths host, UndoOptions options, ISteps steps, TimeProvider time)
+{
+    /// <summary>Even a quiet cluster has written a segment by then.</summary>
+    private static readonly TimeSpan Lag = TimeSpan.FromSeconds(45);
+
+    /// <summary>Changes nothing.</summary>
+    /// <exception cref="ClusterException">The log does not lead to that moment, or the selection is of no use.</exception>
+    public async Task<UndoPlan> PlanAsync(ObjectSelection selection, RecoveryTarget to, CancellationToken cancel)
+    {
+        var scratch = ScratchFolder.Make(Path.GetTempPath());
+        var snapshot = Path.Combine(scratch, "past.db");
+        PointInTime point = null!;
+        UndoPlan plan = null!;
+        try
+        {
+            await steps.RunAsync("Replay the change log", ReplayAsync, cancel);
+            await steps.RunAsync("Compare with the cluster", token => ApiFailures.TranslateAsync(() => CompareAsync(token)), cancel);
+            return plan;
+        }
+        finally
+        {
+            Directory.Delete(scratch, recursive: true);
+        }
+
+        async Task<string> ReplayAsync(CancellationToken token)
+        {
+            point = await FindAsync(to, token);
+            await point.SaveAsync(snapshot, token);
+            return point.ToString();
+        }
+
+        async Task<string> CompareAsync(CancellationToken token)
+        {
+            var (prefix, keys) = (ClusterEtcd.PrefixOf(host), await KeysAsync(point.Backup, snapshot, token));
+            await using var etcd = await ScratchEtcd.FromSnapshotAsync(snapshot, scratch, time, token);
+            await using var past = await Proofs.ScratchApiServer.StartAsync(
+                Environment.ProcessPath!,
+                etcd,
+                prefix,
+                keys,
+                scratch,
+                time,
+                token
+            );
+            var (then, now) = (await ApiResource.DiscoverAsync(past.Client, token), await ApiResource.DiscoverAsync(api, token));
+            var resources = then.UnionBy(now, resource => resource.Kind).ToList();
+            var live = new ClusterState(api, resources, cancel);
+            var planned = await new UndoPlanner(new(past.Client, resources, token), live, options, token).PlanAsync(selection);
+            plan = new(point.Time, point.Revision, planned) { Live = live };
+            return "";
+        }
+    }
+
+    /// <summary>The moment to go back to for undoing what follows.</summary>
+    public async Task<RecoveryTarget> NowAsync(CancellationToken cancel)
+    {
+        var listed = await ApiFailures.TranslateAsync(() => api.Resources<V1Namespace>().ListAsync(ListScope.One(null, "default"), cancel));
+        return new(Revision: ResourceVersions.Parse(listed.Metadata.ResourceVersion));
+    }
+
+    /// <summary>Each step says afterwards how it went.</summary>
+    public Task RunAsync(UndoPlan plan, CancellationToken cancel) =>
+        new UndoRun(plan.Steps, plan.Live, options, steps, time).RunAsync(cancel);
+
+    private async Task<PointInTime> FindAsync(RecoveryTarget to, CancellationToken cancel)
+    {
+        var owner = await BackupOwner.OfAsync(host, TimeSpan.FromSeconds(10), time, cancel);
+        if (owner.Uid is null)
+            throw new ClusterException("etcd does not answer, and undo needs a running cluster") { Hint = "ballast status" };
+        for (var poll = new Poll(TimeSpan.FromSeconds(1), Lag, time); ; await poll.NextAsync(cancel))
+        {
+            try
+            {
+                return await PointInTime.FindAsync(store, null, to, owner, cancel);
+            }
+            catch (ClusterException early) when (early.Code == PointInTime.NotReached && !poll.IsOver)
+            {
+                // That moment is still on its way to the target.
+            }
+        }
+    }
+
+    /// <summary>The cluster's EncryptionConfiguration, or after a rotation the backup's; null if nothing is encrypted.</summary>
+    private async Task<string?> KeysAsync(Backup backup, string snapshot, CancellationToken cancel)
+    {
+        var used = SnapshotContents.Read(snapshot, cancel).EncryptionKeysBelow(ClusterEtcd.PrefixOf(host));
+        var keys = ClusterEtcd.EncryptionConfigOf(host);
+        if (SnapshotKeys.FirstMissing(used, keys) is null)
+            return used.Count == 0 ? null : keys;
+        await CopiedBackup.UnsealAsync(store, backup, store.RequireKey(), keys = snapshot + ".keys", cancel);
+        SnapshotKeys.Require(used, File.Exists(keys) ? keys : null);
+        return keys;
+    }
+}
+
+/// <param name="Time">Of the state that comes back.</param>
+public sealed record UndoPlan(DateTimeOffset Time, long Revision, IReadOnlyList<UndoStep> Steps)
+{
+    internal ClusterState Live { get; init; } = null!;
+}

@@ -1,0 +1,101 @@
+using System.CommandLine;
+using Ballast.Admin;
+using Ballast.Backups.History;
+using Ballast.Commands.Etcd;
+
+namespace Ballast.Commands.History;
+
+/// <summary><c>ballast history</c>.</summary>
+internal static class HistoryCommand
+{
+    private const int MaxLimit = 1_000_000;
+
+    public static Command Create()
+    {
+        var command = new Command(
+            "history",
+            "Show what changed, when, and by whom. It reads the backups' change log, and needs no cluster."
+        ).WithExamples(
+            "ballast history -n prod --since 30m",
+            "ballast history deployment/web -n prod --diff",
+            "ballast history --user alice --target s3://bucket/prod --key backup.key"
+        );
+        var objects = new ObjectOptions(command);
+        var (since, until) = (
+            new TimeOption(command, "--since", "Only what came after."),
+            new TimeOption(command, "--until", "Only up to then.")
+        );
+        var user = new Option<string?>("--user") { Description = "Only by users with this in their name.", HelpName = "TEXT" };
+        var diff = new Option<bool>("--diff") { Description = "Show each field that changed." };
+        var limit = new Option<int>("--limit")
+        {
+            Description = "How many of the last to show.",
+            HelpName = "N",
+            DefaultValueFactory = _ => 200,
+        };
+        var cluster = new Option<string?>("--cluster") { Description = "Which of the clusters in the target.", HelpName = "UID" };
+        foreach (var option in (Option[])[user, diff, limit, cluster])
+            command.Options.Add(option);
+        var target = new BackupTargetSelection(command, new(command)).WithKey(command);
+        var output = new Output(command);
+        command.OnRun(
+            (result, cancel) =>
+            {
+                var search = new HistorySearch(objects.Of(result))
+                {
+                    Since = since.Of(result),
+                    Until = until.Of(result),
+                    User = result.GetValue(user),
+                    Limit = result.GetValue(limit) is > 0 and <= MaxLimit and var most
+                        ? most
+                        : throw new ClusterException($"--limit must be from 1 to {MaxLimit}", 2),
+                    WithDiff = result.GetValue(diff),
+                    ShowsSecrets = result.GetValue(objects.ShowSecrets),
+                };
+                return target.WithStoreAsync(result, async store =>
+                {
+                    var timeline = await search.RunAsync(
+                        store,
+                        result.GetValue(cluster) ?? (await target.OwnerAsync(result, cancel)).Uid,
+                        cancel
+                    );
+                    if (output.IsJson(result))
+                        Output.WriteJson(timeline);
+                    else
+                        Print(timeline);
+                    return 0;
+                });
+            }
+        );
+        return command.WithFileOnAnyControlPlane();
+    }
+
+    private static void Print(Timeline timeline)
+    {
+        if (timeline.Entries is [])
+            Console.Error.WriteLine($"No change matches. The log goes from {timeline.From:u} to {timeline.Until:u}.");
+        else
+            DiffTable.Write(
+                ["TIME", "REVISION", "ACTION", "NAMESPACE", "OBJECT", "BY", "WHAT"],
+                [.. timeline.Entries.Select(entry => (CellsOf(entry), entry.Diff))]
+            );
+        foreach (var note in timeline.Notes)
+            Console.Error.WriteLine($"! {note}");
+    }
+
+    /// <summary>With the zone, so that a time can be pasted into <c>--to</c> on any machine.</summary>
+    private static string[] CellsOf(HistoryEntry entry) =>
+        [
+            $"{(entry.RecordedLate ? "<" : "")}{entry.Time.ToLocalTime():yyyy-MM-dd'T'HH:mm:sszzz}".Replace(
+                "+00:00",
+                "Z",
+                StringComparison.Ordinal
+            ),
+            $"{entry.Revision}",
+            entry.Action,
+            entry.Namespace,
+            entry.Object,
+            entry.User ?? (entry.Manager is [_, ..] manager ? $"({manager})" : ""),
+            entry.Diff is [_, ..] && entry.Action == "changed" ? "" : entry.Summary,
+        ];
+}

@@ -1,0 +1,161 @@
+using System.CommandLine;
+using Ballast.Admin;
+using Ballast.Apply.Operations;
+using Ballast.Backups.Undo;
+using Ballast.Client;
+using Ballast.Commands.Etcd;
+using Ballast.ComponentBase.Flags;
+using Ballast.Monitoring.Observations;
+
+namespace Ballast.Commands.History;
+
+/// <summary><c>ballast undo</c>.</summary>
+internal sealed class UndoCommand
+{
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show the plan and the diff, but change nothing." };
+    private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Do not ask." };
+    private readonly Option<bool> _prune = new("--prune") { Description = "Delete the selected objects that did not exist then." };
+    private readonly Option<bool> _replace = new("--replace")
+    {
+        Description = "Delete and create those that differ in an immutable field.",
+    };
+    private readonly Option<bool> _finalizers = new("--remove-finalizers")
+    {
+        Description = "Skip the clean-up of those that are still terminating.",
+    };
+    private readonly Option<string> _timeout = new("--timeout")
+    {
+        Description = "How long to wait for a deletion or a webhook.",
+        HelpName = "DURATION",
+        DefaultValueFactory = _ => "2m",
+    };
+
+    private readonly ObjectOptions _objects;
+    private readonly TimeOption _to;
+    private readonly HostSetSelection _scope;
+    private readonly BackupTargetSelection _target;
+    private readonly Output _output;
+
+    private UndoCommand(Command command)
+    {
+        _objects = new(command);
+        _to = new(command, "--to", "The moment to go back to.") { Required = true };
+        foreach (var option in (Option[])[_dryRun, _yes, _prune, _replace, _finalizers, _timeout])
+            command.Options.Add(option);
+        _scope = new(command);
+        _target = new BackupTargetSelection(command, _scope).WithKey(command);
+        _output = new(command);
+    }
+
+    public static Command Create()
+    {
+        var command = new Command(
+            "undo",
+            "Bring objects back as they were, in the running cluster. Exit code 3 if something cannot come back."
+        ).WithExamples(
+            "ballast undo namespace/prod --to 10:42 --dry-run",
+            "ballast undo deployment/web -n prod --to 15m",
+            "ballast undo -n prod -l app=web --to rev:81234 -f cluster.yaml"
+        );
+        var undo = new UndoCommand(command);
+        command.OnRun(undo.RunAsync);
+        return command.WithFile(undo.RunRemotelyAsync);
+    }
+
+    private static void Confirm()
+    {
+        if (!Prompt.Confirm("Go ahead?"))
+            throw new ClusterException("the undo was not confirmed; nothing was touched", 2) { Hint = "add --yes" };
+    }
+
+    private static void Print(UndoPlan plan)
+    {
+        if (plan.Steps is [])
+            Console.WriteLine($"Nothing to undo: all is as it was at {plan.Time:u}.");
+        else
+            DiffTable.Write(["ACTION", "NAMESPACE", "OBJECT", "NOTE"], [.. plan.Steps.Select(step => (CellsOf(step), step.Diff))]);
+
+        static string[] CellsOf(UndoStep step) =>
+            [
+                $"{step.Action}".ToLowerInvariant(),
+                step.Namespace,
+                step.Object,
+                step.Problem is { } problem ? $"✗ {problem}" : step.Note ?? "",
+            ];
+    }
+
+    private static void PrintOutcome(UndoPlan plan)
+    {
+        foreach (var step in plan.Steps.Where(step => step.Problem is not null))
+            Console.WriteLine(UntrustedText.Printable($"✗ {step.Object}: {step.Problem}"));
+        var (done, all) = (plan.Steps.Count(step => step.Done), plan.Steps.Count(step => step.Action != UndoAction.Skip));
+        Console.WriteLine(
+            $"{done} of {all} objects are back at {plan.Time:u}."
+                + (done < all ? $" To go on, run it again with --to rev:{plan.Revision}." : "")
+        );
+    }
+
+    private Task<int> RunAsync(ParseResult result, CancellationToken cancel)
+    {
+        var (selection, to, options, isJson) = (_objects.Of(result), _to.Of(result)!, OptionsOf(result), _output.IsJson(result));
+        if (selection is { Names: [], Labels.IsEverything: true })
+            throw new ClusterException("name what to bring back, like namespace/prod, deployment/web or -l app=web", 2);
+        if (isJson && Asks(result))
+            throw new ClusterException("-o json shows no plan to confirm: add --dry-run or --yes", 2);
+        var hosts = _scope.Of(result);
+        return _target.WithStoreAsync(result, async store =>
+        {
+            using var api = ClientFactory.Create(hosts.Kubeconfig, "ballast");
+            var undo = new ClusterUndo(store, api, hosts.First, options, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
+            var plan = await undo.PlanAsync(selection, to, cancel);
+            if (!isJson)
+                Print(plan);
+            string? before = null;
+            if (!result.GetValue(_dryRun) && plan.Steps.Any(step => step.Action != UndoAction.Skip))
+            {
+                if (Asks(result))
+                    Confirm();
+                before = $"{await undo.NowAsync(cancel)}";
+                await Console.Error.WriteLineAsync($"To take this back, run it with --to {before} --prune.");
+                await undo.RunAsync(plan, cancel);
+            }
+            if (isJson)
+                Output.WriteJson(
+                    new
+                    {
+                        plan.Time,
+                        plan.Revision,
+                        Before = before,
+                        plan.Steps,
+                    }
+                );
+            else if (before is not null)
+                PrintOutcome(plan);
+            return plan.Steps.Any(step => step.Problem is not null) ? 3 : 0;
+        });
+    }
+
+    /// <summary>The control plane has no terminal to ask on, so it plans twice.</summary>
+    private async Task<int> RunRemotelyAsync(ClusterMachines machines, ParseResult result, CancellationToken cancel)
+    {
+        _target.RefuseWithFile(result);
+        var (typed, host) = (ClusterFileSelection.Typed(result), new HostBallast(await machines.AnyControlPlaneAsync(cancel)));
+        if (!Asks(result))
+            return await host.ShowAsync(typed, cancel);
+        if (await host.ShowAsync([.. typed, _dryRun.Name], cancel) is var code and not (0 or 3))
+            return code;
+        Confirm();
+        return await host.ShowAsync([.. typed, _yes.Name], cancel);
+    }
+
+    private bool Asks(ParseResult result) => !result.GetValue(_dryRun) && !result.GetValue(_yes);
+
+    private UndoOptions OptionsOf(ParseResult result) =>
+        new(result.GetValue(_prune), result.GetValue(_replace), result.GetValue(_finalizers), result.GetValue(_objects.ShowSecrets))
+        {
+            Timeout =
+                GoDuration.TryParse(result.GetValue(_timeout)!, out var timeout) && timeout > TimeSpan.Zero
+                    ? timeout
+                    : throw new ClusterException($"--timeout: \"{result.GetValue(_timeout)}\" is not a duration like 2m", 2),
+        };
+}

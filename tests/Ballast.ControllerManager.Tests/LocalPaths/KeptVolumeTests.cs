@@ -1,0 +1,47 @@
+using Ballast.Client;
+using Ballast.Client.Volumes;
+using Ballast.ControllerManager.LocalPaths;
+using k8s.Models;
+
+namespace Ballast.ControllerManager.Tests.LocalPaths;
+
+[Collection(nameof(Idle))]
+[Trait("Category", "Correctness")]
+public sealed class KeptVolumeTests
+{
+    [Theory]
+    [InlineData("24h", 23, "False", true)]
+    [InlineData("24h", 25, "False", false)]
+    [InlineData("24h", 1, "True", false)]
+    [InlineData("a day", 25, "False", true)]
+    public async Task A_released_volume_stays_for_its_time_unless_the_disk_runs_short(string kept, int hours, string pressure, bool stays)
+    {
+        await using var cluster = new Cluster();
+        var (nodes, volumes) = (cluster.Client.Resources<V1Node>(), cluster.Client.Resources<V1PersistentVolume>());
+        var node = await nodes.CreateAsync(Make.Node("node"), Cluster.Cancel);
+        await nodes.UpdateStatusAsync(
+            node with
+            {
+                Status = new() { Conditions = [new() { Type = "DiskPressure", Status = pressure }] },
+            },
+            Cluster.Cancel
+        );
+        var volume = new V1PersistentVolume
+        {
+            Metadata = new V1ObjectMeta { Name = "data", Finalizers = [LocalPath.Provisioner] }
+                .With(LocalPath.KeepDeletedAnnotation, kept)
+                .With(StorageAnnotations.SelectedNode, "node"),
+            Spec = new()
+            {
+                PersistentVolumeReclaimPolicy = "Delete",
+                ClaimRef = new() { Uid = "gone" },
+            },
+        };
+        var released = new V1PersistentVolumeStatus { Phase = "Released", LastPhaseTransitionTime = DateTime.UtcNow.AddHours(-hours) };
+        await volumes.UpdateStatusAsync((await volumes.CreateAsync(volume, Cluster.Cancel)) with { Status = released }, Cluster.Cancel);
+
+        await cluster.RunAsync(context => new LocalPathProvisioner(context));
+        await Idle.WaitAsync();
+        await cluster.UntilAsync(async () => (await cluster.ListAsync<V1PersistentVolume>(null)).Count == (stays ? 1 : 0), "the decision");
+    }
+}

@@ -1,0 +1,221 @@
+using System.Text.Json.Nodes;
+using Ballast.Admin.Files;
+using Ballast.Integration.Tests.Clusters;
+
+namespace Ballast.Integration.Tests;
+
+/// <summary><c>undo</c> and <c>history</c> on a cluster whose Secrets are encrypted at rest. Each test has its own namespace.</summary>
+[Trait("Category", "Correctness")]
+public sealed class UndoTests(UndoTests.Fixture fixture) : IClassFixture<UndoTests.Fixture>
+{
+    private const string Pod = "containers: [{name: app, image: app}], terminationGracePeriodSeconds: 0";
+
+    private readonly string _ns = $"undo-{Guid.NewGuid():N}"[..12];
+
+    private TestCluster Cluster => fixture.Cluster;
+
+    [Fact]
+    public async Task A_namespace_comes_back_whole_although_it_is_still_terminating_and_the_undo_is_killed()
+    {
+        await InstallAsync();
+        var (address, before) = (await FieldAsync("svc/web", "{.spec.clusterIP}:{.spec.ports[0].nodePort}"), await NowAsync());
+        await KubectlAsync("delete", $"namespace/{_ns}", "crd/widgets.undo.example", "--wait=false");
+
+        var stuck = await UndoAsync(3, before, $"ns/{_ns}", "--timeout=1s");
+        Assert.Contains("the old one waits for undo.example/clean-up; --remove-finalizers", stuck.ToJsonString(), StringComparison.Ordinal);
+        var active = TestCluster.EventuallyAsync(
+            async () => (await Cluster.TryKubectlAsync("get", "ns", _ns)).Output.Contains("Active", StringComparison.Ordinal),
+            TimeSpan.FromMinutes(2),
+            "the namespace is made again"
+        );
+        await Cluster.BallastKilledWhenAsync(active, "undo", $"ns/{_ns}", "--to", before, "--remove-finalizers", "--yes");
+        await active;
+        await UndoAsync(0, before, $"ns/{_ns}");
+
+        Assert.Equal(address, await FieldAsync("svc/web", "{.spec.clusterIP}:{.spec.ports[0].nodePort}"));
+        Assert.Equal(
+            $"aHVudGVyMg== {await FieldAsync("widget/db", "{.metadata.uid}")}",
+            await FieldAsync("secret/db", "{.data.password} {.metadata.ownerReferences[0].uid}")
+        );
+        Assert.Equal("true", await FieldAsync("job/migrate", "{.spec.suspend}"));
+        await BoundAsync();
+        Assert.Equal(_ns, await FieldAsync("pvc/data", "{.spec.volumeName}"));
+        await KubectlAsync("rollout", "status", "deployment/web", "--timeout=60s");
+        Assert.Equal(["Skip pod/once"], StepsOf(await UndoAsync(0, before, $"ns/{_ns}")));
+        // Its fields are their old manager's again, or this would be a conflict.
+        await ApplyAsync(Deployment(replicas: 2));
+
+        var deletion = (await HistoryAsync($"ns/{_ns}")).First(entry => $"{entry!["action"]}" == "deleting")!;
+        Assert.Equal("kubernetes-admin", $"{deletion["user"]}");
+    }
+
+    [Fact]
+    public async Task A_selection_is_reverted_as_far_as_it_is_allowed_and_that_can_be_undone()
+    {
+        await KubectlAsync("create", "namespace", _ns);
+        await ApplyAsync(Map("edited", "old"), Map("frozen", "old"), Map("other", "old", app: "other"), Release(1), Service("web"));
+        var before = await NowAsync();
+        await KubectlAsync("delete", "svc/web");
+        await ApplyAsync(
+            Map("edited", "new"),
+            Map("frozen", "new", immutable: true),
+            Map("other", "new", app: "other"),
+            Map("later", "new"),
+            Release(2),
+            Service("thief")
+        );
+
+        var first = await UndoAsync(3, before, "-l", "app=web");
+        Assert.Equal(
+            [
+                "Revert configmap/edited",
+                "Create service/web",
+                "Delete secret/sh.helm.release.v1.web.v2",
+                "Skip configmap/frozen",
+                "Skip configmap/later",
+            ],
+            StepsOf(first)
+        );
+        Assert.Equal("its node port 30061 is taken, so it has another", $"{first["steps"]![1]!["problem"]}");
+        Assert.Equal("edited=old frozen=new later=new other=new", await MapsAsync());
+        await UndoAsync(0, before, "-l", "app=web", "--replace", "--prune");
+        Assert.Equal("edited=old frozen=old other=new", await MapsAsync());
+
+        await UndoAsync(0, $"{first["before"]}", "-l", "app=web", "--prune");
+        Assert.Equal("edited=new frozen=new later=new other=new", await MapsAsync());
+        Assert.Equal("thief", await FieldAsync("svc", "{.items[*].metadata.name}"));
+
+        async Task<string> MapsAsync() => (await FieldAsync("cm", "{range .items[?(@.data.v)]}{.metadata.name}={.data.v} {end}")).Trim();
+
+        static string Release(int revision) =>
+            $"{{apiVersion: v1, kind: Secret, metadata: {{name: sh.helm.release.v1.web.v{revision}, labels: {{app: web, name: web}}}}}}";
+
+        static string Service(string name) =>
+            $$"""{apiVersion: v1, kind: Service, metadata: {name: {{name}}, labels: {app: {{name}} } }, spec: {type: NodePort, ports: [{port: 80, nodePort: 30061}]} }""";
+    }
+
+    [Fact]
+    public async Task A_protected_object_keeps_its_namespace_and_its_definition()
+    {
+        await KubectlAsync("create", "namespace", _ns);
+        await DefineAsync("Vault");
+        await ApplyAsync("{apiVersion: undo.example/v1, kind: Vault, metadata: {name: v, labels: {ballast.dev/protected: 'true'}}}");
+        string[] all = ["vault/v", $"ns/{_ns}", "crd/vaults.undo.example"];
+
+        foreach (var name in all)
+            Assert.Contains(
+                "has the label ballast.dev/protected",
+                (await Cluster.TryKubectlAsync("delete", "-n", _ns, name)).Error,
+                StringComparison.Ordinal
+            );
+        await KubectlAsync("label", "vault/v", "ballast.dev/protected-");
+        await KubectlAsync(["delete", .. all]);
+    }
+
+    private static IEnumerable<string> StepsOf(JsonNode undone) =>
+        undone["steps"]!.AsArray().Select(step => $"{step!["action"]} {step["object"]}");
+
+    private static string Map(string name, string value, string app = "web", bool immutable = false) =>
+        $$"""{apiVersion: v1, kind: ConfigMap, metadata: {name: {{name}}, labels: {app: {{app}} } }, immutable: {{immutable}}, data: {v: {{value}} } }""";
+
+    private static string Deployment(int replicas) =>
+        $$"""
+            {apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: {{replicas}}, selector: {matchLabels: {a: b} },
+              template: {metadata: {labels: {a: b} }, spec: { {{Pod}} } } } }
+            """;
+
+    private async Task InstallAsync()
+    {
+        const string Storage = "storageClassName: '', accessModes: [ReadWriteOnce]";
+        await KubectlAsync("create", "namespace", _ns);
+        await DefineAsync("Widget");
+        await ApplyAsync("{apiVersion: undo.example/v1, kind: Widget, metadata: {name: db, finalizers: [undo.example/clean-up]}}");
+        var owner =
+            $"apiVersion: undo.example/v1, kind: Widget, name: db, controller: true, uid: {await FieldAsync("widget/db", "{.metadata.uid}")}";
+        await ApplyAsync(
+            Deployment(replicas: 1),
+            $$"""{apiVersion: v1, kind: Secret, metadata: {name: db, ownerReferences: [{ {{owner}} }]}, stringData: {password: hunter2} }""",
+            $$"""{apiVersion: batch/v1, kind: Job, metadata: {name: migrate}, spec: {template: {spec: {restartPolicy: Never, {{Pod}} } } } }""",
+            $$"""{apiVersion: v1, kind: Pod, metadata: {name: once}, spec: {restartPolicy: Never, {{Pod}} } }""",
+            "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {type: NodePort, selector: {a: b}, ports: [{port: 80}]}}",
+            $$"""{apiVersion: v1, kind: PersistentVolume, metadata: {name: {{_ns}} }, spec: { {{Storage}}, capacity: {storage: 1Gi}, hostPath: {path: /d} } }""",
+            $$"""{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: { {{Storage}}, resources: {requests: {storage: 1Gi} } } }"""
+        );
+        await BoundAsync();
+    }
+
+    private Task BoundAsync() =>
+        TestCluster.EventuallyAsync(
+            async () => await FieldAsync("pvc/data", "{.status.phase}") == "Bound",
+            TimeSpan.FromSeconds(30),
+            "it is bound"
+        );
+
+    private async Task DefineAsync(string kind)
+    {
+        var plural = kind.ToLowerInvariant() + "s";
+        await ApplyAsync(
+            $$"""
+            {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: {{plural}}.undo.example},
+              spec: {group: undo.example, scope: Namespaced, names: {kind: {{kind}}, plural: {{plural}} },
+                versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object} } }]} }
+            """
+        );
+        await TestCluster.EventuallyAsync(
+            async () => (await Cluster.TryKubectlAsync("get", plural)).Code == 0,
+            TimeSpan.FromSeconds(30),
+            "it is served"
+        );
+    }
+
+    private Task<string> ApplyAsync(params string[] documents) =>
+        Cluster.KubectlWithAsync(
+            string.Concat(documents.Select(document => $"---\n{document}\n")),
+            "apply",
+            "--server-side",
+            "-n",
+            _ns,
+            "-f",
+            "-"
+        );
+
+    private Task<string> KubectlAsync(params string[] arguments) => Cluster.KubectlAsync(["-n", _ns, .. arguments]);
+
+    private Task<string> FieldAsync(string name, string path) => KubectlAsync("get", name, "-o", $"jsonpath={path}");
+
+    private async Task<string> NowAsync() =>
+        $"rev:{JsonNode.Parse(await KubectlAsync("get", "--raw", "/api/v1/namespaces"))!["metadata"]!["resourceVersion"]}";
+
+    private async Task<JsonNode> UndoAsync(int code, string to, params string[] arguments)
+    {
+        var undone = await Cluster.BallastAsync(
+            TimeSpan.FromMinutes(3),
+            ["undo", .. arguments, "-n", _ns, "--to", to, "--yes", "-o", "json"]
+        );
+        Assert.True(undone.Code == code, undone.Error + undone.Output);
+        return JsonNode.Parse(undone.Output)!;
+    }
+
+    private async Task<JsonArray> HistoryAsync(string name) =>
+        JsonNode.Parse((await Cluster.BallastAsync("history", name, "-o", "json")).MustSucceed().Output)!["entries"]!.AsArray();
+
+    public sealed class Fixture : IAsyncLifetime
+    {
+        public TestCluster Cluster { get; private set; } = null!;
+
+        public async ValueTask InitializeAsync()
+        {
+            Cluster = await TestCluster.UpAsync("--control-planes", "1", "--workers", "1", "--encrypt-secrets");
+            var (target, key) = (Path.Combine(Cluster.DataDirectory, "backups"), Path.Combine(Cluster.DataDirectory, "key"));
+            AtomicFile.Write(key, Convert.ToBase64String(new byte[32]), AtomicFile.Secret);
+            (await Cluster.BallastAsync("etcd", "snapshot", "schedule", "0 0 1 1 *", "--target", target, "--key", key)).MustSucceed();
+            await TestCluster.EventuallyAsync(
+                async () => (await Cluster.StatusAsync())["changeLog"]?["windows"] is JsonArray { Count: 1 },
+                TimeSpan.FromMinutes(2),
+                "status shows how far back one can go"
+            );
+        }
+
+        public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+    }
+}
