@@ -1,3 +1,4 @@
+using Ballast.Drills.Scenarios;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Drills;
@@ -6,15 +7,18 @@ namespace Ballast.Integration.Tests.Drills;
 [Trait("Category", "Correctness")]
 public sealed class FencingDrillTests(ITestOutputHelper output)
 {
+    internal static string[] Scenarios { get; } =
+    [.. Scenario.All.Select(scenario => scenario.Name).Where(name => name.StartsWith("writer-", StringComparison.Ordinal))];
+
     [Fact]
     public async Task A_writer_moves_within_30_seconds_and_never_runs_twice()
     {
         await using var cluster = await UpAsync(TestCluster.Program);
 
-        var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(10), "drill", "writer-frozen", "writer-mute");
+        var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(15), ["drill", .. Scenarios]);
 
         output.WriteLine(drill.Output + drill.Error);
-        Assert.Contains("2 passed, 0 failed, 0 skipped", drill.Output, StringComparison.Ordinal);
+        Assert.Contains($"{Scenarios.Length} passed, 0 failed, 0 skipped", drill.Output, StringComparison.Ordinal);
     }
 
     /// <summary>The smallest cluster that can fence.</summary>

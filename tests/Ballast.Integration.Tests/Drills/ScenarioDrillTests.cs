@@ -3,12 +3,13 @@ using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Drills;
 
-/// <summary>Every scenario of <c>drill --all</c> on a fresh cluster, in three parts that each fit a shard of the release gate.</summary>
+/// <summary>The scenarios of <c>drill --all</c> on a fresh cluster, in three parts that each fit a shard of the release gate.</summary>
 [Trait("Category", "Long")]
 [Trait("Category", "Correctness")]
 public sealed class ScenarioDrillTests(ITestOutputHelper output)
 {
-    private static readonly string[] All = [.. Scenario.All.Select(scenario => scenario.Name)];
+    // The writers' scenarios need a cluster with fencing.
+    private static readonly string[] All = [.. Scenario.All.Select(scenario => scenario.Name).Except(FencingDrillTests.Scenarios)];
     private static readonly int FirstOfEtcd = Array.IndexOf(All, "etcd-leader-killed");
     private static readonly int FirstOfNodes = Array.IndexOf(All, "worker-lost");
 
