@@ -45,6 +45,8 @@ public sealed class BackupKey
     /// <exception cref="ClusterException">It is not a valid key, or others can read it.</exception>
     public static BackupKey Read(string path)
     {
+        if (Directory.Exists(path))
+            throw new ClusterException($"{path} is a folder, not a backup key");
         var key = new byte[KeyBytes + 2];
         try
         {

@@ -1,8 +1,5 @@
 using System.Security.Cryptography;
 using Ballast.Admin;
-using Ballast.Admin.Status;
-using Ballast.Backups.ChangeLogs;
-using Ballast.Backups.Encryption;
 using Ballast.Backups.Targets;
 
 namespace Ballast.Backups;
@@ -166,11 +163,6 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
             return damage.Message;
         }
     }
-
-    /// <summary>How far back a cluster can go.</summary>
-    /// <param name="backups">Those of one cluster, oldest first.</param>
-    public async Task<ChangeLogStatus> ChangeLogOfAsync(IReadOnlyList<StoredBackup> backups, CancellationToken cancel) =>
-        (await ChangeLog.OpenAsync(target, backups is [.., var newest] ? newest.Backup.Cluster : null, cancel)).StatusWith(backups);
 
     public Task RecordAsync(string name, BackupProof proof, CancellationToken cancel) =>
         target.WriteAsync(Backup.ProofOf(name), new MemoryStream(Backup.Serialize(proof)), cancel);

@@ -34,7 +34,19 @@ public sealed class AdminTests
         "Adoption",
     ];
 
-    private static readonly string[] Backups = ["Targets", "", "Proofs", "Copies", "Schedules", "Restore"];
+    private static readonly string[] Backups =
+    [
+        "Encryption",
+        "Targets",
+        "",
+        "ChangeLogs",
+        "History",
+        "Proofs",
+        "Copies",
+        "Undo",
+        "Schedules",
+        "Restore",
+    ];
 
     [Theory]
     [MemberData(nameof(Projects))]

@@ -65,6 +65,8 @@ public sealed class UndoTests(UndoTests.Fixture fixture) : IClassFixture<UndoTes
             Service("thief")
         );
 
+        await KubectlAsync("label", "cm/edited", "ballast.dev/protected=true");
+
         var first = await UndoAsync(3, before, "-l", "app=web");
         Assert.Equal(
             [
@@ -80,6 +82,7 @@ public sealed class UndoTests(UndoTests.Fixture fixture) : IClassFixture<UndoTes
         Assert.Equal("edited=old frozen=new later=new other=new", await MapsAsync());
         await UndoAsync(0, before, "-l", "app=web", "--replace", "--prune");
         Assert.Equal("edited=old frozen=old other=new", await MapsAsync());
+        Assert.Equal("true", await FieldAsync("cm/edited", @"{.metadata.labels.ballast\.dev/protected}"));
 
         await UndoAsync(0, $"{first["before"]}", "-l", "app=web", "--prune");
         Assert.Equal("edited=new frozen=new later=new other=new", await MapsAsync());
@@ -95,8 +98,30 @@ public sealed class UndoTests(UndoTests.Fixture fixture) : IClassFixture<UndoTes
     }
 
     [Fact]
+    public async Task A_dead_webhook_is_named_and_pruned_before_what_it_refuses()
+    {
+        await KubectlAsync("create", "namespace", _ns);
+        await ApplyAsync(Map("lost", "old", app: _ns));
+        var before = await NowAsync();
+        await KubectlAsync("delete", "cm/lost");
+        await ApplyAsync(
+            $$"""
+            {apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: dead}, webhooks: [
+              {name: dead.undo.example, sideEffects: None, admissionReviewVersions: [v1], objectSelector: {matchLabels: {app: {{_ns}} } },
+               clientConfig: {service: {namespace: {{_ns}}, name: gone} },
+               rules: [{apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [configmaps]}]}]}
+            """
+        );
+
+        Assert.Contains("dead.undo.example", $"{await UndoAsync(3, before, "cm/lost", "--timeout=1s")}", StringComparison.Ordinal);
+        await UndoAsync(0, before, "cm/lost", "validatingwebhookconfiguration/dead", "--prune", "--timeout=20s");
+        Assert.Equal("old", await FieldAsync("cm/lost", "{.data.v}"));
+    }
+
+    [Fact]
     public async Task A_protected_object_keeps_its_namespace_and_its_definition()
     {
+        var before = await NowAsync();
         await KubectlAsync("create", "namespace", _ns);
         await DefineAsync("Vault");
         await ApplyAsync("{apiVersion: undo.example/v1, kind: Vault, metadata: {name: v, labels: {ballast.dev/protected: 'true'}}}");
@@ -108,6 +133,8 @@ public sealed class UndoTests(UndoTests.Fixture fixture) : IClassFixture<UndoTes
                 (await Cluster.TryKubectlAsync("delete", "-n", _ns, name)).Error,
                 StringComparison.Ordinal
             );
+        var pruned = await Cluster.BallastAsync(TimeSpan.FromMinutes(3), "undo", $"ns/{_ns}", "--to", before, "--prune", "--yes");
+        Assert.Contains("--prune would delete vault/v", pruned.Error, StringComparison.Ordinal);
         await KubectlAsync("label", "vault/v", "ballast.dev/protected-");
         await KubectlAsync(["delete", .. all]);
     }

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Setup;
 using Ballast.Etcd;
 using Grpc.Core;
 using k8s.Models;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Ballast.Admin.Status;
+using Ballast.Admin.Setup;
 using Ballast.Backups.Targets;
 
 namespace Ballast.Backups.ChangeLogs;
@@ -9,6 +9,9 @@ internal sealed class ChangeLog(IBackupTarget target, IReadOnlyList<Segment> seg
 {
     /// <summary>A bucket takes longer to answer than a segment to read.</summary>
     private const int ReadAhead = 8;
+
+    /// <summary>Even a quiet cluster has written a segment by then.</summary>
+    public static TimeSpan Lag { get; } = TimeSpan.FromSeconds(45);
 
     /// <summary>By their first revision, with those that others cover.</summary>
     public IReadOnlyList<Segment> Segments => segments;

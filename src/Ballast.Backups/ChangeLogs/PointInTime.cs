@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.Setup;
 
 namespace Ballast.Backups.ChangeLogs;
 
@@ -43,6 +44,14 @@ public sealed class PointInTime
             return asTaken;
         return await asTaken.AdvanceAsync(target ?? RecoveryTarget.Latest, cancel);
     }
+
+    /// <summary>How far back a cluster can go.</summary>
+    /// <param name="backups">Those of one cluster, oldest first.</param>
+    public static async Task<ChangeLogStatus> WindowsAsync(
+        BackupStore store,
+        IReadOnlyList<StoredBackup> backups,
+        CancellationToken cancel
+    ) => (await ChangeLog.OpenAsync(store.Target, backups is [.., var newest] ? newest.Backup.Cluster : null, cancel)).StatusWith(backups);
 
     /// <summary>Writes etcd's plain snapshot of that state.</summary>
     /// <param name="path">In a private folder.</param>

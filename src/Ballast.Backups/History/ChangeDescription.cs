@@ -48,10 +48,10 @@ internal sealed class ChangeDescription(Change change, StoredKey key)
                     Summary = $"{done.Kind}: {done.Reason}",
                 }
             : After is { IsBeingDeleted: true } && Before is { IsBeingDeleted: false } ? entry with { Action = "deleting" }
-            : entry with { Summary = Summarize(fields) };
+            : entry with { Summary = fields is [] ? "metadata.managedFields" : Summarize(fields) };
     }
 
-    public static string Summarize(IReadOnlyList<FieldChange> fields) =>
+    private static string Summarize(IReadOnlyList<FieldChange> fields) =>
         string.Join(
             ", ",
             fields

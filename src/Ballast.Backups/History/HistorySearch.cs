@@ -26,13 +26,15 @@ public sealed class HistorySearch(ObjectSelection selection)
     /// <exception cref="ClusterException">There is no log, or a segment cannot be read.</exception>
     public async Task<Timeline> RunAsync(BackupStore store, string? cluster, CancellationToken cancel)
     {
+        if (Since?.Time > Until?.Time || Since?.Revision > Until?.Revision)
+            throw new ClusterException($"--since {Since} is after --until {Until}", 2);
         var (key, all) = (store.RequireKey(), await Segment.ListAsync(store.Target, cancel));
         var own = cluster is null ? all.MaxBy(segment => segment.Until)?.Cluster : Segment.ClusterOf(cluster);
         var log = new ChangeLog(store.Target, [.. all.Where(segment => segment.Cluster == own)]);
         if (log.Runs is [])
             throw new ClusterException($"{store.Description} has no change log of this cluster")
             {
-                Hint = "ballast etcd snapshot schedule --change-log on",
+                Hint = "check the target, or turn the log on: ballast etcd snapshot schedule --change-log on",
             };
         if (log.Segments.All(segment => segment.Key != key.Id))
             throw BackupKey.Wrong($"the change log in {store.Description}");

@@ -8,9 +8,6 @@ namespace Ballast.Backups.Proofs;
 /// <summary>Proves the change log: replayed on the backup before, it must give this one's snapshot.</summary>
 internal sealed class ChangeLogProving(BackupStore store, TimeProvider time)
 {
-    /// <summary>Even a quiet cluster has written a segment by then.</summary>
-    private static readonly TimeSpan Lag = TimeSpan.FromSeconds(45);
-
     /// <param name="snapshot">The backup's plain file, in a private folder.</param>
     /// <returns>Null if no log leads to it, as to the first backup, or to the one after a gap.</returns>
     public async Task<ChangeLogProof?> RunAsync(Backup backup, string snapshot, CancellationToken cancel)
@@ -46,7 +43,7 @@ internal sealed class ChangeLogProving(BackupStore store, TimeProvider time)
             is not { } previous
         )
             return null;
-        var poll = new Poll(TimeSpan.FromSeconds(2), Lag, time);
+        var poll = new Poll(TimeSpan.FromSeconds(2), ChangeLog.Lag, time);
         do
         {
             var log = await ChangeLog.OpenAsync(store.Target, backup.Cluster, cancel);

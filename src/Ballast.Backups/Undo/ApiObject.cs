@@ -18,6 +18,8 @@ internal sealed record ApiObject(ApiResource Resource, JsonObject Document)
     /// <summary>The kind of its controller; null if it has none.</summary>
     public string? Controller => Owners.FirstOrDefault(owner => owner.BoolAt("controller") == true)?.Kind;
 
+    public bool IsProtected => ProtectedLabel.Protects(Document.Labels?.StringAt(ProtectedLabel.Name));
+
     public string? Spec(string field) => (Document["spec"] as JsonObject)?.StringAt(field);
 
     /// <summary>What has its name there now.</summary>

@@ -18,8 +18,7 @@ namespace Ballast.Backups.Undo;
 /// <param name="host">A control plane.</param>
 public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths host, UndoOptions options, ISteps steps, TimeProvider time)
 {
-    /// <summary>Even a quiet cluster has written a segment by then.</summary>
-    private static readonly TimeSpan Lag = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>Changes nothing.</summary>
     /// <exception cref="ClusterException">The log does not lead to that moment, or the selection is of no use.</exception>
@@ -82,10 +81,18 @@ public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths host
 
     private async Task<PointInTime> FindAsync(RecoveryTarget to, CancellationToken cancel)
     {
-        var owner = await BackupOwner.OfAsync(host, TimeSpan.FromSeconds(10), time, cancel);
-        if (owner.Uid is null)
-            throw new ClusterException("etcd does not answer, and undo needs a running cluster") { Hint = "ballast status" };
-        for (var poll = new Poll(TimeSpan.FromSeconds(1), Lag, time); ; await poll.NextAsync(cancel))
+        var (owner, asking) = (BackupOwner.Unknown, new Poll(PollEvery, TimeSpan.FromSeconds(20), time));
+        if (
+            !await asking.UntilAsync(
+                async () => (owner = await BackupOwner.OfAsync(host, 10 * PollEvery, time, cancel)).Uid is not null,
+                cancel
+            )
+        )
+            throw new ClusterException($"etcd does not answer {asking.Within}, and undo needs a running cluster")
+            {
+                Hint = "ballast status",
+            };
+        for (var poll = new Poll(PollEvery, ChangeLog.Lag, time); ; await poll.NextAsync(cancel))
         {
             try
             {

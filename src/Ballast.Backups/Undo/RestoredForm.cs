@@ -83,6 +83,9 @@ internal static class RestoredForm
     public static JsonObject ToRevert(ApiObject past, ApiObject live)
     {
         var content = ContentOf(past);
+        // People protect things just after an accident.
+        if (live.IsProtected)
+            content.Metadata.ObjectAt("labels")[ProtectedLabel.Name] = live.Document.Labels![ProtectedLabel.Name]!.DeepClone();
         if (past.Kind is Claim or Volume or "Namespace")
             content["spec"] = live.Document["spec"]?.DeepClone();
         else if (past.Kind == "Service")

@@ -49,11 +49,11 @@ internal static class ServiceAddresses
         bool IsNamed(string value) => words.Contains(value, StringComparison.Ordinal);
     }
 
-    /// <summary>An external address is only in the status, where allocators look for the one to keep.</summary>
+    /// <summary>An external address is only in the status, beside the condition by which our allocator knows it for its own.</summary>
     /// <returns>What is lost; or null.</returns>
     public static async Task<string?> RestoreExternalAsync(ApiObject past, ApiClient api, CancellationToken cancel)
     {
-        if (past.Document["status"]?["loadBalancer"] is not { } balancer || balancer["ingress"] is not JsonArray { Count: > 0 } ingress)
+        if (past.Document["status"]?["loadBalancer"]?["ingress"] is not JsonArray { Count: > 0 } ingress)
             return null;
         var services = api.Resources<V1Service>();
         var others = (await services.ListAsync(ListScope.All, cancel)).Items.Where(s =>
@@ -62,7 +62,7 @@ internal static class ServiceAddresses
         var inUse = others.SelectMany(other => other.Status?.LoadBalancer?.Ingress ?? []).Select(entry => entry.Ip).OfType<string>();
         if (inUse.Intersect(ingress.Select(entry => $"{entry!["ip"]}")).FirstOrDefault() is { } taken)
             return $"another Service has its external address {taken}";
-        await services.MergePatchAsync(past.Id.Namespace, past.Id.Name, new { status = new { loadBalancer = balancer } }, cancel, "status");
+        await services.MergePatchAsync(past.Id.Namespace, past.Id.Name, new { status = past.Document["status"] }, cancel, "status");
         return null;
     }
 

@@ -158,7 +158,7 @@ internal sealed class UndoPlanner(ClusterState past, ClusterState live, UndoOpti
             return new(UndoAction.Skip, item)
             {
                 Problem = RetainedVolume.WhyLost(volume, liveVolume)
-                    ?? $"a new claim has its name; for the data of {volume}, delete that first",
+                    ?? "a new claim has its name; to get the old data, delete the new claim with its StatefulSet or pods, and run this again",
             };
         var held = RetainedVolume.IsHeld(liveVolume) ? new RetainedVolume(volume!, item.Id, live.Api) : null;
         var wanted = RestoredForm.ToRevert(item, present);
@@ -171,7 +171,7 @@ internal sealed class UndoPlanner(ClusterState past, ClusterState live, UndoOpti
                 : null;
 
         var refusal = await RefusalAsync(present, wanted);
-        var mayReplace = refusal is not null && IsAboutImmutability(refusal) && !Irreplaceable.Contains(item.Kind);
+        var mayReplace = refusal is not null && IsAboutImmutability(refusal) && !Irreplaceable.Contains(item.Kind) && !present.IsProtected;
         var action =
             refusal is null ? UndoAction.Revert
             : mayReplace && options.Replace ? UndoAction.Replace
@@ -210,6 +210,10 @@ internal sealed class UndoPlanner(ClusterState past, ClusterState live, UndoOpti
 
     private async Task<UndoStep?> LeftOverAsync(ApiObject item, bool isLaterRelease) =>
         item.Controller is not null || await IsDerivedAsync(item, live) || await live.FindLastingAsync(item.Id) is null ? null
+        // Skipping it alone would still empty a protected namespace.
+        : item.IsProtected && options.Prune
+            ? throw new ClusterException($"--prune would delete {item}, which has the label {ProtectedLabel.Name}")
+        : item.Kind == RestoredForm.Volume ? new(UndoAction.Skip, item) { Note = "it did not exist then, but its data could not come back" }
         : isLaterRelease ? new(UndoAction.Delete, item) { Live = item, Note = "Helm would take this later revision for the deployed one" }
         : options.Prune ? new(UndoAction.Delete, item) { Live = item, Note = "it did not exist then" }
         : new(UndoAction.Skip, item) { Note = "it did not exist then; --prune deletes it" };

@@ -25,6 +25,7 @@ internal sealed class UndoRun(IReadOnlyList<UndoStep> plan, ClusterState live, U
     public async Task RunAsync(CancellationToken cancel)
     {
         await EachAsync("Keep the volumes", step => step is { Volume: not null, Action: UndoAction.Create }, HoldAsync, cancel);
+        await EachAsync("Delete later webhooks and policies", MayRefuseTheRest, PruneAsync, cancel);
         await EachAsync("Restore the objects", step => step.Action < UndoAction.Link, WriteAsync, cancel);
         var restored = live.Refreshed();
         await EachAsync(
@@ -35,8 +36,13 @@ internal sealed class UndoRun(IReadOnlyList<UndoStep> plan, ClusterState live, U
         );
         // What is newer may be all that works until the old is back.
         if (_failed.Count == 0)
-            await EachAsync("Delete what came later", step => step.Action == UndoAction.Delete, PruneAsync, cancel);
+            await EachAsync("Delete what came later", step => step is { Action: UndoAction.Delete, Done: false }, PruneAsync, cancel);
+        else if (plan.Any(step => step is { Action: UndoAction.Delete, Done: false }))
+            steps.Warn("what came later is deleted only once all else is back");
     }
+
+    private static bool MayRefuseTheRest(UndoStep step) =>
+        step.Action == UndoAction.Delete && step.Item.Kind.EndsWith(".admissionregistration.k8s.io", StringComparison.Ordinal);
 
     private static async Task<string?> HoldAsync(UndoStep step, CancellationToken cancel)
     {

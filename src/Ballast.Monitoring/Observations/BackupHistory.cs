@@ -1,8 +1,8 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
-using Ballast.Admin.Status;
 using Ballast.Backups;
+using Ballast.Backups.ChangeLogs;
 using Ballast.Backups.History;
 using Ballast.Backups.Targets;
 
@@ -43,7 +43,7 @@ internal sealed record BackupHistory(BackupSchedule? Schedule, DateTimeOffset Si
             stored
         )
         {
-            ChangeLog = settings.ChangeLog is null ? null : await store.ChangeLogOfAsync(stored, cancel),
+            ChangeLog = settings.ChangeLog is null ? null : await PointInTime.WindowsAsync(store, stored, cancel),
         };
     }
 }

@@ -31,6 +31,26 @@ public sealed class RecorderTests : LoggedEtcd
     }
 
     [Fact]
+    public async Task There_is_no_gap_if_the_target_looks_empty_to_a_new_leader()
+    {
+        await BackUpAsync();
+        await using (await RunAsync("a"))
+            await LogAsync("pods/1");
+        await PutAsync("pods/2", "");
+        Directory.Move(PathOf("target"), PathOf("unmounted"));
+        await File.WriteAllTextAsync(PathOf("target"), "", Cancel);
+        await using var leader = await RunAsync("b");
+        IsTargetAway = true;
+        await LogAsync("pods/3", folder: "b");
+        File.Delete(PathOf("target"));
+        Directory.Move(PathOf("unmounted"), PathOf("target"));
+        IsTargetAway = false;
+        await LogAsync("pods/4");
+
+        Assert.Equal("1 2 3 4", await PodsAsync(RecoveryTarget.Latest));
+    }
+
+    [Fact]
     public async Task What_etcd_has_compacted_is_named_and_a_snapshot_is_asked_for()
     {
         await BackUpAsync();
@@ -48,7 +68,7 @@ public sealed class RecorderTests : LoggedEtcd
         await LogAsync("pods/5");
         Assert.Null(await WhySnapshotAsync());
         Assert.Equal("1 2 3 4 5", await PodsAsync(RecoveryTarget.Latest));
-        Assert.Equal(2, (await Store.ChangeLogOfAsync(await Store.ListAsync(Cancel), Cancel)).Windows.Count);
+        Assert.Equal(2, (await PointInTime.WindowsAsync(Store, await Store.ListAsync(Cancel), Cancel)).Windows.Count);
     }
 
     [Fact]
@@ -115,7 +135,7 @@ public sealed class RecorderTests : LoggedEtcd
     }
 
     private async Task<List<Change>> ChangesAsync() =>
-        await (await OpenAsync()).ReadAsync(0, long.MaxValue, Store.RequireKey(), Cancel).ToListAsync(Cancel);
+        await (await OpenAsync()).ReadAsync(after: 2, long.MaxValue, Store.RequireKey(), Cancel).ToListAsync(Cancel);
 
     private async Task<string?> WhySnapshotAsync()
     {

@@ -113,7 +113,7 @@ public sealed class ReplayTests : LoggedEtcd
         var before = await LogAsync("pods/a");
         await LogAsync("pods/b");
         await LogAsync("pods/b");
-        var segments = (await OpenAsync()).Segments;
+        var segments = (await OpenAsync()).Segments.Where(segment => segment.Last >= before).ToList();
         var (wrong, file) = (segments[1], PathOf($"target/{segments[1].Name}"));
         var content = fault switch
         {

@@ -46,13 +46,13 @@ public sealed class StoredFormatTests
         var (backups, key) = ($"{release.Home}/backups", $"{release.Home}/backup.key");
         var snapshot = Assert.Single(Directory.GetFiles(backups, "*.db*"));
         var pki = $"{release.Home}/pki";
-        string[] open = ["etcd", "snapshot", "pki", Path.ChangeExtension(snapshot, "pki"), "--key", key, "--to", pki];
+        string[] open = ["etcd", "snapshot", "pki", Assert.Single(Directory.GetFiles(backups, "*.pki")), "--key", key, "--to", pki];
         (await Shell.RunAsync(TestCluster.Program, open)).MustSucceed();
         const string CaKey = "etc/kubernetes/pki/ca.key";
         Assert.Equal(File.ReadAllText($"{cluster.HostFolder("control-plane-1")}/{CaKey}"), File.ReadAllText($"{pki}/{CaKey}"));
 
         await cluster.KubectlAsync("delete", "configmap/settings", "thing/first");
-        (await cluster.BallastAsync(Timeout, "etcd", "snapshot", "restore", snapshot, "--yes")).MustSucceed();
+        (await cluster.BallastAsync(Timeout, "etcd", "snapshot", "restore", snapshot, "--key", key, "--yes")).MustSucceed();
         await HasAllObjectsAsync(cluster);
 
         (await cluster.BallastAsync("etcd", "snapshot", "schedule", "0 0 1 1 *", "--target", backups, "--key", key)).MustSucceed();

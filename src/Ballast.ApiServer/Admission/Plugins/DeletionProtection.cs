@@ -7,7 +7,7 @@ namespace Ballast.ApiServer.Admission.Plugins;
 /// <summary>An object with the label <c>ballast.dev/protected</c> cannot be deleted, nor can its namespace or its definition.</summary>
 internal sealed class DeletionProtection(IResourceCatalog catalog) : IValidatingAdmission
 {
-    private const string Label = "ballast.dev/protected";
+    private const string Label = ProtectedLabel.Name;
 
     /// <summary>They inherit labels, and the cluster must be able to replace them: in a rollout, or when a node dies.</summary>
     private static readonly GroupResource[] Replaceable =
@@ -28,7 +28,10 @@ internal sealed class DeletionProtection(IResourceCatalog catalog) : IValidating
         if (attributes.Old is not { IsBeingDeleted: false } old)
             return;
         var isReplaced = attributes.Request.User.IsComponent || attributes.Request.SkipsDynamicAdmission;
-        if (Protects(old.Labels?.StringAt(Label)) && !(isReplaced && Replaceable.Contains(attributes.Definition.GroupResource)))
+        if (
+            ProtectedLabel.Protects(old.Labels?.StringAt(Label))
+            && !(isReplaced && Replaceable.Contains(attributes.Definition.GroupResource))
+        )
             throw attributes.Forbid($"it has the label {Label}: remove that first");
         if (attributes.Is("", "namespaces"))
             await RequireNoneAsync(attributes, definition => definition.Namespaced, old.Name + "/", cancel);
@@ -36,9 +39,7 @@ internal sealed class DeletionProtection(IResourceCatalog catalog) : IValidating
             await RequireNoneAsync(attributes, definition => $"{definition.Resource}.{definition.Group}" == old.Name, "", cancel);
     }
 
-    private static bool Protects(string? value) => value is not (null or "false");
-
-    private static bool IsProtected(StoredObject stored) => Protects(stored.Attributes.Labels.GetValueOrDefault(Label));
+    private static bool IsProtected(StoredObject stored) => ProtectedLabel.Protects(stored.Attributes.Labels.GetValueOrDefault(Label));
 
     private async Task RequireNoneAsync(
         AdmissionAttributes attributes,

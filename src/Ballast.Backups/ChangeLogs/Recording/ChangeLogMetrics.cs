@@ -1,4 +1,4 @@
-using Ballast.Admin.Status;
+using Ballast.Admin.Setup;
 using Prometheus;
 
 namespace Ballast.Backups.ChangeLogs.Recording;

@@ -21,8 +21,8 @@ internal sealed class RecordingStart(
         var cluster = owner.Uid ?? throw new ClusterException("the change log needs the namespace kube-system, unencrypted in etcd");
         // In this order, because segments move from the first to the second.
         var spooled = await ChangeLog.OpenAsync(spool.Files, cluster, cancel);
-        var stored = await TryAskTargetAsync(owner, cancel);
-        var end = spooled.Segments.Concat(stored?.Log.Segments ?? []).MaxBy(segment => segment.Last);
+        var stored = await TryAskTargetAsync(cluster, cancel);
+        var end = spooled.Segments.Concat(stored?.Segments ?? []).MaxBy(segment => segment.Last);
         var current = await etcd.KeyValues.CurrentRevisionAsync(cancel);
 
         if (end?.Last > current)
@@ -34,34 +34,29 @@ internal sealed class RecordingStart(
                     + "To its backups it is a new cluster from now on; the old ones stay"
             );
         }
-        var wanted = end?.Last ?? (stored is null ? 1 : Math.Min(stored.NewestBackup ?? current, current));
+        // A target that looks empty may only be unmounted, so a new log begins with all that etcd still has.
+        var wanted = end?.Last ?? 1;
         var oldest = await OldestKeptAsync(wanted, current, cancel);
         if (oldest > wanted && end is not null)
             warn(
                 "ChangeLogGap",
                 $"the change log lacks revisions {wanted + 1} to {oldest}, from {end.Until:u} on: etcd has compacted them, or was restored"
             );
-        return new(cluster, oldest > wanted && end is null && stored is not null ? current : oldest, current);
+        return new(cluster, oldest, current);
     }
 
     /// <summary>Null if it is away.</summary>
-    private async Task<Stored?> TryAskTargetAsync(BackupOwner owner, CancellationToken cancel)
+    private async Task<ChangeLog?> TryAskTargetAsync(string cluster, CancellationToken cancel)
     {
         try
         {
             // A mount that hangs blocks its thread, and knows no token.
-            return await Task.Run(AskAsync, cancel).WaitAsync(TargetTimeout, time, cancel);
+            return await Task.Run(() => ChangeLog.OpenAsync(store.Target, cluster, cancel), cancel).WaitAsync(TargetTimeout, time, cancel);
         }
         catch (Exception away) when (away is ClusterException or TimeoutException)
         {
             warn("ChangeLogInterrupted", $"the end of the log is unknown, so changes may be recorded twice: {away.Message}");
             return null;
-        }
-
-        async Task<Stored> AskAsync()
-        {
-            var log = await ChangeLog.OpenAsync(store.Target, owner.Uid, cancel);
-            return new(log, log.Segments is [] && await store.ListAsync(owner, cancel) is [.., var newest] ? newest.Backup.Revision : null);
         }
     }
 
@@ -86,6 +81,4 @@ internal sealed class RecordingStart(
     /// <param name="After">The revision before the first to record.</param>
     /// <param name="Current">etcd's revision.</param>
     public sealed record Point(string Cluster, long After, long Current);
-
-    private sealed record Stored(ChangeLog Log, long? NewestBackup);
 }

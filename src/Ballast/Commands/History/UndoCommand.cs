@@ -88,7 +88,10 @@ internal sealed class UndoCommand
     {
         foreach (var step in plan.Steps.Where(step => step.Problem is not null))
             Console.WriteLine(UntrustedText.Printable($"✗ {step.Object}: {step.Problem}"));
-        var (done, all) = (plan.Steps.Count(step => step.Done), plan.Steps.Count(step => step.Action != UndoAction.Skip));
+        var (done, all) = (
+            plan.Steps.Count(step => step.Done),
+            plan.Steps.Count(step => step is not { Action: UndoAction.Skip, Problem: null })
+        );
         Console.WriteLine(
             $"{done} of {all} objects are back at {plan.Time:u}."
                 + (done < all ? $" To go on, run it again with --to rev:{plan.Revision}." : "")
@@ -116,7 +119,9 @@ internal sealed class UndoCommand
                 if (Asks(result))
                     Confirm();
                 before = $"{await undo.NowAsync(cancel)}";
-                await Console.Error.WriteLineAsync($"To take this back, run it with --to {before} --prune.");
+                await Console.Error.WriteLineAsync(
+                    $"To repeat this, use --to rev:{plan.Revision}; to take it back, --to {before} --prune."
+                );
                 await undo.RunAsync(plan, cancel);
             }
             if (isJson)

@@ -91,13 +91,15 @@ public sealed class ClusterLifeTests
         await laptop.KubectlAsync($"run web --image {ContainerCluster.Image} --command -- sleep 31536000");
         await laptop.KubectlAsync("wait pod/web --for condition=Ready --timeout 2m");
         var before = (await laptop.KubectlAsync(Container), await worker.MustAsync("pgrep -xf 'sleep 31536000'"));
-        await FetchNewBackupAsync(laptop, [plane, plane]);
+        var moment = await UndoAMistakeAsync(laptop);
+        await FetchBackupsAsync(laptop, [plane, plane]);
         await LoseAsync(plane);
         var successor = (await laptop.MachinesAsync("cp2"))[0];
         await laptop.DescribeAsync([successor, worker]);
 
-        await laptop.ApplyAsync("--restore-from backups --backup-key backup.key");
+        await laptop.ApplyAsync($"--restore-from backups --backup-key backup.key --to {moment}");
 
+        Assert.Equal("configmap/kept\nconfigmap/kube-root-ca.crt", await laptop.KubectlAsync("get configmaps -o name"));
         Assert.Equal("cp2 w1", await laptop.NodesAsync());
         Assert.Contains("v1.36.", await laptop.KubectlAsync("get --raw /version"), StringComparison.Ordinal);
         Assert.Equal(before, (await laptop.KubectlAsync(Container), await worker.MustAsync("pgrep -xf 'sleep 31536000'")));
@@ -174,6 +176,23 @@ public sealed class ClusterLifeTests
             );
     }
 
+    /// <returns>The moment before the mistake, which only the change log has.</returns>
+    private static async Task<string> UndoAMistakeAsync(SshDatacenter laptop)
+    {
+        await laptop.KubectlAsync("create configmap kept");
+        var moment = await laptop.MustAsync("sleep 2; date -u +%FT%T.%3NZ");
+        await laptop.KubectlAsync("create configmap later");
+        await laptop.KubectlAsync("delete configmap kept");
+        await laptop.MustAsync($"ballast undo cm/kept --to {moment} -f cluster.yaml --yes");
+        await laptop.KubectlAsync("get configmap kept");
+        await laptop.MustAsync($"ballast etcd snapshot export then.db --to {moment} -f cluster.yaml; ballast etcd snapshot status then.db");
+        Assert.Matches(
+            "created +default +configmap/kept +kubernetes-admin",
+            await laptop.MustAsync("ballast history cm --since 1h -f cluster.yaml")
+        );
+        return moment;
+    }
+
     /// <summary>Its network namespace outlives it, and would refuse connections as a live machine does.</summary>
     private static async Task LoseAsync(DebianMachine machine)
     {
@@ -199,8 +218,13 @@ public sealed class ClusterLifeTests
             Laptop.Timeout,
             "a new backup is proven"
         );
-        await laptop.MustAsync(
-            $"cp -a {planes[0].PathOf("/var/backups/etcd")} backups; cp -a {planes[1].PathOf("/etc/kubernetes/backup/key")} backup.key"
-        );
+        await FetchBackupsAsync(laptop, planes);
     }
+
+    /// <summary>Without the hidden files, which are being written.</summary>
+    private static Task<string> FetchBackupsAsync(SshDatacenter laptop, DebianMachine[] planes) =>
+        laptop.MustAsync(
+            $"mkdir -p backups; cp -a {planes[0].PathOf("/var/backups/etcd")}/* backups; "
+                + $"cp -a {planes[1].PathOf("/etc/kubernetes/backup/key")} backup.key"
+        );
 }

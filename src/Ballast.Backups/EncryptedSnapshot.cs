@@ -1,6 +1,6 @@
 using System.IO.Compression;
 
-namespace Ballast.Backups.Encryption;
+namespace Ballast.Backups;
 
 /// <summary>A snapshot as <c>gzip | age --passphrase</c> would make it. <see cref="SnapshotInput"/> opens it.</summary>
 internal static class EncryptedSnapshot

@@ -1,4 +1,4 @@
-namespace Ballast.Admin.Status;
+namespace Ballast.Admin.Setup;
 
 /// <summary>How far back a cluster can go.</summary>
 /// <param name="Windows">Oldest first. There are several after a gap in the log, a restore, or a new key.</param>
