@@ -59,6 +59,10 @@ internal sealed class BenchRun(Programs programs, BenchOptions options)
     {
         foreach (var workload in SchedulingWorkload.All(programs.Ballast).Where(w => IsWanted(w.Work, options.NeedsControllers)))
             yield return new OursAloneSuite(workload.Work, workload.RunAsync);
+        if (IsWanted(Works.ChangeLog, byDefault: false))
+            yield return new OursAloneSuite(Works.ChangeLog, (how, cancel) => ChangeLogWorkloads.WriteAsync(programs.Ballast, how, cancel));
+        if (IsWanted(Works.History, byDefault: false))
+            yield return new OursAloneSuite(Works.History, (_, cancel) => ChangeLogWorkloads.SearchAsync(programs.Ballast, cancel));
         if (IsWanted(Works.Crds, options.ComparesAll))
             yield return new CrdSuite();
         if (IsWanted(Works.ScheduleMemory, options.ComparesAll || options.NeedsControllers))

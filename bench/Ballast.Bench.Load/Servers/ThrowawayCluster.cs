@@ -32,7 +32,7 @@ internal sealed class ThrowawayCluster(string program) : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task RunAsync(string[] arguments, CancellationToken cancel)
+    public async Task RunAsync(string[] arguments, CancellationToken cancel)
     {
         var command = new ProcessSpec(program, [.. arguments, "--name", _name, "--data-dir", _folder]) { Timeout = Timeout };
         if (await command.RunAsync(cancel) is { ExitCode: not 0 } failed)

@@ -217,6 +217,10 @@ internal static class Works
 
     public static Work Up { get; } = new("up", "up of 3 control planes and 2 workers", "s", new(), new() { Seconds = 20 });
 
+    public static Work ChangeLog { get; } = new("change-log", "a patch on 3 control planes, with the change log", "ms", new(), new());
+
+    public static Work History { get; } = new("history", "one object's history in a million changes", "s", new(), new() { Seconds = 5 });
+
     /// <summary>Its reference and its goal come from the same run.</summary>
     public static Work TestCluster { get; } = new("test-cluster", "test cluster", "s", new(), new());
 
@@ -227,6 +231,8 @@ internal static class Works
     public static IReadOnlyList<Work> All { get; } =
     [
         Up,
+        ChangeLog,
+        History,
         Start,
         Create,
         Get,
