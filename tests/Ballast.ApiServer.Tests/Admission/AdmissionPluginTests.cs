@@ -16,6 +16,7 @@ public sealed class AdmissionPluginTests : AdmissionTests
                 "PolicyParameterAccess",
                 "DeviceAdminAccess",
                 "DNSWarnings",
+                "DeletionProtection",
                 "NamespaceLifecycle",
                 "LimitRanger",
                 "ServiceAccount",
