@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using Ballast.Admin.Hosts;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests;
@@ -81,9 +82,42 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
             "the verdict is a metric"
         );
 
+        await TheChangeLogShowsAsync();
         await ItMayDoNothingElseAsync();
         await OpensAsync((string)backup["pki"]!);
         await DamageIsFoundAsync((string)backup["name"]!, Path.Combine(Target, (string)backup["file"]!));
+    }
+
+    private async Task TheChangeLogShowsAsync()
+    {
+        string[] gauges = ["oldest_timestamp_seconds", "newest_timestamp_seconds", "size_bytes"];
+        await TestCluster.EventuallyAsync(
+            async () =>
+                (await MetricsAsync()).Any(m => gauges.All(g => m.Contains($"\nballast_change_log_{g} ", StringComparison.Ordinal))),
+            Timeout,
+            "the change log has metrics"
+        );
+        var host = new HostPaths(Cluster.HostFolder("control-plane-1"));
+        var (address, done) = (OnCallTests.FreePortOn(HostIdentity.Read(host).Address), new TaskCompletionSource());
+        var dashboard = Cluster.BallastKilledWhenAsync(done.Task, OnCallTests.DashboardOn(host, address));
+        using var http = Readyz.TrustingClient(host.Pki("ca.crt"));
+        try
+        {
+            await OnCallTests.SignInAsync(http, address);
+            await TestCluster.EventuallyAsync(
+                async () =>
+                    await OnCallTests.ShownAsync(http) is var shown
+                    && shown["history"]!.AsArray().Count > 1
+                    && $"{shown["backups"]}".Contains("any second since", StringComparison.Ordinal),
+                3 * Timeout,
+                "the dashboard has the timeline, and how far back one can go"
+            );
+        }
+        finally
+        {
+            done.SetResult();
+            await dashboard;
+        }
     }
 
     private async Task ItMayDoNothingElseAsync()

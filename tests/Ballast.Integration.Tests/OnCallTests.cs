@@ -140,7 +140,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
     }
 
     /// <summary>Writes the password, and returns the arguments of a dashboard that serves with the API server's certificate.</summary>
-    private static string[] DashboardOn(HostPaths host, IPEndPoint address)
+    internal static string[] DashboardOn(HostPaths host, IPEndPoint address)
     {
         var password = Path.Combine(host.Root, "password");
         AtomicFile.Write(password, Password, AtomicFile.Secret);
@@ -155,7 +155,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
         ];
     }
 
-    private static async Task SignInAsync(HttpClient http, IPEndPoint address)
+    internal static async Task SignInAsync(HttpClient http, IPEndPoint address)
     {
         (http.BaseAddress, http.Timeout) = (new($"https://{address}"), Timeout);
         await TestCluster.EventuallyAsync(() => ListeningPort.AnswersAsync(address.Address, address.Port, Cancel), Timeout, "it listens");
@@ -228,13 +228,13 @@ public sealed class OnCallTests(ITestOutputHelper output)
 
     private static int? BudgetIn(ShellResult result) => (int?)JsonNode.Parse(result.Output)!["budget"]?["mayFail"];
 
-    private static async Task<JsonNode> ShownAsync(HttpClient http)
+    internal static async Task<JsonNode> ShownAsync(HttpClient http)
     {
         using var stream = new StreamReader(await http.GetStreamAsync("/stream", Cancel));
         return JsonNode.Parse((await stream.ReadLineAsync(Cancel))!["data: ".Length..])!["sections"]!;
     }
 
-    private static IPEndPoint FreePortOn(IPAddress address)
+    internal static IPEndPoint FreePortOn(IPAddress address)
     {
         using var listener = new TcpListener(address, 0);
         listener.Start();
