@@ -39,7 +39,7 @@ internal static class HtmlReport
     private static string Soak(SoakSummary soak) =>
         $"""
             <p>{string.Join("<br>", soak.Lines().Select(Text))}</p>
-            <details><summary>Memory, handles and disk of every host and component</summary><div class="wide"><table>
+            <details><summary>Memory, handles, threads and disk of every host and component</summary><div class="wide"><table>
             <tr><th>owner<th>resource<th>verdict<th class=number>from<th class=number>to<th class=number>an hour
             <th class=number>minutes judged<th class=number>latest<th class=number>restarts
             {Each(soak.Trends, Developed)}

@@ -26,7 +26,7 @@ public sealed record SoakSummary(double Seconds)
         if (Worst.Where(m => m.Limit is not null).Select(m => $"{m.Name} {m.Format(m.Value)}").ToList() is { Count: > 0 } limited)
             yield return $"Worst: {string.Join(", ", limited)}.";
         var by = Trends.ToLookup(trend => trend.Growth);
-        yield return $"Memory, handles and disk: {by[Growth.Grows].Count()} grow, {by[Growth.Steady].Count()} are steady, "
+        yield return $"Memory, handles, threads and disk: {by[Growth.Grows].Count()} grow, {by[Growth.Steady].Count()} are steady, "
             + $"{by[Growth.Unknown].Count()} were not seen for long enough.";
         foreach (var trend in by[Growth.Grows])
             yield return $"  ↗ {trend}";

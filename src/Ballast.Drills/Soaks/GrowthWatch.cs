@@ -27,6 +27,8 @@ internal sealed class GrowthWatch
         var life = $"{process.Id}/{process.StartTicks}";
         Of(process.Component, Memory, Trend.Bytes, noise: 8 * MiB).Add(at, process.MemoryBytes, life);
         Of(process.Component, Handles, "", noise: 10).Add(at, process.Handles, life);
+        if (process.Threads is { } threads)
+            Of(process.Component, "threads", "", noise: 10).Add(at, threads, life);
     }
 
     public IReadOnlyList<Trend> Trends() =>

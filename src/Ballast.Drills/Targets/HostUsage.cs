@@ -34,15 +34,20 @@ public sealed record HostUsage(IReadOnlyList<ProcessUsage> Processes, IReadOnlyD
 /// <param name="Handles">Open file descriptors; 0 if the process has ended.</param>
 public sealed record ProcessUsage(string Component, int Id, long StartTicks, long MemoryBytes, int Handles)
 {
+    /// <summary>Null from a host with a release before 0.9.0.</summary>
+    public long? Threads { get; init; }
+
     internal static ProcessUsage Of(string component, int id, long startTicks)
     {
         try
         {
-            var kibibytes = File.ReadLines($"/proc/{id}/status")
+            var status = File.ReadLines($"/proc/{id}/status")
                 .Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
-                .Where(row => row is ["RssAnon:" or "VmSwap:", _, _])
-                .Sum(row => long.Parse(row[1], CultureInfo.InvariantCulture));
-            return new(component, id, startTicks, kibibytes << 10, Directory.EnumerateFileSystemEntries($"/proc/{id}/fd").Count());
+                .ToLookup(row => row[0]);
+            var handles = Directory.EnumerateFileSystemEntries($"/proc/{id}/fd").Count();
+            return new(component, id, startTicks, (Number("RssAnon:") + Number("VmSwap:")) << 10, handles) { Threads = Number("Threads:") };
+
+            long Number(string field) => status[field].Sum(row => long.Parse(row[1], CultureInfo.InvariantCulture));
         }
         catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
         {

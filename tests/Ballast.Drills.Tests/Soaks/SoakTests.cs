@@ -74,7 +74,19 @@ public sealed class SoakTests
 
         Assert.Equal("logs", name);
         Assert.InRange(bytes, 1 << 20, 2 << 20);
-        Assert.True(ProcessUsage.Of("test", Environment.ProcessId, 0) is { Handles: > 2, MemoryBytes: > 1 << 20 });
+        Assert.True(ProcessUsage.Of("test", Environment.ProcessId, 0) is { Handles: > 2, MemoryBytes: > 1 << 20, Threads: > 2 });
+    }
+
+    [Fact]
+    public void Threads_that_pile_up_are_reported()
+    {
+        var watch = new GrowthWatch();
+
+        foreach (var minute in Enumerable.Range(0, 60))
+            watch.Add(TimeSpan.FromMinutes(minute), new("kubelet@a", 1, 1, 1 << 20, 20) { Threads = 10 + minute });
+
+        var growing = Assert.Single(watch.Trends(), trend => trend.Growth == Growth.Grows);
+        Assert.Equal("kubelet@a, threads: from 15 to 51, 60 an hour", growing.ToString());
     }
 
     private static ScenarioResult Round(int round, Verdict verdict) =>
