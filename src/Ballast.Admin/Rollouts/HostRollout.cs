@@ -75,12 +75,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
                     _backups.Keep(component, current);
                 AtomicFile.Write(host.Paths.Manifest(component), wanted, AtomicFile.Secret);
             }
-            await BackAsync(component, cancel);
-            if (isDrained)
-            {
-                await _apiServer.BackAsync(cancel);
-                await Task.Delay(UntilBalanced, time, cancel);
-            }
+            await BackAsync(component, isDrained, cancel);
             taken.Add(component);
         }
         return taken;
@@ -107,13 +102,16 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
         ClusterException? first = null;
         foreach (var component in changed)
         {
+            var isDrained =
+                component == "etcd" && await LostPeerAsync(cancel) is null && await _apiServer.TryStopAsync(scope.ApiServers, cancel);
+            // Asked again, because a drain takes seconds.
             if (component == "etcd" && await LostPeerAsync(cancel) is { } lost)
                 throw new ClusterException($"etcd keeps its new manifest, because without {lost.Called} a restart would cost the quorum");
             AtomicFile.Write(host.Paths.Manifest(component), _backups.Find(component)!, AtomicFile.Secret);
             try
             {
                 if (first is null)
-                    await BackAsync(component, cancel);
+                    await BackAsync(component, isDrained, cancel);
             }
             catch (ClusterException failed)
             {
@@ -148,7 +146,7 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
         }
     }
 
-    private async Task BackAsync(string component, CancellationToken cancel)
+    private async Task BackAsync(string component, bool isApiServerDrained, CancellationToken cancel)
     {
         var written = Written(component);
         await UntilAsync(
@@ -158,7 +156,9 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
                 ?? (RunsSince(component, written) ? await ProblemAsync(component, token) : "it has not started with its new manifest yet"),
             cancel
         );
-        if (component == "kube-apiserver")
+        if (isApiServerDrained)
+            await _apiServer.BackAsync(cancel);
+        if (isApiServerDrained || component == "kube-apiserver")
             await Task.Delay(UntilBalanced, time, cancel);
     }
 

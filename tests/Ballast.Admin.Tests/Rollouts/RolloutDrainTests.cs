@@ -24,7 +24,14 @@ public sealed class RolloutDrainTests
     [InlineData(OwnMember + ",https://127.0.0.2:2379", 200, 200, false)]
     [InlineData(OwnMember, 200, 500, false)] // Its clients have nowhere to go.
     [InlineData(OwnMember, 500, 200, false)] // It may be shutting down, and a second signal would kill it.
-    public async Task An_API_server_is_drained_before_its_only_etcd_member_restarts(string members, int own, int other, bool isDrained)
+    [InlineData(OwnMember, 200, 200, true, true)]
+    public async Task An_API_server_is_drained_before_its_only_etcd_member_restarts(
+        string members,
+        int own,
+        int other,
+        bool isDrained,
+        bool isUndo = false
+    )
     {
         await using var cluster = await EtcdCluster.StartAsync(1);
         using var folder = new TemporaryFolder();
@@ -44,7 +51,11 @@ public sealed class RolloutDrainTests
         var scope = new RolloutScope("", host.Paths.Pki("ca.crt"), Addresses, () => cluster.CreateClient(), "");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
 
-        var rollout = new HostRollout(host, scope, TimeProvider.System).RunAsync((_, _) => "new", stop.Token);
+        var manifests = new HostRollout(host, scope, TimeProvider.System);
+        if (isUndo)
+            new ManifestBackups(host.Paths).Keep("etcd", "new");
+
+        var rollout = isUndo ? manifests.PutBackAsync(stop.Token) : manifests.RunAsync((_, _) => "new", stop.Token);
         while (!rollout.IsCompleted && await File.ReadAllTextAsync(host.Paths.Manifest("etcd"), Cancel) != "new")
             await Task.Delay(10, Cancel);
         var state = HostProcess.StateOf(server.Id);
