@@ -139,6 +139,19 @@ public sealed class UndoTests(UndoTests.Fixture fixture) : IClassFixture<UndoTes
         await KubectlAsync(["delete", .. all]);
     }
 
+    [Fact]
+    public async Task The_plan_warns_that_a_pruned_claim_may_take_its_data_along()
+    {
+        await KubectlAsync("create", "namespace", _ns);
+        var before = await NowAsync();
+        const string Spec = "accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage: 1Gi}}";
+        await ApplyAsync($$"""{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: later}, spec: { {{Spec}} } }""");
+
+        var plan = await UndoAsync(0, before, "pvc/later", "--prune", "--dry-run");
+
+        Assert.Contains("its data may be deleted too", $"{plan["steps"]![0]!["note"]}", StringComparison.Ordinal);
+    }
+
     private static IEnumerable<string> StepsOf(JsonNode undone) =>
         undone["steps"]!.AsArray().Select(step => $"{step!["action"]} {step["object"]}");
 

@@ -215,6 +215,8 @@ internal sealed class UndoPlanner(ClusterState past, ClusterState live, UndoOpti
             ? throw new ClusterException($"--prune would delete {item}, which has the label {ProtectedLabel.Name}")
         : item.Kind == RestoredForm.Volume ? new(UndoAction.Skip, item) { Note = "it did not exist then, but its data could not come back" }
         : isLaterRelease ? new(UndoAction.Delete, item) { Live = item, Note = "Helm would take this later revision for the deployed one" }
+        : options.Prune && item.Kind == RestoredForm.Claim
+            ? new(UndoAction.Delete, item) { Live = item, Note = "it did not exist then; its data may be deleted too, beyond any undo" }
         : options.Prune ? new(UndoAction.Delete, item) { Live = item, Note = "it did not exist then" }
         : new(UndoAction.Skip, item) { Note = "it did not exist then; --prune deletes it" };
 }
