@@ -76,7 +76,8 @@ public sealed class MonitoredClusterTests(MonitoredCluster fixture) : IClassFixt
         var (key, target) = (Path.Combine(Cluster.DataDirectory, "key"), Path.Combine(Cluster.DataDirectory, "backups"));
         await File.WriteAllTextAsync(key, Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)), Cancel);
         File.SetUnixFileMode(key, UnixFileMode.UserRead);
-        await BallastAsync("etcd", "snapshot", "schedule", "0 0 1 1 *", "--target", target, "--key", key);
+        // With a change log, a backup that is older than the CAs is followed by a new one at once.
+        await BallastAsync("etcd", "snapshot", "schedule", "0 0 1 1 *", "--target", target, "--key", key, "--change-log", "off");
         using var prometheus = Cluster.Prometheus().Connect();
         await prometheus.SeesAsync(RecentBackup, Quiet(TooOld), Quiet(NotProven));
 
@@ -85,7 +86,7 @@ public sealed class MonitoredClusterTests(MonitoredCluster fixture) : IClassFixt
         await File.WriteAllTextAsync(Stored("*Z.json"), manifest.ToJsonString(), Cancel);
         await NextRoundAsync("floor(ballast:proven_backup_age:seconds / 3600) == 26", Firing(TooOld), Quiet(NotProven));
 
-        await File.AppendAllTextAsync(Stored("*.db.gz.age"), "damage", Cancel);
+        await File.AppendAllTextAsync(Stored("*.db"), "damage", Cancel);
         File.Delete(Stored("*.proof.json"));
         await NextRoundAsync(Firing(NotProven));
 
