@@ -60,7 +60,12 @@ public sealed class CgroupV2Tests
         using var machine = new VirtualMachine();
         await ContainerCluster.WriteBusyboxAsync($"{machine.Folder}/busybox.tar", ContainerCluster.Image);
         await File.WriteAllTextAsync($"{machine.Folder}/limited.yaml", Pod, TestContext.Current.CancellationToken);
-        await machine.InstallAsync(DebianRoot.Testing, Install, [await DebianPackage.InAsync(machine.Folder)], Check);
+        await machine.InstallAsync(
+            await DebianRoot.OfAsync(DebianRoot.Testing),
+            Install,
+            [await DebianPackage.InAsync(machine.Folder)],
+            Check
+        );
 
         var console = await machine.BootAsync();
 

@@ -57,7 +57,7 @@ internal sealed class SshDatacenter : IAsyncDisposable
         DebianMachine[] added = [.. machines.Select(machine => Site.Rack(machine.Name, machine.Zone))];
         foreach (var machine in added)
         {
-            Know(machine, await ProvisionAsync(machine));
+            await AdmitAsync(machine.Address, machine.PathWhileOff);
             if (HasVolatileDisks)
                 await machine.AddDiskAsync();
         }
@@ -65,15 +65,19 @@ internal sealed class SshDatacenter : IAsyncDisposable
         return added;
     }
 
+    /// <summary>Exchanges keys with a machine that is still off.</summary>
+    /// <param name="pathOf">Where to put one of its files.</param>
+    public async Task AdmitAsync(string address, Func<string, string> pathOf) => Know(address, await ProvisionAsync(pathOf));
+
     /// <summary>Installs a machine anew: it is empty, and has its old name and address, and a new host key.</summary>
     /// <param name="machine">It may be off.</param>
     /// <param name="acceptsKey">Whether the laptop learns the new key.</param>
     public async Task WipeAsync(DebianMachine machine, bool acceptsKey = true)
     {
         await machine.WipeAsync();
-        var key = await ProvisionAsync(machine);
+        var key = await ProvisionAsync(machine.PathWhileOff);
         if (acceptsKey)
-            Know(machine, key);
+            Know(machine.Address, key);
         await machine.SwitchOnAsync();
     }
 
@@ -113,19 +117,16 @@ internal sealed class SshDatacenter : IAsyncDisposable
         ];
 
     /// <returns>The machine's new host key.</returns>
-    private async Task<string> ProvisionAsync(DebianMachine machine)
+    private async Task<string> ProvisionAsync(Func<string, string> pathOf)
     {
-        File.Copy(Key + ".pub", machine.PathWhileOff("/etc/ssh/authorized_keys"));
-        await File.WriteAllTextAsync(
-            machine.PathWhileOff("/etc/ssh/sshd_config.d/keys.conf"),
-            "AuthorizedKeysFile /etc/ssh/authorized_keys"
-        );
-        return await NewKeyAsync(machine.PathWhileOff("/etc/ssh/ssh_host_ed25519_key"));
+        File.Copy(Key + ".pub", pathOf("/etc/ssh/authorized_keys"));
+        await File.WriteAllTextAsync(pathOf("/etc/ssh/sshd_config.d/keys.conf"), "AuthorizedKeysFile /etc/ssh/authorized_keys");
+        return await NewKeyAsync(pathOf("/etc/ssh/ssh_host_ed25519_key"));
     }
 
-    private void Know(DebianMachine machine, string key)
+    private void Know(string address, string key)
     {
-        _hostKeys[machine.Address] = key;
+        _hostKeys[address] = key;
         File.WriteAllLines(KnownHosts, _hostKeys.Select(known => $"{known.Key} {known.Value}"));
     }
 

@@ -4,13 +4,15 @@ using Ballast.Integration.Tests.Clusters;
 namespace Ballast.Integration.Tests.Hosts.Platforms;
 
 /// <summary>
-/// For what a shared kernel cannot show: a Debian boots with Debian's kernel in qemu, runs one script, and ends. It has no network, and its
-/// processor is emulated.
+/// For what a shared kernel cannot show: a Debian boots with Debian's kernel in qemu, runs one script, and ends. Its processor is
+/// emulated.
 /// </summary>
 internal sealed class VirtualMachine : IDisposable
 {
     /// <summary>On the kernel's command line, so that what harms a machine can tell that it runs in this one.</summary>
     private const string Mark = "ballast.test=vm";
+
+    private const string Qemu = "qemu-system-x86_64";
 
     private const string Mount = """
         cd "$1"; root=$2; shift 2
@@ -40,32 +42,46 @@ internal sealed class VirtualMachine : IDisposable
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-vm-").FullName;
 
+    /// <summary>What the console of a machine on a network shows.</summary>
+    public string ConsoleFile => $"{Folder}/console";
+
+    /// <param name="root">A <see cref="DebianRoot"/>, or an overlay's layers.</param>
     /// <param name="install">Runs here, at full speed, in <see cref="Folder"/>. The machine's files are in <c>merged</c>.</param>
     /// <param name="check">Runs in the machine.</param>
-    public async Task InstallAsync(string suite, string install, string[] arguments, string check)
+    public async Task InstallAsync(string root, string install, string[] arguments, string check)
     {
         Assert.SkipUnless(RuntimeInformation.OSArchitecture == Architecture.X64, "the virtual machine is an amd64");
         await File.WriteAllTextAsync($"{Folder}/check", $"exec >/dev/ttyS0 2>&1\n{check}", TestContext.Current.CancellationToken);
-        string[] shell = ["sh", "-ec", $"{Mount}\n{install}\n{MakeDisk}", "sh", Folder, await DebianRoot.OfAsync(suite), .. arguments];
+        string[] shell = ["sh", "-ec", $"{Mount}\n{install}\n{MakeDisk}", "sh", Folder, root, .. arguments];
         (await Shell.RunAsync("unshare", ["--mount", .. shell], limit: TimeSpan.FromMinutes(10))).MustSucceed();
     }
 
+    /// <summary>Boots it without a network.</summary>
     /// <returns>What its console has shown by the time that it powers off or is reset.</returns>
     public async Task<string> BootAsync()
     {
-        string[] arguments =
-        [
-            // Without AVX2, the program would use none of its precompiled code.
-            .. "-accel tcg -cpu max".Split(' '),
-            // The kernel needs no initrd for an NVMe disk.
-            .. "-m 2G -nodefaults -display none -serial stdio -no-reboot -device nvme,drive=disk,serial=1".Split(' '),
-            .. (string[])["-drive", $"id=disk,file={Folder}/disk,format=raw,if=none,cache=unsafe"],
-            .. (string[])["-kernel", $"{Folder}/vmlinuz", "-append", CommandLine],
-        ];
-        var console = (await Shell.RunAsync("qemu-system-x86_64", arguments, limit: TimeSpan.FromMinutes(12))).MustSucceed().Output;
+        var console = (await Shell.RunAsync(Qemu, Arguments("stdio"), limit: TimeSpan.FromMinutes(12))).MustSucceed().Output;
         TestContext.Current.TestOutputHelper?.WriteLine(console);
         return console;
     }
 
+    /// <summary>Boots it with a virtio interface in a zone. It ends with the network, at the latest.</summary>
+    public async Task StartAsync(RoutedNetwork network, int zone)
+    {
+        (await network.RunAsync("sh", ["-ec", $"ip tuntap add vm mode tap; ip link set vm up master zone{zone}"])).MustSucceed();
+        var link = "-netdev tap,id=link,ifname=vm,script=no,downscript=no -device virtio-net-pci,netdev=link,romfile=";
+        network.Start(Qemu, [.. Arguments($"file:{ConsoleFile}"), .. link.Split(' ')]);
+    }
+
     public void Dispose() => Directory.Delete(Folder, recursive: true);
+
+    private string[] Arguments(string console) =>
+        [
+            // Without AVX2, the program would use none of its precompiled code.
+            .. "-accel tcg -cpu max".Split(' '),
+            // The kernel needs no initrd for an NVMe disk.
+            .. "-m 2G -nodefaults -display none -no-reboot -device nvme,drive=disk,serial=1".Split(' '),
+            .. (string[])["-drive", $"id=disk,file={Folder}/disk,format=raw,if=none,cache=unsafe"],
+            .. (string[])["-kernel", $"{Folder}/vmlinuz", "-append", CommandLine, "-serial", console],
+        ];
 }

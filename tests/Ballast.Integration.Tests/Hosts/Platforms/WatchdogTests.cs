@@ -31,7 +31,7 @@ public sealed class WatchdogTests
     {
         using var machine = new VirtualMachine();
         var dotnet = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
-        await machine.InstallAsync(DebianRoot.Debian13, Install, [dotnet, AppContext.BaseDirectory], Check);
+        await machine.InstallAsync(await DebianRoot.OfAsync(DebianRoot.Debian13), Install, [dotnet, AppContext.BaseDirectory], Check);
 
         var console = await machine.BootAsync();
 
