@@ -61,18 +61,15 @@ internal sealed class PodMoves(Twin twin, string ns, DateTime time)
 
     public Task FlipAsync(V1Pod pod) => ReportAsync(pod, !pod.IsReady, "phase: Running");
 
-    public async Task EndAsync(V1Pod pod, int exitCode)
-    {
-        await ReportAsync(
+    /// <summary>Upstream's endpoints follow a pod's readiness and address, not its phase. So an unready pod loses its address.</summary>
+    public Task EndAsync(V1Pod pod, int exitCode) =>
+        ReportAsync(
             pod,
             false,
             $"phase: {(exitCode == 0 ? "Succeeded" : "Failed")}, containerStatuses: [{{name: app, image: app, imageID: app, ready: false, "
                 + $"restartCount: 0, state: {{terminated: {{exitCode: {exitCode}, finishedAt: '{Time}'}}}}}}]"
+                + (pod.IsReady ? "" : ", podIP: null, podIPs: null")
         );
-        // Upstream keeps a pod that was not ready among the endpoints, until something else changes.
-        if (!pod.IsReady)
-            await twin.PatchAsync(ns, $"pods/{pod.Name()}", "metadata: {labels: {ended: 'true'}}");
-    }
 
     public async Task DeleteAsync(V1Pod pod)
     {
