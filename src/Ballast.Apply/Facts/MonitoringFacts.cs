@@ -1,4 +1,5 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Apply.Facts;

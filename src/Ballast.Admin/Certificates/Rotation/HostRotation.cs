@@ -47,6 +47,7 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
         using var held = CertificateRenewal.Lock(paths);
         foreach (var authority in next.Certificates.Keys)
             DistributeAuthority(authority, stage);
+        new EtcdHostScraping(paths).FollowAuthority();
         DistributeServiceAccountKey(stage);
         var left = new List<HostCertificate>();
         foreach (var certificate in HostCertificate.All.Where(c => next.Certificates.ContainsKey(c.Authority) && c.IsOn(paths)))

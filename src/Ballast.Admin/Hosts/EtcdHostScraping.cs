@@ -1,10 +1,8 @@
-using Ballast.Admin;
 using Ballast.Admin.Files;
-using Ballast.Admin.Hosts;
 
-namespace Ballast.Monitoring.Prometheus;
+namespace Ballast.Admin.Hosts;
 
-/// <summary>Has the kubelet of a host of the role etcd trust the <see cref="MonitorIdentity"/> too. etcd itself never does.</summary>
+/// <summary>Has the kubelet of a host of the role etcd trust the monitors' certificate too. etcd itself never does.</summary>
 public sealed class EtcdHostScraping(HostPaths paths)
 {
     private string Authority => paths.Pki("etcd/ca.crt");
@@ -14,12 +12,14 @@ public sealed class EtcdHostScraping(HostPaths paths)
     /// <summary>Exists while the kubelet runs with the bundle, and never during a change.</summary>
     private string Applied => Path.Combine(paths.Settings, "monitor.pem");
 
+    private string AppliedCertificate => File.Exists(Applied) ? File.ReadAllText(Applied) : "";
+
     /// <returns>The certificate that is trusted; null for none, and empty if a change is unfinished.</returns>
     public string? Trusted()
     {
         if (!File.Exists(Bundle))
             return null;
-        var certificate = File.Exists(Applied) ? File.ReadAllText(Applied) : "";
+        var certificate = AppliedCertificate;
         var isNamed = File.Exists(paths.KubeletConfig) && File.ReadAllText(paths.KubeletConfig).Contains(Bundle, StringComparison.Ordinal);
         return isNamed && File.ReadAllText(Bundle) == BundleWith(certificate) ? certificate : "";
     }
@@ -35,6 +35,13 @@ public sealed class EtcdHostScraping(HostPaths paths)
             AtomicFile.Delete(Bundle);
         else
             AtomicFile.Write(Applied, certificate, AtomicFile.Public);
+    }
+
+    /// <summary>After a change of etcd's CA. The kubelet reloads the bundle. An unfinished change stays unfinished.</summary>
+    internal void FollowAuthority()
+    {
+        if (File.Exists(Bundle))
+            AtomicFile.Write(Bundle, BundleWith(AppliedCertificate), AtomicFile.Public);
     }
 
     private void Configure(string? certificate)
