@@ -57,7 +57,6 @@ internal sealed record Package(string Name, params IReadOnlyList<string> Program
         new("qemu-system-x86", "qemu-system-x86_64"),
         new("e2fsprogs", "mke2fs"),
         new("xfsprogs", "xfs_io"),
-        new("afl++", "afl-fuzz"),
         new("systemd", "systemctl"),
         new("systemd-container", "systemd-nspawn"),
     ];
