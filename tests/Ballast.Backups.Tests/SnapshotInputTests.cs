@@ -57,6 +57,14 @@ public sealed class SnapshotInputTests(EtcdFixture etcd) : IClassFixture<EtcdFix
         Assert.Empty(Directory.GetFileSystemEntries(Scratch));
     }
 
+    [Fact]
+    public async Task A_zstd_file_that_has_the_magic_number_of_a_database_in_its_place_is_still_unpacked()
+    {
+        await RunAsync(@"printf '\050\265\057\375' >kept; tail -c +5 s.db >>kept");
+
+        Assert.Equal("zstd", ArchiveFormat.Of(Kept)?.Name);
+    }
+
     [Theory]
     [InlineData("gzip <s.db | head -c -4 >kept", "the gzip archive is cut off")]
     [InlineData("head -c -30 s.zip >kept", "the zip archive is cut off")]
