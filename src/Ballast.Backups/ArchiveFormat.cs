@@ -18,8 +18,7 @@ internal sealed record ArchiveFormat(string Name, params string[] Flags)
         using var file = File.OpenRead(path);
         return HeadOf(file) switch
         {
-            // A database begins with page 0. Its magic number alone can also be among the first literals of zstd.
-            [0, ..] head when SnapshotFile.IsDatabase(head) => null,
+            var head when SnapshotFile.IsDatabase(head) => null,
             var head when head.AsSpan().StartsWith(Age.Magic) => Encrypted,
             var head when head.AsSpan(TarMagicAt).StartsWith("ustar"u8) => Tar,
             [0x50, 0x4B, 3, 4, ..] or [0x50, 0x4B, 5, 6, ..] => Zip,

@@ -108,7 +108,9 @@ public sealed record SnapshotFile(string Path, long Bytes, string Sha256)
         return new(path, stream.Length, Convert.ToHexStringLower(hash));
     }
 
-    internal static bool IsDatabase(ReadOnlySpan<byte> head) => BinaryPrimitives.ReadUInt32LittleEndian(head[MagicAt..]) == BoltMeta.Magic;
+    // It begins with page 0. The magic number alone can also be among the first literals of zstd.
+    internal static bool IsDatabase(ReadOnlySpan<byte> head) =>
+        head[0] == 0 && BinaryPrimitives.ReadUInt32LittleEndian(head[MagicAt..]) == BoltMeta.Magic;
 
     internal static ClusterException Damaged(string path, string reason, string advice = "use another snapshot") =>
         new($"{path} cannot be used: {reason}", cause: new InvalidDataException(reason)) { Hint = $"{advice}; nothing was touched" };
