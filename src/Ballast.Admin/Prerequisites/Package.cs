@@ -56,7 +56,6 @@ internal sealed record Package(string Name, params IReadOnlyList<string> Program
         new("openssh-server", "sshd") { Service = "ssh" },
         new("qemu-system-x86", "qemu-system-x86_64"),
         new("e2fsprogs", "mke2fs"),
-        new("xfsprogs", "xfs_io"),
         new("systemd", "systemctl"),
         new("systemd-container", "systemd-nspawn"),
     ];
