@@ -43,7 +43,7 @@ public sealed record ProcessUsage(string Component, int Id, long StartTicks, lon
         {
             var status = File.ReadLines($"/proc/{id}/status")
                 .Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
-                .ToLookup(row => row[0]);
+                .ToLookup(row => row.FirstOrDefault());
             var handles = Directory.EnumerateFileSystemEntries($"/proc/{id}/fd").Count();
             return new(component, id, startTicks, (Number("RssAnon:") + Number("VmSwap:")) << 10, handles) { Threads = Number("Threads:") };
 
