@@ -54,7 +54,7 @@ internal static class BenchCommand
         var objects = Number("--objects", defaults.Objects, "ConfigMaps of 1 KB in the namespace.");
         var watchers = Number("--watchers", defaults.Watchers, "Watchers of the namespace.");
         var writes = Number("--watched-writes", defaults.WatchedWrites, "Writes a second while they watch; 0 for as many as there can be.");
-        var nodes = Number("--nodes", defaults.Nodes, "Scales the scheduling cases, nodes and pods alike; the goals are for 5,000.");
+        var nodes = Number("--nodes", defaults.Nodes, "Scales live-nodes and the scheduling cases; the goals are for 5,000.");
         var crds = Number("--crds", defaults.Crds, "Large CRDs of the case crds; the goals are for 500.");
         var pods = Number("--pods", defaults.Pods, "Pods started at once on a node of the run's own; the goal is for 100.");
         var seconds = Number(
@@ -67,6 +67,7 @@ internal static class BenchCommand
             (int)defaults.Rest.TotalSeconds,
             "How long idle components are left alone; the last third is measured."
         );
+        var phase = Number("--phase-seconds", (int)defaults.Phase.TotalSeconds, "How long each phase of live-nodes is measured.");
         var growth = new Option<bool>("--growth")
         {
             Description = "Measure ours once more, at ten times the size or a tenth of it. Needs servers of the run's own.",
@@ -128,6 +129,7 @@ internal static class BenchCommand
                 pods,
                 seconds,
                 rest,
+                phase,
                 growth,
                 page,
                 only,
@@ -181,6 +183,7 @@ internal static class BenchCommand
                 Crds = given.GetValue(crds),
                 Duration = TimeSpan.FromSeconds(programs.IsFolder && !IsGiven(given, seconds) ? ShortSeconds : given.GetValue(seconds)),
                 Rest = TimeSpan.FromSeconds(given.GetValue(rest)),
+                Phase = TimeSpan.FromSeconds(given.GetValue(phase)),
                 Only = [.. Keys(given.GetValue(only)!)],
                 NeedsControllers = given.GetValue(cluster),
                 ComparesAll = comparesAll,
@@ -233,7 +236,7 @@ internal static class BenchCommand
                 throw new WorkloadException("--page needs a folder with upstream's programs as --reference");
             if (Keys(given.GetValue(only)!).Contains("memory"))
                 Console.Error.WriteLine("! the page describes the memory after all requests: --standalone measures that");
-            if (Array.Find<Option>([seconds, rest, cluster], option => IsGiven(given, option)) is { } method)
+            if (Array.Find<Option>([seconds, rest, phase, cluster], option => IsGiven(given, option)) is { } method)
                 Console.Error.WriteLine($"! the page describes a run without {method.Name}");
             return
                 Array.Find([clients, connections, objects, watchers, writes, nodes, crds, pods], size => IsGiven(given, size))

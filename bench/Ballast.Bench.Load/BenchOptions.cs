@@ -28,6 +28,9 @@ internal sealed record BenchOptions
     /// <summary>How long idle components are left alone. The last third is measured.</summary>
     public TimeSpan Rest { get; init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>How long live nodes are measured before and after a control plane dies.</summary>
+    public TimeSpan Phase { get; init; } = TimeSpan.FromSeconds(60);
+
     /// <summary>Also the works of <c>--cluster</c>.</summary>
     public bool NeedsControllers { get; init; }
 

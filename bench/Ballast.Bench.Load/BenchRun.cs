@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Ballast.Admin;
+using Ballast.Bench.Load.LiveNodes;
 using Ballast.Bench.Load.Objects;
 using Ballast.Bench.Load.Reporting;
 using Ballast.Bench.Load.Scheduling;
@@ -67,6 +68,8 @@ internal sealed class BenchRun(Programs programs, BenchOptions options)
             yield return new CrdSuite();
         if (IsWanted(Works.ScheduleMemory, options.ComparesAll || options.NeedsControllers))
             yield return new LargeClusterSuite();
+        if (IsWanted(LiveWorks.Cpu, byDefault: false))
+            yield return new LiveNodesSuite();
         if (IsWanted(Works.Rest[0], options.ComparesAll))
             yield return new NodeSuite(measuresRest: true);
     }

@@ -30,7 +30,8 @@ internal sealed record ApiTarget(Uri Server, X509Certificate2Collection? Authori
     }
 
     /// <summary>One HTTP/2 connection.</summary>
-    public ApiConnection Connect()
+    /// <param name="configure">Changes how it is made.</param>
+    public ApiConnection Connect(Action<SocketsHttpHandler>? configure = null)
     {
         var handler = new SocketsHttpHandler
         {
@@ -46,6 +47,7 @@ internal sealed record ApiTarget(Uri Server, X509Certificate2Collection? Authori
         handler.SslOptions.RemoteCertificateValidationCallback = IsTrusted;
         if (ClientCertificate is not null)
             handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(ClientCertificate, null, offline: true);
+        configure?.Invoke(handler);
         return new ApiConnection(Server, handler, Token is null ? null : new AuthenticationHeaderValue("Bearer", Token));
     }
 

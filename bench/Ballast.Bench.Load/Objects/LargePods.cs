@@ -12,7 +12,8 @@ internal sealed class LargePods : ObjectKind
     private const string Time = "2026-01-01T00:00:00Z";
     private const string Digest = "5f70bf18a086007016e948b04aed3b82103a36bea41755b6cddfaf10ace3c6ef";
 
-    private static readonly byte[] Running = Encoding.UTF8.GetBytes(
+    /// <summary>The patch with which a kubelet reports that it has started one.</summary>
+    public static readonly byte[] Running = Encoding.UTF8.GetBytes(
         $$"""
         {"status": {"phase": "Running", "startTime": "{{Time}}", "hostIP": "192.0.2.1", "hostIPs": [{"ip": "192.0.2.1"}],
           "podIP": "198.51.100.7", "podIPs": [{"ip": "198.51.100.7"}],

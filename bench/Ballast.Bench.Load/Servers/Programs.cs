@@ -15,7 +15,7 @@ internal sealed record Programs(string Ballast, string? Reference = null)
 
     /// <summary>Upstream's program for a component; null where ours runs.</summary>
     public string? UpstreamOf(string component) =>
-        IsFolder ? Path.GetFullPath(Path.Combine(Reference!, component))
+        IsFolder && Components.Contains(component) ? Path.GetFullPath(Path.Combine(Reference!, component))
         : component == "kube-apiserver" ? Reference
         : null;
 

@@ -3,12 +3,14 @@ using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Setup;
 using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Measuring;
 using Ballast.Bench.Load.Workloads;
+using Ballast.Etcd;
 using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Bench.Load.Servers;
@@ -20,6 +22,7 @@ namespace Ballast.Bench.Load.Servers;
 internal sealed class StandaloneServer : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
+    private static readonly int[] Ports = [2379, 2380, 2381, 6443, HostBalancer.Port, 10257, 10259];
 
     private readonly List<ChildProcess> _children = [];
     private readonly HostPaths _paths;
@@ -28,44 +31,60 @@ internal sealed class StandaloneServer : IAsyncDisposable
     private readonly Programs _programs;
     private readonly string[] _flags;
 
-    private StandaloneServer(Programs programs, string[] flags, bool etcdTls)
+    private StandaloneServer(Programs programs, string[] flags, bool etcdTls, ClusterSpec spec, ClusterHost host, StandaloneServer? first)
     {
-        (_programs, _flags) = (programs, flags);
-        var address = FreeAddress();
-        EtcdUrl = new($"{(etcdTls ? "https" : "http")}://{address}:2379");
-        var host = new ClusterHost("bench", HostRole.ControlPlane, address.ToString(), "zone-1");
-        _spec = new ClusterSpec
-        {
-            Name = "bench",
-            ControlPlanes = 1,
-            Workers = 0,
-            Topology = Topology.Stacked,
-            Zones = 1,
-            KeyAlgorithm = KeyAlgorithm.EcdsaP256,
-            Subnet = 0,
-            // Nothing stands before the one server.
-            ControlPlaneEndpoint = $"{address}:{ClusterConfiguration.DefaultPort}",
-            Hosts = [host],
-        };
+        (_programs, _flags, _spec) = (programs, flags, spec);
+        Address = IPAddress.Parse(host.Address);
+        EtcdUrl = new($"{(etcdTls ? "https" : "http")}://{Address}:2379");
         _paths = new HostPaths(Directory.CreateTempSubdirectory("ballast-bench-").FullName);
-        _manifests = new ControlPlaneManifests(_paths, host.Name, address, BallastVersion.Text);
-        var files = new HostFiles(_spec.Configuration, new(host.Name, address, _paths), TimeProvider.System);
-        files.Pki.EnsureShared();
+        _manifests = new ControlPlaneManifests(_paths, host.Name, Address, BallastVersion.Text);
+        var files = new HostFiles(_spec.Configuration, new(host.Name, Address, _paths), TimeProvider.System);
+        if (first is null)
+            files.Pki.EnsureShared();
+        else
+            files.Pki.CopyShared(first._paths);
         foreach (var certificate in ControlPlanePki.OfApiServer.Concat(["etcd/server", "etcd/peer", "etcd/healthcheck-client"]))
             files.Certificate(certificate);
         files.Pki.EnsureEtcdClient();
         WriteKubeconfigs(files);
     }
 
-    /// <summary>No load balancer runs on this host: each goes to the one server there is.</summary>
+    /// <summary>Writes the files of a cluster's control planes, and starts nothing.</summary>
+    public static IReadOnlyList<StandaloneServer> Prepare(int count, Programs programs, string[] flags, bool etcdTls)
+    {
+        var addresses = FreeAddresses(count);
+        var spec = new ClusterSpec
+        {
+            Name = "bench",
+            ControlPlanes = count,
+            Workers = 0,
+            Topology = Topology.Stacked,
+            Zones = 1,
+            KeyAlgorithm = KeyAlgorithm.EcdsaP256,
+            Subnet = 0,
+            // Nothing stands in front.
+            ControlPlaneEndpoint = $"{addresses[0]}:{ClusterConfiguration.DefaultPort}",
+            Hosts = [.. addresses.Select((address, i) => new ClusterHost($"bench-{i}", HostRole.ControlPlane, $"{address}", "zone-1"))],
+        };
+        List<StandaloneServer> servers = [];
+        foreach (var host in spec.Hosts)
+            servers.Add(new(programs, flags, etcdTls, spec, host, servers.FirstOrDefault()));
+        return servers;
+    }
+
+    /// <summary>A host's components need its load balancer only where there are several servers.</summary>
     private void WriteKubeconfigs(HostFiles files)
     {
         using var ca = files.Pki.ClusterCa();
         foreach (var (file, user) in HostFiles.ControlPlaneUsers)
             files
-                .KubeconfigFor(user, onHost: false)
+                .KubeconfigFor(user, onHost: _spec.ControlPlanes > 1)
                 .Ensure(_paths.Kubeconfig(file), ca.CertificatePem, () => ca.Issue(user, _spec.KeyAlgorithm, TimeProvider.System));
     }
+
+    public IPAddress Address { get; }
+
+    public HostPaths Paths => _paths;
 
     /// <summary>From the start of the API server's process until it is ready, on an empty etcd.</summary>
     public Figures StartFigures { get; private set; } = new();
@@ -76,9 +95,21 @@ internal sealed class StandaloneServer : IAsyncDisposable
     /// <summary>Of a cluster administrator.</summary>
     public string Kubeconfig => _paths.Kubeconfig("super-admin.conf");
 
-    public ApiTarget Target => ApiTarget.FromKubeconfig(Kubeconfig, null);
+    public ApiTarget Target => ApiTarget.FromKubeconfig(Kubeconfig, $"https://{Address}:{ClusterConfiguration.DefaultPort}");
 
     public Uri EtcdUrl { get; }
+
+    public EtcdClient ConnectToEtcd()
+    {
+        var client = _paths.Pki(ControlPlanePki.EtcdClient);
+        var options = new EtcdOptions([EtcdUrl])
+        {
+            Tls = EtcdUrl.Scheme == Uri.UriSchemeHttps ? new(_paths.Pki("etcd/ca.crt"), $"{client}.crt", $"{client}.key") : null,
+            // An etcd that is written as fast as it can be is slower to answer than a server would accept.
+            WriteTimeout = TimeSpan.FromMinutes(1),
+        };
+        return new(options, TimeProvider.System);
+    }
 
     /// <param name="programs">Whose components it runs.</param>
     /// <param name="flags">More flags for the API server.</param>
@@ -86,7 +117,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
     /// <param name="cancel">Cancels the wait; what was started is ended too.</param>
     public static async Task<StandaloneServer> StartAsync(Programs programs, string[] flags, bool etcdTls, CancellationToken cancel)
     {
-        var server = new StandaloneServer(programs, flags, etcdTls);
+        var server = Prepare(1, programs, flags, etcdTls)[0];
         try
         {
             await server.StartServersAsync(cancel);
@@ -110,7 +141,8 @@ internal sealed class StandaloneServer : IAsyncDisposable
     /// <summary>Returns when it is ready.</summary>
     public async Task StartApiServerAsync(CancellationToken cancel)
     {
-        Start(With(_manifests.KubeApiServer([EtcdUrl.OriginalString], ClusterConfiguration.DefaultServiceSubnet), _flags));
+        string[] members = [.. _spec.EtcdHosts.Select(host => $"{EtcdUrl.Scheme}://{host.Address}:2379")];
+        Start(With(_manifests.KubeApiServer(members, ClusterConfiguration.DefaultServiceSubnet), _flags));
         using var api = Target.Connect();
         await UntilAsync("kube-apiserver", async () => await api.GetAsync("/readyz", cancel) > 0, cancel);
     }
@@ -155,24 +187,41 @@ internal sealed class StandaloneServer : IAsyncDisposable
             $"--tls-private-key-file={_paths.Pki("apiserver.key")}",
         ]);
 
+    /// <summary>Upstream has none, so its components get ours.</summary>
+    public void StartLoadBalancer() =>
+        Start([
+            HostBalancer.Component,
+            $"--bind-address={Address}",
+            $"--secure-port={HostBalancer.Port}",
+            $"--backends={string.Join(',', _spec.Hosts.Select(host => $"{host.Address}:{ClusterConfiguration.DefaultPort}"))}",
+            $"--certificate-authority={_paths.Pki("ca.crt")}",
+            "--health-check-interval=2s",
+        ]);
+
+    /// <summary>Ends all its processes at once, and keeps their files.</summary>
+    public async Task KillAsync()
+    {
+        await Task.WhenAll(_children.ConvertAll(child => child.KillAsync()));
+        _children.Clear();
+    }
+
     public async ValueTask DisposeAsync()
     {
-        foreach (var child in Enumerable.Reverse(_children))
-            await child.KillAsync();
+        await KillAsync();
         Directory.Delete(_paths.Root, recursive: true);
     }
 
-    private async Task StartServersAsync(CancellationToken cancel)
+    /// <summary>Starts etcd and the API server. Returns when both are ready, which takes a quorum.</summary>
+    public async Task StartServersAsync(CancellationToken cancel)
     {
         var etcd = _manifests.Etcd([.. _spec.EtcdHosts.Select(h => (h.Name, $"https://{h.Address}:2380"))]);
-        var address = _spec.ControlPlaneHosts.First().Address;
         var etcdUrl = EtcdUrl.OriginalString;
         var begun = Stopwatch.GetTimestamp();
         Start(With(etcd, [$"--listen-client-urls={etcdUrl}", $"--advertise-client-urls={etcdUrl}"]));
         using (var plain = new HttpClient())
             await UntilAsync(
                 "etcd",
-                async () => (await plain.GetAsync(new Uri($"http://{address}:2381/health"), cancel)).IsSuccessStatusCode,
+                async () => (await plain.GetAsync(new Uri($"http://{Address}:2381/health"), cancel)).IsSuccessStatusCode,
                 cancel
             );
 
@@ -218,16 +267,16 @@ internal sealed class StandaloneServer : IAsyncDisposable
         }
     }
 
-    /// <summary>A loopback address on which nobody has the ports of a control plane.</summary>
-    private static IPAddress FreeAddress()
+    /// <summary>Loopback addresses on which nobody has the ports of a control plane.</summary>
+    private static List<IPAddress> FreeAddresses(int count)
     {
-        // Two runs that start at the same moment must not both find the same one free.
-        for (var i = 0; i < 254; i++)
-        {
-            IPAddress address = new([127, 0, 251, (byte)(1 + (Environment.ProcessId + i) % 254)]);
-            if (new[] { 2379, 2380, 2381, 6443, 10257, 10259 }.All(port => ListeningPort.IsFree(address, port)))
-                return address;
-        }
-        throw new WorkloadException("every address from 127.0.251.1 to 127.0.251.254 is in use");
+        // Two runs that start at the same moment must not both find the same ones free.
+        var free = Enumerable
+            .Range(Environment.ProcessId * count, 254)
+            .Select(i => new IPAddress([127, 0, 251, (byte)(1 + i % 254)]))
+            .Where(address => Ports.All(port => ListeningPort.IsFree(address, port)))
+            .Take(count)
+            .ToList();
+        return free.Count == count ? free : throw new WorkloadException("too few addresses from 127.0.251.1 to 127.0.251.254 are free");
     }
 }

@@ -5,22 +5,15 @@ using Ballast.Bench.Load.Reporting;
 using Ballast.Bench.Load.Scheduling;
 using Ballast.Bench.Load.Servers;
 using Ballast.Bench.Load.Workloads;
-using Ballast.Etcd;
+using static Ballast.Bench.Load.Objects.StoredCopies;
 using static Ballast.Bench.Load.Workloads.Works;
 
 namespace Ballast.Bench.Load.Suites;
 
-/// <summary>
-/// What a control plane holds when it has started on 150,000 pods and 5,000 nodes. They are copies of one pod and one node that the server
-/// has stored, written straight into etcd: through the API that would take minutes.
-/// </summary>
+/// <summary>What a control plane holds when it has started on 150,000 pods and 5,000 nodes.</summary>
 internal sealed class LargeClusterSuite : SerialSuite
 {
     private const int PodsPerNode = 30;
-    private const int PerTransaction = 100;
-
-    // Numbers from here on have the same length, so a copy can be changed without being decoded.
-    private const int First = 1_000_000;
     private const string Namespace = "/api/v1/namespaces/default";
 
     public override string Title => "a large cluster";
@@ -63,8 +56,7 @@ internal sealed class LargeClusterSuite : SerialSuite
         var node = await CreateAsync("/api/v1/nodes", Templates.Node(First));
         var pod = await CreateAsync($"{Namespace}/pods", Templates.Placed(First, First));
         await server.KillApiServerAsync();
-        // One etcd that is written as fast as it can be is slower to answer than a server would accept.
-        using var etcd = new EtcdClient(new EtcdOptions([server.EtcdUrl]) { WriteTimeout = TimeSpan.FromMinutes(1) }, TimeProvider.System);
+        using var etcd = server.ConnectToEtcd();
         await CopyAsync(etcd.KeyValues, "/registry/minions/node-", node, nodes, nodes, cancel);
         await CopyAsync(etcd.KeyValues, "/registry/pods/default/pod-", pod, nodes * PodsPerNode, nodes, cancel);
         await server.StartApiServerAsync(cancel);
@@ -74,29 +66,6 @@ internal sealed class LargeClusterSuite : SerialSuite
             var created = await api.ExchangeAsync(HttpMethod.Post, path, Encoding.UTF8.GetBytes(json), Bench.Json, Bench.Json, cancel);
             return (string)JsonNode.Parse(created)!["metadata"]!["uid"]!;
         }
-    }
-
-    private static async Task CopyAsync(IKeyValues etcd, string prefix, string uid, int count, int nodes, CancellationToken cancel)
-    {
-        var stored = await etcd.GetAsync(prefix + First, cancel) ?? throw new WorkloadException($"etcd has no {prefix}{First}");
-        var original = Encoding.Latin1.GetString(stored.Value.Span);
-        await Parallel.ForEachAsync(
-            Enumerable.Range(1, count - 1).Chunk(PerTransaction),
-            new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = cancel },
-            async (numbers, stop) =>
-            {
-                var copies = Array.ConvertAll(numbers, i => new KeyRevision(prefix + (First + i), 0, Copy(i)));
-                await etcd.PutIfModRevisionAsync(copies[0].Key, 0, copies[0].NewValue!.Value, 0, stop, copies[1..]);
-            }
-        );
-
-        byte[] Copy(int i) =>
-            Encoding.Latin1.GetBytes(
-                original
-                    .Replace(uid, Guid.NewGuid().ToString(), StringComparison.Ordinal)
-                    .Replace($"pod-{First}", $"pod-{First + i}", StringComparison.Ordinal)
-                    .Replace($"node-{First}", $"node-{First + i % nodes}", StringComparison.Ordinal)
-            );
     }
 
     /// <summary>Controllers, the garbage collector and the scheduler each begin to work when they have read everything.</summary>

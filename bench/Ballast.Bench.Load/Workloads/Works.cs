@@ -261,6 +261,7 @@ internal static class Works
         ScheduleOne,
         ScheduleMemory,
         .. LargeCluster.Values,
+        .. LiveNodes.LiveWorks.All,
         Failover,
         HostFailover,
         PodStart,

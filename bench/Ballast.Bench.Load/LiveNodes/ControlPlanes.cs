@@ -1,0 +1,130 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.LoadBalancers;
+using Ballast.Admin.Pki;
+using Ballast.Bench.Load.Api;
+using Ballast.Bench.Load.Measuring;
+using Ballast.Bench.Load.Servers;
+using Ballast.Bench.Load.Workloads;
+using Ballast.ComponentBase.Serving;
+
+namespace Ballast.Bench.Load.LiveNodes;
+
+/// <summary>Three control planes with stacked etcd, on loopback. Like a node's load balancer, it sends clients to ready ones.</summary>
+internal sealed class ControlPlanes : IAsyncDisposable
+{
+    // A /16 has ranges for 256 nodes.
+    private const string PodRange = "--cluster-cidr=100.64.0.0/10";
+    private const string SchedulerLease = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler";
+
+    private readonly IReadOnlyList<StandaloneServer> _hosts;
+    private readonly bool[] _isReady = new bool[Count];
+    private readonly CertificateAuthority _authority;
+    private readonly ApiTarget _target;
+
+    public ControlPlanes(Programs programs)
+    {
+        _hosts = StandaloneServer.Prepare(Count, programs, [], etcdTls: true);
+        _authority = CertificateAuthority.Load(_hosts[0].Paths.Pki("ca"));
+        _target = _hosts[0].Target with { Server = new($"https://{HostBalancer.ServerName}") };
+    }
+
+    public static int Count => 3;
+
+    /// <summary>Its scheduler and controller manager start first, and so lead.</summary>
+    public StandaloneServer Leader => _hosts[0];
+
+    public ILookup<string, ServerProcesses> Processes => _hosts.SelectMany(host => host.Processes).ToLookup(p => p.Name, p => p.Process);
+
+    public async Task StartAsync(CancellationToken cancel)
+    {
+        await Task.WhenAll(_hosts.Select(host => host.StartServersAsync(cancel)));
+        Array.Fill(_isReady, true);
+        StartClients(Leader);
+        using var api = Leader.Target.Connect();
+        foreach (var path in (string[])[SchedulerLease, "/api/v1/namespaces/default/serviceaccounts/default"])
+            await Wait.UntilAsync(path, () => api.ExistsAsync(path, cancel), cancel);
+        foreach (var standby in _hosts.Skip(1))
+            StartClients(standby);
+    }
+
+    public Task KillLeaderAsync()
+    {
+        _isReady[0] = false;
+        return Leader.KillAsync();
+    }
+
+    public async Task ReviveLeaderAsync(CancellationToken cancel)
+    {
+        await Leader.StartServersAsync(cancel);
+        _isReady[0] = true;
+        StartClients(Leader);
+    }
+
+    public Task KillApiServersAsync()
+    {
+        Array.Fill(_isReady, false);
+        return Task.WhenAll(_hosts.Select(host => host.KillApiServerAsync()));
+    }
+
+    public Task StartApiServersAsync(CancellationToken cancel) =>
+        Task.WhenAll(
+            _hosts.Select(
+                async (host, i) =>
+                {
+                    await host.StartApiServerAsync(cancel);
+                    _isReady[i] = true;
+                }
+            )
+        );
+
+    /// <param name="user">Gets a certificate of its own.</param>
+    /// <param name="connected">Hears the number of the server for each new connection.</param>
+    public ApiConnection Connect(CertificateSpec user, Action<int>? connected = null)
+    {
+        var pair = _authority.Issue(user, KeyAlgorithm.EcdsaP256, TimeProvider.System);
+        var target = _target with { ClientCertificate = X509Certificate2.CreateFromPem(pair.CertificatePem, pair.KeyPem) };
+        return target.Connect(handler =>
+        {
+            handler.ConnectCallback = (_, cancel) => DialAsync(connected, cancel);
+            // As client-go.
+            handler.SslOptions.AllowTlsResume = false;
+            handler.SslOptions.CertificateChainPolicy = OfflineTrust.Policy(target.Authorities!);
+        });
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _authority.Dispose();
+        foreach (var host in _hosts)
+            await host.DisposeAsync();
+    }
+
+    private static void StartClients(StandaloneServer host)
+    {
+        host.StartLoadBalancer();
+        host.StartScheduler();
+        host.StartControllerManager(PodRange);
+    }
+
+    private async ValueTask<Stream> DialAsync(Action<int>? connected, CancellationToken cancel)
+    {
+        await Wait.UntilAsync("a ready server", () => Task.FromResult(_isReady.Contains(true)), cancel);
+        var server = Enumerable.Range(0, Count).MaxBy(i => (_isReady[i], RandomNumberGenerator.GetInt32(int.MaxValue)));
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(new IPEndPoint(_hosts[server].Address, ClusterConfiguration.DefaultPort), cancel);
+            connected?.Invoke(server);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+}

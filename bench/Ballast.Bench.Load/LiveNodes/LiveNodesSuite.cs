@@ -1,0 +1,122 @@
+using System.Diagnostics;
+using Ballast.Bench.Load.Measuring;
+using Ballast.Bench.Load.Reporting;
+using Ballast.Bench.Load.Servers;
+using Ballast.Bench.Load.Suites;
+using Ballast.Bench.Load.Workloads;
+using Ballast.ComponentBase.Waiting;
+
+namespace Ballast.Bench.Load.LiveNodes;
+
+/// <summary>Thousands of connections that each say little, on three control planes that fail.</summary>
+internal sealed class LiveNodesSuite : SerialSuite
+{
+    private const double EvenShare = 0.8;
+
+    public override string Title => "live nodes";
+
+    public override IReadOnlyList<Work> Works => LiveWorks.All;
+
+    protected override bool IsLargest => true;
+
+    protected override bool CanCompare(Programs programs) => programs.IsFolder;
+
+    protected override async Task MeasureAsync(Programs programs, BenchOptions options, Pass pass, CancellationToken cancel)
+    {
+        await using var planes = new ControlPlanes(programs);
+        await planes.StartAsync(cancel);
+        await using var fleet = new Fleet(planes, options.Nodes);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var phases = new Phases(planes, fleet, options, pass, end.Token).RunAsync();
+        var first = await Task.WhenAny(phases, fleet.Failed);
+        await end.CancelAsync();
+        await phases.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The first to end has the cause.
+        await first;
+    }
+
+    private sealed class Phases(ControlPlanes planes, Fleet fleet, BenchOptions options, Pass pass, CancellationToken cancel)
+    {
+        public async Task RunAsync()
+        {
+            await Console.Error.WriteLineAsync($"  {options.Nodes} nodes join");
+            await AddAsync(LiveWorks.Join, await TimeAsync(_ => fleet.JoinAsync(options.Clients, cancel)));
+            await fleet.FillAsync(cancel);
+            fleet.StartCreatingPods();
+            await Task.Delay(options.Phase / 2, cancel);
+            await MeasureSteadyAsync();
+            await MeasureDeathAsync();
+            await pass.MeasureAsync(LiveWorks.Balance, MeasureReturnAsync, cancel);
+            await pass.MeasureAsync(LiveWorks.Restart, MeasureRestartAsync, cancel);
+        }
+
+        private async Task MeasureSteadyAsync()
+        {
+            await Console.Error.WriteLineAsync("  all pods run");
+            var parts = planes.Processes.ToDictionary(part => part.Key, part => new ServerProcesses([.. part.SelectMany(p => p.Ids)]));
+            parts["the load"] = new([Environment.ProcessId]);
+            var (started, before) = (Stopwatch.GetTimestamp(), parts.ToDictionary(part => part.Key, part => part.Value.Cpu));
+            await MeasureLatenciesAsync(LiveWorks.Steady);
+            if (parts.FirstOrDefault(part => part.Value.Cpu is null).Key is { } ended)
+                throw new WorkloadException($"a {ended} has ended");
+            var cpu = parts.ToDictionary(
+                p => $"{p.Key}, %",
+                p => 100 * ((p.Value.Cpu - before[p.Key]) / Stopwatch.GetElapsedTime(started))
+            );
+            var memory = parts.ToDictionary(p => $"{p.Key}, MiB", p => p.Value.MebiBytes * p.Value.Ids.Count);
+            await AddAsync(LiveWorks.Cpu, new() { PercentOfCore = OfKubernetes(cpu), Details = cpu });
+            await AddAsync(LiveWorks.Memory, new() { MebiBytes = OfKubernetes(memory), Details = memory });
+
+            static double? OfKubernetes(Dictionary<string, double?> figures) =>
+                figures.Where(part => part.Key.StartsWith("kube-", StringComparison.Ordinal)).Sum(part => part.Value);
+        }
+
+        private async Task MeasureDeathAsync()
+        {
+            var latencies = MeasureLatenciesAsync(LiveWorks.AfterDeath);
+            await planes.KillLeaderAsync();
+            var back = TimeAsync(UntilBackAsync);
+            await latencies;
+            await AddAsync(LiveWorks.Back, await back);
+        }
+
+        /// <summary>Has no time if they stay uneven, as upstream's do.</summary>
+        private async Task<Figures> MeasureReturnAsync()
+        {
+            await planes.ReviveLeaderAsync(cancel);
+            var poll = new Poll(TimeSpan.FromSeconds(1), 5 * options.Phase, TimeProvider.System);
+            var figures = await TimeAsync(_ => poll.UntilAsync(() => fleet.SmallestShare >= EvenShare, cancel));
+            figures.Details["the emptiest server, % of its share"] = 100 * fleet.SmallestShare;
+            return poll.IsOver ? figures with { Seconds = null } : figures;
+        }
+
+        private async Task<Figures> MeasureRestartAsync()
+        {
+            await planes.KillApiServersAsync();
+            return await TimeAsync(killed => Task.WhenAll(planes.StartApiServersAsync(cancel), UntilBackAsync(killed)));
+        }
+
+        private async Task MeasureLatenciesAsync(Slos<Work> works)
+        {
+            foreach (var earlier in fleet.Timings.All)
+                earlier.Take();
+            await Task.Delay(options.Phase, cancel);
+            foreach (var (work, timings) in works.All.Zip(fleet.Timings.All))
+                await AddAsync(work, timings.Take());
+        }
+
+        private Task UntilBackAsync(long since) => fleet.UntilAllAsync("all nodes to be back", node => node.IsBackSince(since), cancel);
+
+        private async Task<Figures> TimeAsync(Func<long, Task> phase)
+        {
+            var started = Stopwatch.GetTimestamp();
+            await phase(started);
+            return new()
+            {
+                Seconds = Stopwatch.GetElapsedTime(started).TotalSeconds,
+                Details = { ["taken for lost so far, nodes"] = fleet.Nodes.Count(node => node.WasTakenForLost) },
+            };
+        }
+
+        private Task AddAsync(Work work, Figures figures) => pass.MeasureAsync(work, () => Task.FromResult(figures), cancel);
+    }
+}
