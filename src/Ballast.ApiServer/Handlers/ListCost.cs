@@ -39,7 +39,12 @@ internal static class ListCost
             BytesOf(
                 (
                     await objects.ListAsync(
-                        new(watch.Prefix) { Predicate = watch.Predicate, Consistency = ReadConsistency.Any },
+                        new(watch.Prefix)
+                        {
+                            Predicate = watch.Predicate,
+                            NodeName = watch.NodeName,
+                            Consistency = ReadConsistency.Any,
+                        },
                         request.Cancel
                     )
                 ).Objects

@@ -69,7 +69,12 @@ internal sealed class ReadHandlers(ObjectResponder responder)
 
     private static ListQuery QueryOf(ResourceScope scope, ListOptions options, string prefix)
     {
-        var query = new ListQuery(prefix) { Predicate = ObjectSelection.Compile(scope.Definition, options), Limit = options.Limit };
+        var query = new ListQuery(ObjectSelection.Narrow(prefix, scope.Definition, options))
+        {
+            Predicate = ObjectSelection.Compile(scope.Definition, options),
+            NodeName = ObjectSelection.NodeOf(scope.Definition, options),
+            Limit = options.Limit,
+        };
         if (options.Continue.Length > 0)
         {
             if (options.ResourceVersion is not ("" or "0"))

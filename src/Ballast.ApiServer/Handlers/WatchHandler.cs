@@ -159,14 +159,12 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
     private static WatchQuery QueryOf(ResourceScope scope, ListOptions options, RequestInfo info, long newest)
     {
         var objects = scope.Store.Objects;
-        var prefix = ReadHandlers.PrefixOf(scope, info);
-        // One object's watch follows its key alone, if the key is known.
-        if (options.Fields.RequiredValue("metadata.name") is { Length: > 0 } name && (prefix.Length > 0 || !scope.Definition.Namespaced))
-            prefix += name;
+        var prefix = ObjectSelection.Narrow(ReadHandlers.PrefixOf(scope, info), scope.Definition, options);
         var fresh = options.ResourceVersion.Length == 0 || objects.Revision < options.Version;
         return new(prefix, Since())
         {
             Predicate = ObjectSelection.Compile(scope.Definition, options),
+            NodeName = ObjectSelection.NodeOf(scope.Definition, options),
             Bookmarks = options.AllowWatchBookmarks,
             SendInitialEventsEnd = options.SendInitialEvents == true && options.AllowWatchBookmarks,
             Consistency = fresh ? ReadConsistency.Linearizable : ReadConsistency.Any,

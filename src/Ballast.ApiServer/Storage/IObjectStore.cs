@@ -91,6 +91,9 @@ public sealed record ListQuery(string Prefix)
     /// <summary>Only objects it accepts count towards <see cref="Limit"/>; null accepts all.</summary>
     public Func<StoredObject, bool>? Predicate { get; init; }
 
+    /// <summary>The only <c>spec.nodeName</c> that <see cref="Predicate"/> accepts, for a store with an index; else null.</summary>
+    public string? NodeName { get; init; }
+
     /// <summary>The maximum number of objects to return; 0 for all.</summary>
     public int Limit { get; init; }
 
@@ -118,6 +121,9 @@ public sealed record WatchQuery(string Prefix, long? SinceVersion)
     /// A change that makes an object match is sent as Added, one that makes it stop matching as Deleted; null matches all.
     /// </summary>
     public Func<StoredObject, bool>? Predicate { get; init; }
+
+    /// <inheritdoc cref="ListQuery.NodeName"/>
+    public string? NodeName { get; init; }
 
     /// <summary>Send a <see cref="WatchEventType.Bookmark"/> now and then (about once a minute).</summary>
     public bool Bookmarks { get; init; }

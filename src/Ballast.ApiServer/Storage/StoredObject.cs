@@ -23,6 +23,9 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
     /// <summary>What selectors ask for; read from the bytes once, on first use.</summary>
     public ObjectAttributes Attributes => field ??= ObjectAttributes.Read(Json.Span);
 
+    /// <summary>Its <c>spec.nodeName</c>, or empty; likewise read once.</summary>
+    internal string NodeName => field ??= Caching.NodeIndex.ReadField(this);
+
     /// <summary>From the JSON of a value in etcd.</summary>
     /// <exception cref="StorageException"><see cref="StorageError.Corrupt"/>.</exception>
     internal static StoredObject FromStored(string key, long version, ReadOnlySpan<byte> value, string? keyId = null)
@@ -73,7 +76,10 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
     internal byte[] MessageFor(ProtobufKind kind, ReadOnlySpan<byte> json) =>
         (_message is { } known && known.Kind == kind ? known : _message = new(kind, kind.Encode(json))).Bytes;
 
-    private (object Definition, IReadOnlyDictionary<string, string> Values)? _fields;
+    // A reference, so that no other thread sees half of it.
+    private sealed record Fields(object Definition, IReadOnlyDictionary<string, string> Values);
+
+    private Fields? _fields;
 
     /// <summary>
     /// The values of the fields that <paramref name="definition"/> lets clients select by. Kept, so that a change is read once however many
@@ -84,7 +90,7 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
         if (_fields is { } known && ReferenceEquals(known.Definition, definition))
             return known.Values;
         var values = read(ToDocument());
-        _fields ??= (definition, values);
+        _fields ??= new(definition, values);
         return values;
     }
 }

@@ -19,6 +19,8 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
 {
     public string Root => root;
 
+    public GroupResource Resource => resource;
+
     public RecentObjects Recent { get; } = new();
 
     private ProviderChain Providers => format.Encryption().For(resource);

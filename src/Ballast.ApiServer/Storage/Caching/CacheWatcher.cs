@@ -20,7 +20,9 @@ internal sealed class CacheWatcher(WatchQuery query, long version, Snapshot.Rang
     /// <summary>The watch is open, and its reader has processed everything that was queued.</summary>
     public bool IsCaughtUp => _queue.Reader.Count == 0 && _isWaiting && !_hasEnded;
 
-    public string Prefix => query.Prefix;
+    public WatchQuery Query => query;
+
+    private string Prefix => query.Prefix;
 
     public bool WantsBookmarks => query.Bookmarks;
 

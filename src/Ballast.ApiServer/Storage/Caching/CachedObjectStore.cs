@@ -68,7 +68,7 @@ internal sealed class CachedObjectStore(
 
         // The feed's revision first: a state that is not newer is the state at that revision.
         var seen = feed.Revision;
-        var state = cache.Current;
+        var state = cache.CurrentOn(query.NodeName);
         var version = Math.Max(seen, state.Version);
         if (!state.IsFilled || (query.ExactVersion is { } exact && (exact < state.Version || exact > version)))
             return await etcd.ListAsync(query, cancel);

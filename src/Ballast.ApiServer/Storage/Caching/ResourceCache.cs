@@ -10,11 +10,12 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
 {
     /// <summary>Guards all below but <see cref="_state"/>, which is only written under it.</summary>
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, List<CacheWatcher>> _watchers = [];
+    private readonly Dictionary<Scope, List<CacheWatcher>> _watchers = [];
     private readonly EventWindow _window = new(time);
     private readonly List<EtcdEvent> _early = [];
     private TaskCompletionSource _filled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private object? _epoch;
+    private NodeIndex? _index;
 
     private volatile State _state = new(Snapshot.Empty, 0, IsFilled: false);
 
@@ -25,6 +26,15 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
 
     /// <summary>The objects as they were from <see cref="State.Version"/> until the feed's revision, if that was read before.</summary>
     public State Current => _state;
+
+    /// <summary>As <see cref="Current"/>, but it may leave out the objects of other nodes.</summary>
+    public State CurrentOn(string? node)
+    {
+        if (node is null)
+            return _state;
+        lock (_gate)
+            return _state with { Objects = _index?.Of(node) ?? _state.Objects };
+    }
 
     /// <summary>Why the last list has not filled it; null if none has failed since one did.</summary>
     public string? ListFailure { get; set; }
@@ -68,10 +78,12 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
     /// <summary>Takes up a list that was begun after <see cref="Restart"/>; false where there was another restart since.</summary>
     public bool TryJoin(ObjectList list, object epoch)
     {
+        var index = NodeIndex.Covers(codec.Resource) ? new NodeIndex(list.Objects) : null;
         lock (_gate)
         {
             if (_epoch != epoch)
                 return false;
+            _index = index;
             _window.Restart(list.Version);
             metrics.Initialized(list.Objects.Count);
             Apply(_early, new State(Snapshot.From(list.Objects), list.Version, IsFilled: true));
@@ -105,6 +117,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             if (e.KeyValue.ModRevision <= state.Version || ToChange(e, objects) is not { } change)
                 continue; // in the list already
             objects = change.IsDelete ? objects.Without(change.Object.Key) : objects.With(change.Object);
+            _index?.Apply(change);
             version = change.Version;
             changes.Add(change);
         }
@@ -126,19 +139,26 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         return previous is null ? null : new Change(previous.AtVersion(e.KeyValue.ModRevision), previous, IsDelete: true);
     }
 
-    /// <summary>Notifies the watchers of the whole resource, of the namespace and of the single object.</summary>
+    /// <summary>Notifies the watchers of the whole resource, of the namespace, of the single object and of its node.</summary>
     private void Dispatch(Change change)
     {
         var key = change.Object.Key;
-        Dispatch(change, "");
+        Dispatch(change, new(""));
         if (key.IndexOf('/') is var slash and > 0)
-            Dispatch(change, key[..(slash + 1)]);
-        Dispatch(change, key);
+            Dispatch(change, new(key[..(slash + 1)]));
+        Dispatch(change, new(key));
+        if (_index is null)
+            return;
+        Dispatch(change, new("", change.Object.NodeName));
+        if (change.Previous?.NodeName is { } before && before != change.Object.NodeName)
+            Dispatch(change, new("", before));
     }
 
-    private void Dispatch(Change change, string prefix)
+    private Scope ScopeOf(WatchQuery query) => new(query.Prefix, _index is not null && query.Prefix.Length == 0 ? query.NodeName : null);
+
+    private void Dispatch(Change change, Scope scope)
     {
-        if (!_watchers.TryGetValue(prefix, out var watchers))
+        if (!_watchers.TryGetValue(scope, out var watchers))
             return;
         for (var i = watchers.Count - 1; i >= 0; i--)
         {
@@ -177,7 +197,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
     {
         lock (_gate)
         {
-            var state = _state;
+            var state = CurrentOn(query.NodeName);
             if (!state.IsFilled)
                 return null;
             if (query.SinceVersion is { } since && since < _window.Floor)
@@ -188,8 +208,8 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             var watcher = query.SinceVersion is { } start
                 ? new CacheWatcher(query, start, null, _window.After(start))
                 : new CacheWatcher(query, Math.Max(feedRevision, state.Version), state.Objects.Under(query.Prefix), []);
-            if (!_watchers.TryGetValue(query.Prefix, out var watchers))
-                _watchers.Add(query.Prefix, watchers = []);
+            if (!_watchers.TryGetValue(ScopeOf(query), out var watchers))
+                _watchers.Add(ScopeOf(query), watchers = []);
             watchers.Add(watcher);
             return watcher;
         }
@@ -210,8 +230,9 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
     {
         lock (_gate)
         {
-            if (_watchers.TryGetValue(watcher.Prefix, out var watchers) && watchers.Remove(watcher) && watchers.Count == 0)
-                _watchers.Remove(watcher.Prefix);
+            var scope = ScopeOf(watcher.Query);
+            if (_watchers.TryGetValue(scope, out var watchers) && watchers.Remove(watcher) && watchers.Count == 0)
+                _watchers.Remove(scope);
         }
     }
 
@@ -236,6 +257,9 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             watcher.End(reason);
         _watchers.Clear();
     }
+
+    /// <summary>Which changes wake a watcher.</summary>
+    private readonly record struct Scope(string Prefix, string? Node = null);
 
     /// <param name="Objects">The objects.</param>
     /// <param name="Version">The revision of the last change among them, or of the list they came from.</param>
