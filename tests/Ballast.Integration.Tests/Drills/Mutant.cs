@@ -34,21 +34,28 @@ internal sealed record Mutant(string Project, string Source, string Original, st
             ["cache ahead of etcd"] = new(
                 "Ballast.ApiServer",
                 "Storage/Caching/CachedObjectStore.cs",
-                "etcd.UpdateAsync(key, expectedVersion, json, ttl, cancel)",
+                "etcd.While(conditions);",
                 """
-                Task.Run(() =>
+                new Ahead(etcd.While(conditions), cache, Revision + 3);
+                private sealed class Ahead(IObjectWriter to, ResourceCache cache, long guess) : IObjectWriter
                 {
-                    if (key.Contains("-register-"))
-                        cache.Apply([new(false, new(cache.Root + key, json.ToArray(), Revision + 3, 1, 1, 0), null)]);
-                    return etcd.UpdateAsync(key, expectedVersion, json, ttl, cancel);
-                })
+                    public Task<StoredObject> UpdateAsync(string key, long v, ReadOnlyMemory<byte> json, TimeSpan? ttl, CancellationToken c)
+                    {
+                        if (key.Contains("-register-"))
+                            cache.Apply([new(false, new(cache.Root + key, json.ToArray(), guess, 1, 1, 0), null)]);
+                        return to.UpdateAsync(key, v, json, ttl, c);
+                    }
+                    public Task<StoredObject> CreateAsync(string key, ReadOnlyMemory<byte> json, TimeSpan? ttl, CancellationToken c) =>
+                        to.CreateAsync(key, json, ttl, c);
+                    public Task<long> DeleteAsync(string key, long v, CancellationToken c) => to.DeleteAsync(key, v, c);
+                }
                 """
             ),
             ["DELETE not done"] = new(
                 "Ballast.ApiServer",
-                "Storage/Caching/CachedObjectStore.cs",
-                "etcd.DeleteAsync(",
-                """key.Contains("-register-") ? Task.FromResult(Revision) : etcd.DeleteAsync("""
+                "Storage/EtcdObjectStore.cs",
+                "await writer.DeleteAsync(",
+                """key.Contains("-register-") ? Revision : await writer.DeleteAsync("""
             ),
             ["one probe"] = new(
                 "Ballast.ControllerManager",
@@ -65,10 +72,10 @@ internal sealed record Mutant(string Project, string Source, string Original, st
             ["peers ignored"] = new("Ballast.Client", "Fencing/SelfFence.cs", ">= promise.GrantsNeeded", "< 0"),
             ["other bytes stored"] = new(
                 "Ballast.ApiServer",
-                "Storage/Caching/CachedObjectStore.cs",
-                "etcd.UpdateAsync(key, expectedVersion, json,",
+                "Storage/EtcdObjectStore.cs",
+                "writer.PutAsync(key, expected, json,",
                 """
-                etcd.UpdateAsync(key, expectedVersion, !key.EndsWith("-db-config") ? json
+                writer.PutAsync(key, expected, !key.EndsWith("-db-config") ? json
                     : System.Text.Encoding.UTF8.GetBytes(System.Text.Encoding.UTF8.GetString(json.Span).Replace("remote_apply", "local")),
                 """
             ),
