@@ -7,7 +7,8 @@ namespace Ballast.LoadBalancer.Balancing;
 /// </summary>
 internal sealed class LeastConnectionsPolicy : IBalancingPolicy
 {
-    private int _turn;
+    // Every node has a balancer, and their first connections must not all go to the same server.
+    private int _turn = Random.Shared.Next();
 
     public string Name => "LeastConnections";
 

@@ -73,17 +73,16 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
                 await server.Socket.SendAllAsync(_sent.AsMemory(0, _length), stop.Token);
             if (ClientEnded)
                 server.Socket.Shutdown(SocketShutdown.Send);
-            var answer = server.Socket.ReceiveAsync(Memory<byte>.Empty, stop.Token).AsTask();
+            var answer = PeekAsync(server.Socket, stop.Token);
             while (true)
             {
                 _ = CanTakeMore
-                    ? await Task.WhenAny(answer, silence.Fired, ClientReadable ??= client.ReceiveAsync(Memory<byte>.Empty, cancel).AsTask())
+                    ? await Task.WhenAny(answer, silence.Fired, ClientReadable ??= PeekAsync(client, cancel))
                     : await Task.WhenAny(answer, silence.Fired);
                 if (answer.IsCompleted)
                 {
-                    await answer;
                     // Readable with nothing to read is the end of the stream. To a client that said nothing, or ended, that is the answer.
-                    return server.Socket.Available > 0 || _length == 0 || !CanTakeMore;
+                    return await answer > 0 || _length == 0 || !CanTakeMore;
                 }
                 if (silence.Fired.IsCompleted)
                 {
@@ -112,6 +111,10 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
             silence.Dispose();
         }
     }
+
+    /// <summary>Waits for a byte, or for the end. A read of no bytes would not do: .NET completes it on a stale epoll event too.</summary>
+    private static Task<int> PeekAsync(Socket socket, CancellationToken cancel) =>
+        socket.ReceiveAsync(new byte[1], SocketFlags.Peek, cancel).AsTask();
 
     private bool CanTakeMore => !ClientEnded && _length < Capacity;
 

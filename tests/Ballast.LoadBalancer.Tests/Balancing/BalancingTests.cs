@@ -22,6 +22,13 @@ public class BalancingTests
     }
 
     [Fact]
+    public void The_balancers_of_many_nodes_begin_with_different_servers()
+    {
+        Backend[] servers = [Server(1), Server(2), Server(3)];
+        Assert.Equal(3, Enumerable.Range(0, 200).Select(_ => new LeastConnectionsPolicy().Pick(servers)).Distinct().Count());
+    }
+
+    [Fact]
     public void The_fittest_come_first_and_every_server_comes_once()
     {
         var now = DateTimeOffset.UnixEpoch;
