@@ -107,7 +107,7 @@ public sealed class SteadyLoad : IAsyncDisposable
             }
             catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
             {
-                _unserved.Enqueue((begun, failure.Message));
+                _unserved.Enqueue((begun, $"{failure.GetBaseException().Message} (after {(Now - begun).TotalSeconds:0.00} s)"));
             }
             // A handshake costs as much as ten requests. More of them would starve the cluster under test.
             await PauseAsync(100, cancel);

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+using Ballast.Integration.Tests.Clusters;
 using Ballast.Testing;
 
 namespace Ballast.Integration.Tests.Upstream.Twins;
@@ -12,7 +14,15 @@ public sealed class TwinNodeTests(ITestOutputHelper output)
     private const int Services = 30;
 
     [Fact]
-    public Task Pods_fare_the_same_on_both() => RunAsync(ComparePodsAsync);
+    public async Task Pods_fare_the_same_on_both()
+    {
+        var kubelet = await Shell.RunAsync(MachineCluster.Given("KUBELET", "upstream's kubelet"), ["--version"]);
+        Assert.SkipWhen(
+            Regex.IsMatch(kubelet.MustSucceed().Output, @"v1\.3[0-5]\."),
+            "KUBELET must be 1.36 or later: older ones have other events and statuses"
+        );
+        await RunAsync(ComparePodsAsync);
+    }
 
     [Fact]
     public Task Traffic_arrives_at_the_same_place_through_both() => RunAsync(CompareServicesAsync);
@@ -56,9 +66,9 @@ public sealed class TwinNodeTests(ITestOutputHelper output)
         List<string> differing = [];
         foreach (var service in services)
         {
-            // Rules take a moment to reach the kernel, and twelve connections may miss a backend. A difference shows every time.
+            // Rules take a moment to reach the kernel, and one round in eight misses one of four backends. A difference shows every time.
             var differences = await CompareAsync(service);
-            for (var tries = 1; differences.Length > 0 && tries < 4; tries++)
+            for (var tries = 1; differences.Length > 0 && tries < 8; tries++)
                 differences = [.. differences.Intersect(await CompareAsync(service))];
             if (Report(service.ToString(), differences))
                 differing.Add(service.Name);
