@@ -55,8 +55,11 @@ public sealed class NodeIndexTests
     }
 
     [Fact]
-    public void A_damaged_pod_is_not_taken_for_one_without_a_node() =>
+    public void A_damaged_pod_is_not_taken_for_one_without_a_node()
+    {
         Assert.Equal(StorageError.Corrupt, Assert.Throws<StorageException>(() => Write("a/listed", "\\x")).Error);
+        Assert.NotNull(_cache.CurrentOn("one").Objects.Find("a/listed"));
+    }
 
     private static byte[] PodOn(string? node) =>
         Encoding.UTF8.GetBytes(

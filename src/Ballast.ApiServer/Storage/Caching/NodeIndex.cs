@@ -38,6 +38,8 @@ internal sealed class NodeIndex(IEnumerable<StoredObject> sorted)
 
     public void Apply(Change change)
     {
+        // First, because it may throw, and the object must then stay listed.
+        var after = change.IsDelete ? "" : change.Object.NodeName;
         if (change.Previous is { NodeName: { Length: > 0 } before } previous)
         {
             if (Of(before).Without(previous.Key) is { Count: > 0 } rest)
@@ -45,7 +47,7 @@ internal sealed class NodeIndex(IEnumerable<StoredObject> sorted)
             else
                 _nodes.Remove(before);
         }
-        if (change is { IsDelete: false, Object.NodeName: { Length: > 0 } after })
+        if (after.Length > 0)
             _nodes[after] = Of(after).With(change.Object);
     }
 

@@ -4,7 +4,7 @@ namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
 /// One resource in memory: the objects, the last changes, the watchers. It is filled by a list, and from then on the feed applies every
-/// change; changes that come before the list is there are kept until it is. Writes come from the feed alone; reads never wait for them.
+/// change; changes that come before the list is there are kept until it is. Writes come from the feed alone; only reads by node wait.
 /// </summary>
 internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metrics, TimeProvider time)
 {
