@@ -33,6 +33,7 @@ internal sealed class ZoneLost()
         string[] lost = [.. zones[stage.Random.Next(zones.Count)]];
         await stage.PowerOffAsync(lost);
         await stage.ExpectAsync(Replaced, cancel => target.Application!.RunsWithoutAsync(lost, cancel));
-        await stage.HoldAsync(seconds: 1);
+        // The zone's nodes have only just been marked. Monitoring needs a scrape and an evaluation to see that.
+        await stage.PauseAsync(Math.Max(10, stage.HoldLeft(seconds: 1)));
     }
 }
