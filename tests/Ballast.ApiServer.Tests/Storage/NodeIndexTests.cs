@@ -61,6 +61,14 @@ public sealed class NodeIndexTests
         Assert.NotNull(_cache.CurrentOn("one").Objects.Find("a/listed"));
     }
 
+    [Fact]
+    public void A_damaged_pod_does_not_keep_the_cache_from_filling()
+    {
+        _cache.Restart(this);
+        Assert.True(_cache.TryJoin(new([StoredObject.FromStored("a/damaged", 1, PodOn("\\x"))], 1, null, null), this));
+        Assert.NotNull(_cache.CurrentOn("one").Objects.Find("a/damaged"));
+    }
+
     private static byte[] PodOn(string? node) =>
         Encoding.UTF8.GetBytes(
             $$"""{"metadata":{"labels":{"spec":"x"} },"spec":{"nodeSelector":{"nodeName":"x"},"nodeName":"{{node}}"} }"""

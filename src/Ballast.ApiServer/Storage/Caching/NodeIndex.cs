@@ -17,6 +17,19 @@ internal sealed class NodeIndex(IEnumerable<StoredObject> sorted)
     public static bool Covers(GroupResource resource) =>
         resource is ("", "pods") or ("resource.k8s.io", "resourceslices") or ("certificates.k8s.io", "podcertificaterequests");
 
+    /// <summary>Null if an object is damaged. Selectors then meet that object themselves, and the server can still become ready.</summary>
+    public static NodeIndex? TryBuild(IEnumerable<StoredObject> sorted)
+    {
+        try
+        {
+            return new(sorted);
+        }
+        catch (StorageException damaged) when (damaged.Error == StorageError.Corrupt)
+        {
+            return null;
+        }
+    }
+
     /// <exception cref="StorageException"><see cref="StorageError.Corrupt"/>. A kubelet would stop a pod that was left out.</exception>
     public static string ReadField(StoredObject stored)
     {

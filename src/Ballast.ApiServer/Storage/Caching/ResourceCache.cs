@@ -78,7 +78,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
     /// <summary>Takes up a list that was begun after <see cref="Restart"/>; false where there was another restart since.</summary>
     public bool TryJoin(ObjectList list, object epoch)
     {
-        var index = NodeIndex.Covers(codec.Resource) ? new NodeIndex(list.Objects) : null;
+        var index = NodeIndex.Covers(codec.Resource) ? NodeIndex.TryBuild(list.Objects) : null;
         lock (_gate)
         {
             if (_epoch != epoch)
