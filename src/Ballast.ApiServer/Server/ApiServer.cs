@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using Ballast.ApiMachinery.Objects;
@@ -23,13 +22,13 @@ using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
 using Ballast.ApiServer.Storage.Encryption;
+using Ballast.ApiServer.Storage.Overrides;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
 using Ballast.ComponentBase.Supervision;
-using Ballast.ComponentBase.Tracing;
 using Ballast.Etcd;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -52,6 +51,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly EtcdClient _etcd;
     private readonly EncryptionAtRest _encryption;
     private readonly CachedStorage _storage;
+    private readonly SplitStorage _stores;
     private readonly ResourceCatalog _catalog;
     private readonly Auditor _auditor;
     private readonly RequestTracing? _tracing;
@@ -83,22 +83,16 @@ public sealed class ApiServer : IAsyncDisposable
         _clients = new(_lifecycle, context.Time);
         _tracing = options.TracingConfigFile.Length == 0 ? null : new(options.TracingConfigFile, options.AdvertiseAddress, context);
         _encryption = new(options.Storage.EncryptionConfig, options.Storage.ReloadEncryptionConfig, context);
-        _etcd = embedding?.Store ?? new EtcdClient(EtcdOptionsOf(options), context.Time);
-        _storage = new CachedStorage(
-            _etcd,
-            options.EtcdPrefix.TrimEnd('/') + "/",
-            options.EtcdCompactionInterval,
-            new StorageMetrics(Prometheus.Metrics.DefaultRegistry),
-            context.Time,
-            context.Logs,
-            new() { Protobuf = options.Storage.Protobuf, Encryption = () => _encryption.Current }
-        );
+        var overrides = EtcdClients.OfOverrides(options, context.Time);
+        _etcd = embedding?.Store ?? EtcdClients.OfMain(options, context.Time);
+        _storage = StorageOn(_etcd);
+        _stores = new(_storage, _etcd.KeyValues, overrides, StorageOn);
 
         IWriteAdmission? admission = null;
         var storeLog = context.Logs.CreateLogger<ResourceStore>();
         Func<ResourceDefinition, IResourceStore> makeStore = definition => new ResourceStore(
             definition,
-            ConvertingStore.Wrap(_storage.Open(definition.StoragePrefix, definition.GroupResource), definition),
+            ConvertingStore.Wrap(_stores.Open(definition.StoragePrefix, definition.GroupResource), definition),
             _catalog!,
             admission!,
             context.Time,
@@ -242,7 +236,8 @@ public sealed class ApiServer : IAsyncDisposable
             _context.Logs.CreateLogger<StorageVersionPublisher>()
         );
         var role = new ControlPlaneRole(ControlPlaneRole.OwnNode, _catalog, _context.Time, _context.Logs.CreateLogger<ControlPlaneRole>());
-        _ = _background.Start("storage", _storage.Failed.WaitAsync);
+        foreach (var storage in _stores.All)
+            _ = _background.Start("storage", storage.Failed.WaitAsync);
         _ = _background.Start("audit", _auditor.RunAsync);
         _ = _background.Start("priority and fairness", stop => _flowControl?.RunAsync(stop) ?? Task.CompletedTask);
         _ = _background.Start("authentication", _authentication.RunAsync);
@@ -303,11 +298,23 @@ public sealed class ApiServer : IAsyncDisposable
         _tracing?.Dispose();
         _connections.Dispose();
         _componentStatuses.Dispose();
+        await _stores.DisposeAsync();
         await _storage.DisposeAsync();
         _etcd.Dispose();
         _encryption.Dispose();
         _lifecycle.Dispose();
     }
+
+    private CachedStorage StorageOn(EtcdClient etcd) =>
+        new(
+            etcd,
+            _options.EtcdPrefix.TrimEnd('/') + "/",
+            _options.EtcdCompactionInterval,
+            new StorageMetrics(Prometheus.Metrics.DefaultRegistry),
+            _context.Time,
+            _context.Logs,
+            new() { Protobuf = _options.Storage.Protobuf, Encryption = () => _encryption.Current }
+        );
 
     private static FlowControlLimits FlowControlLimitsOf(ApiServerOptions options) =>
         FlowControlLimits.FromFlags(
@@ -359,7 +366,10 @@ public sealed class ApiServer : IAsyncDisposable
     private IEnumerable<HealthEndpoints> HealthRoutes()
     {
         var etcd = new HealthCheck("etcd", _storage.ProbeAsync);
-        var etcdReady = new HealthCheck("etcd-readiness", _storage.ProbeAsync);
+        List<HealthCheck> etcdReady = [new("etcd-readiness", _storage.ProbeAsync)];
+        // The etcd of Events has no check: a cluster works without them.
+        if (_stores.OfLeases is { } leases)
+            etcdReady.Add(new("etcd-override-leases", async cancel => await leases.ProbeAsync(cancel) ?? leases.NotReadyBecause));
         var caches = new HealthCheck("informer-sync", _ =>
             new(_storage.NotReadyBecause ?? _customResources.NotReadyBecause ?? _extensions.Aggregator.NotReadyBecause)
         );
@@ -375,7 +385,7 @@ public sealed class ApiServer : IAsyncDisposable
         // A server that lost etcd must not be restarted for it, unless its storage has given up. One that is shutting down is alive.
         var storage = new HealthCheck("etcd", _ => new(_storage.Failed.Exception?.GetBaseException().Message));
         yield return new("/livez", [HealthCheck.Ping, log, storage, .. hooks], Failed);
-        yield return new("/readyz", [HealthCheck.Ping, log, etcd, etcdReady, .. _encryption.Checks, caches, .. hooks, shutdown], Failed);
+        yield return new("/readyz", [HealthCheck.Ping, log, etcd, .. etcdReady, .. _encryption.Checks, caches, .. hooks, shutdown], Failed);
 
         void Failed(string check, string reason) => _log.LogInformation("{Check}: {Reason}", check, reason);
     }
@@ -413,28 +423,5 @@ public sealed class ApiServer : IAsyncDisposable
             certificate is null ? null : () => certificate.Current,
             authorities is null ? null : () => authorities.Certificates
         );
-    }
-
-    private static EtcdOptions EtcdOptionsOf(ApiServerOptions options)
-    {
-        var endpoints = new List<Uri>();
-        foreach (var server in options.EtcdServers)
-            endpoints.Add(
-                Uri.TryCreate(server, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"
-                    ? uri
-                    : throw new UsageException($"--etcd-servers: \"{server}\" is not a URL like https://ADDRESS:2379")
-            );
-        var tls =
-            options.EtcdCaFile.Length + options.EtcdCertFile.Length > 0
-                ? new EtcdTls(options.EtcdCaFile, options.EtcdCertFile, options.EtcdKeyFile)
-                : null;
-        foreach (var file in tls is null ? [] : (string[])[options.EtcdCaFile, options.EtcdCertFile, options.EtcdKeyFile])
-            if (!File.Exists(file))
-                throw new UsageException($"the etcd certificate file \"{file}\" cannot be read");
-        return new EtcdOptions(endpoints)
-        {
-            Tls = tls,
-            StartSpan = options.TracingConfigFile.Length == 0 ? null : method => Tracer.StartChild(method, ActivityKind.Client),
-        };
     }
 }

@@ -14,6 +14,7 @@ namespace Ballast.ApiServer.Server;
 internal sealed class ApiServerFlags
 {
     private readonly Flag<IReadOnlyList<string>> _etcdServers;
+    private readonly Flag<IReadOnlyList<string>> _etcdServersOverrides;
     private readonly Flag<string> _etcdCaFile;
     private readonly Flag<string> _etcdCertFile;
     private readonly Flag<string> _etcdKeyFile;
@@ -70,6 +71,11 @@ internal sealed class ApiServerFlags
     public ApiServerFlags(FlagSet flags)
     {
         _etcdServers = flags.StringSlice("etcd-servers", [], "List of etcd servers to connect with (scheme://ip:port), comma separated.");
+        _etcdServersOverrides = flags.StringSlice(
+            "etcd-servers-overrides",
+            [],
+            "Another etcd for Events or Leases, comma separated: /events#URL;URL or coordination.k8s.io/leases#URL;URL."
+        );
         _etcdCaFile = flags.String("etcd-cafile", "", "SSL Certificate Authority file used to secure etcd communication.");
         _etcdCertFile = flags.String("etcd-certfile", "", "SSL certification file used to secure etcd communication.");
         _etcdKeyFile = flags.String("etcd-keyfile", "", "SSL key file used to secure etcd communication.");
@@ -275,6 +281,7 @@ internal sealed class ApiServerFlags
         return new ApiServerOptions
         {
             EtcdServers = _etcdServers.Value,
+            EtcdServersOverrides = _etcdServersOverrides.Value,
             EtcdCaFile = _etcdCaFile.Value,
             EtcdCertFile = _etcdCertFile.Value,
             EtcdKeyFile = _etcdKeyFile.Value,

@@ -11,6 +11,8 @@ public sealed record ApiServerOptions
 {
     public required IReadOnlyList<string> EtcdServers { get; init; }
 
+    public IReadOnlyList<string> EtcdServersOverrides { get; init; } = [];
+
     public string EtcdCaFile { get; init; } = "";
 
     public string EtcdCertFile { get; init; } = "";

@@ -6,8 +6,8 @@ namespace Ballast.Backups.ChangeLogs;
 /// <param name="prefix">Where the API servers keep their objects.</param>
 internal sealed class LoggedKeys(string prefix)
 {
-    /// <summary>They say which API servers live, and who wrote last.</summary>
-    private static readonly string[] Transient = ["masterleases/", "peerserverleases/", WriteAuthor.Key];
+    /// <summary>They say which API servers live, who may write, and who wrote last.</summary>
+    private static readonly string[] Transient = ["masterleases/", "peerserverleases/", "ballast/guards/", WriteAuthor.Key];
 
     public string Registry { get; } = prefix.TrimEnd('/') + "/";
 
