@@ -1,4 +1,5 @@
 using Ballast.Drills.Checks;
+using Ballast.Drills.Recordings;
 using Ballast.Drills.Stages;
 
 namespace Ballast.Drills.Scenarios;
@@ -33,7 +34,11 @@ internal sealed class ZoneLost()
         string[] lost = [.. zones[stage.Random.Next(zones.Count)]];
         await stage.PowerOffAsync(lost);
         await stage.ExpectAsync(Replaced, cancel => target.Application!.RunsWithoutAsync(lost, cancel));
-        // The zone's nodes have only just been marked. Monitoring needs a scrape and an evaluation to see that.
+        // Two workers must confirm a death. Where only one is left, the control plane is marked after the grace period.
+        await stage.UntilAsync("no node of the zone is ready", _ =>
+            Task.FromResult(!stage.Parts(StateChange.Nodes, Tone.Good).Intersect(lost).Any())
+        );
+        // Monitoring needs a scrape and an evaluation to see that.
         await stage.PauseAsync(Math.Max(10, stage.HoldLeft(seconds: 1)));
     }
 }
