@@ -46,6 +46,8 @@ internal sealed class LiveNode : IDisposable
     /// <summary>The controllers have given it a range for pods, and removed its taint.</summary>
     public bool IsSchedulable { get; private set; }
 
+    public int Renewals { get; private set; }
+
     public bool WasTakenForLost { get; private set; }
 
     /// <summary>It has renewed its Lease after that timestamp, and all its watches are open.</summary>
@@ -98,6 +100,7 @@ internal sealed class LiveNode : IDisposable
         );
         _timings.Lease.End(_name);
         _renewedAt = Stopwatch.GetTimestamp();
+        Renewals++;
 
         async Task<string> ExchangeAsync(HttpMethod method, ReadOnlyMemory<byte> body, CancellationToken cancel)
         {

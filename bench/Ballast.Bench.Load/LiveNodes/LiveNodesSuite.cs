@@ -40,6 +40,7 @@ internal sealed class LiveNodesSuite : SerialSuite
         {
             await Console.Error.WriteLineAsync($"  {options.Nodes} nodes join");
             await AddAsync(LiveWorks.Join, await TimeAsync(_ => fleet.JoinAsync(options.Clients, cancel)));
+            await MeasureHeartbeatsAsync();
             await fleet.FillAsync(cancel);
             fleet.StartCreatingPods();
             await Task.Delay(options.Phase / 2, cancel);
@@ -47,6 +48,17 @@ internal sealed class LiveNodesSuite : SerialSuite
             await MeasureDeathAsync();
             await pass.MeasureAsync(LiveWorks.Balance, MeasureReturnAsync, cancel);
             await pass.MeasureAsync(LiveWorks.Restart, MeasureRestartAsync, cancel);
+        }
+
+        /// <summary>Before there are pods. It includes what the servers use at rest.</summary>
+        private async Task MeasureHeartbeatsAsync()
+        {
+            await Task.Delay(options.Phase / 6, cancel);
+            var servers = new ServerProcesses([.. planes.Processes["kube-apiserver"].SelectMany(server => server.Ids)]);
+            var (cpu, renewals) = (servers.Cpu, fleet.Nodes.Sum(node => node.Renewals));
+            await Task.Delay(options.Phase / 6, cancel);
+            var each = (servers.Cpu - cpu) / Math.Max(1, fleet.Nodes.Sum(node => node.Renewals) - renewals);
+            await AddAsync(LiveWorks.Heartbeat, new() { CpuMilliseconds = each?.TotalMilliseconds });
         }
 
         private async Task MeasureSteadyAsync()

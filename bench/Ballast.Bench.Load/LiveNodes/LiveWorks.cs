@@ -9,6 +9,8 @@ internal static class LiveWorks
 
     public static Work Join { get; } = Row("join", "all nodes have joined", "s");
 
+    public static Work Heartbeat { get; } = Row("heartbeat", "a heartbeat, in all three API servers", "ms") with { GrowsBy = 1 };
+
     public static Work Cpu { get; } =
         Row("cpu", "API servers, controller managers and schedulers", "%") with
         {
@@ -28,7 +30,8 @@ internal static class LiveWorks
 
     public static Work Restart { get; } = Row("restart", "all nodes are back after all API servers were killed", "s", 30);
 
-    public static IReadOnlyList<Work> All { get; } = [Join, Cpu, Memory, .. Steady.All, .. AfterDeath.All, Back, Balance, Restart];
+    public static IReadOnlyList<Work> All { get; } =
+    [Join, Heartbeat, Cpu, Memory, .. Steady.All, .. AfterDeath.All, Back, Balance, Restart];
 
     private static Slos<Work> Latencies(string key, string when) =>
         new(
