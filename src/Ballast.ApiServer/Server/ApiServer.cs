@@ -67,6 +67,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly ServerExtensions _extensions;
     private readonly ServerLifecycle _lifecycle = new();
     private readonly ClientConnections _clients;
+    private readonly ConnectionRebalancer _rebalancer;
     private readonly WebApplication _web;
     private readonly Supervisor _background;
     private readonly PostStartChecks _postStart;
@@ -159,10 +160,13 @@ public sealed class ApiServer : IAsyncDisposable
             context.Time,
             context.Logs.CreateLogger<BootstrapHooks>()
         );
+        var serverLeases = _storage.Open("masterleases", new GroupResource("", "masterleases"));
+        _rebalancer = new(_clients.Movable, serverLeases, context.Time, context.Logs.CreateLogger<ConnectionRebalancer>());
         _kubernetesService = new KubernetesService(
             options,
             _catalog,
-            _storage.Open("masterleases", new GroupResource("", "masterleases")),
+            serverLeases,
+            () => (_storage.NotReadyBecause ?? _stores.OfLeases?.NotReadyBecause) is null ? _rebalancer.Annotations() : [],
             context.Time,
             context.Logs.CreateLogger<KubernetesService>()
         );
@@ -246,6 +250,7 @@ public sealed class ApiServer : IAsyncDisposable
         var bootstrapped = _background.Start("bootstrap", stop => _bootstrap.RunAsync(_catalog, stop));
         _ = _background.Start("storage versions", storageVersions.RunAsync);
         _ = _background.Start("control-plane role", role.RunAsync);
+        _ = _background.Start("rebalancing", _rebalancer.RunAsync);
         _ = StartChecked(PostStartChecks.CustomResources, _customResources.RunAsync);
         _ = StartChecked(PostStartChecks.Extensions, _extensions.RunAsync);
         _ = StartChecked(PostStartChecks.ServiceAllocations, _serviceAllocations.RunAsync);

@@ -33,6 +33,12 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
     public static CancellationToken? Use(HttpContext http) =>
         http.Features.Get<Connection>()?.Use(HttpProtocol.IsHttp2(http.Request.Protocol));
 
+    /// <summary>Notes a watch that was authorized.</summary>
+    public static void Watch(HttpContext http) => http.Features.Get<Connection>()?.HasWatched = true;
+
+    /// <summary>Those of informers, which stay for as long as their client runs.</summary>
+    public IReadOnlyList<IMovableConnection> Movable() => [.. _open.Keys.Where(connection => connection.IsMovable)];
+
     public async Task TrackAsync(ConnectionContext context, ConnectionDelegate next)
     {
         var connection = new Connection(context.Features.Get<IConnectionLifetimeNotificationFeature>());
@@ -84,12 +90,16 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
     }
 
     [SuppressMessage("Design", "CA1001", Justification = "The source has no timer and no parent: nothing is held.")]
-    private sealed class Connection(IConnectionLifetimeNotificationFeature? lifetime)
+    private sealed class Connection(IConnectionLifetimeNotificationFeature? lifetime) : IMovableConnection
     {
         private readonly CancellationTokenSource _draining = new();
         private volatile bool _isUsed;
 
         public bool IsHttp2 { get; private set; }
+
+        public bool HasWatched { get; set; }
+
+        public bool IsMovable => IsHttp2 && HasWatched && !_draining.IsCancellationRequested;
 
         public CancellationToken Use(bool isHttp2)
         {

@@ -121,6 +121,8 @@ public sealed class HandlerChain(
                 throw StatusException.ServiceUnavailable(why, retryAfterSeconds: 1);
 
             // Serve the request.
+            if (request.Info.Verb == "watch")
+                ClientConnections.Watch(http);
             using var tracked = request.Info.IsLongRunning ? RequestMetrics.TrackLongRunning(request) : null;
             await (Interceptor is null ? ServeAsync(request) : Interceptor(request, ServeAsync));
         }

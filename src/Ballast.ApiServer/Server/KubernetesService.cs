@@ -18,11 +18,13 @@ namespace Ballast.ApiServer.Server;
 /// <param name="options">This server's address and port, and the range the Service's address is the first of.</param>
 /// <param name="catalog">Where the three objects are.</param>
 /// <param name="leases">The lease keys.</param>
+/// <param name="annotations">What this server tells the others through its key.</param>
 /// <param name="log">For what failed and is retried.</param>
 internal sealed class KubernetesService(
     ApiServerOptions options,
     IResourceCatalog catalog,
     IObjectStore leases,
+    Func<JsonObject> annotations,
     TimeProvider time,
     ILogger<KubernetesService> log
 )
@@ -116,7 +118,7 @@ internal sealed class KubernetesService(
             {
                 ["kind"] = "Endpoints",
                 ["apiVersion"] = "v1",
-                ["metadata"] = new JsonObject { ["name"] = _own },
+                ["metadata"] = new JsonObject { ["name"] = _own, ["annotations"] = annotations() },
                 ["subsets"] = new JsonArray(new JsonObject { ["addresses"] = new JsonArray(new JsonObject { ["ip"] = _own }) }),
             }
         );
