@@ -151,7 +151,8 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
                 SslStreamCertificateContext.Create(own, Intermediates.Of(own), offline: true)
             ),
             ClientCertificateRequired = RequestClientCertificate,
-            CertificateChainPolicy = OfflineTrust.Policy(),
+            // This chain decides nothing, and the machine's CAs would be sorted for each one.
+            CertificateChainPolicy = OfflineTrust.Policy([]),
 #pragma warning disable CA5359 // See RequestClientCertificate: the authenticator verifies it.
             RemoteCertificateValidationCallback = KeepIntermediates,
 #pragma warning restore CA5359
