@@ -171,6 +171,10 @@ public sealed class NodeLifecycleController : IController
 
     private void NoteComingAndGoing(IReadOnlyList<V1Node> nodes)
     {
+        // A new leader does not repeat its predecessor's Events: thousands of writes, just when a control plane has died.
+        var longAgo = _context.Now - _context.Options.NodeStartupGracePeriod;
+        if (_known.Count == 0)
+            _known.UnionWith(nodes.Where(n => n.Metadata.CreationTimestamp < longAgo).Select(n => n.Metadata.Name));
         foreach (var node in nodes.Where(n => _known.Add(n.Metadata.Name)))
             Emit(
                 node.Metadata.Name,

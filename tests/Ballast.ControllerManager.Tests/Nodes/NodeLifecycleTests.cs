@@ -44,6 +44,17 @@ public sealed class NodeLifecycleTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_new_leader_announces_only_new_nodes()
+    {
+        await AddNodeAsync("old");
+        _time.Advance(TimeSpan.FromMinutes(2));
+        await AddNodeAsync("new");
+        await _cluster.RunAsync(c => new NodeLifecycleController(c));
+        await PassAsync(TimeSpan.FromSeconds(10));
+        Assert.StartsWith("Normal RegisteredNode Node new ", Assert.Single(_cluster.Events.All), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_watch_of_leases_that_has_stalled_marks_no_node()
     {
         await AddNodeAsync("node-1");
