@@ -28,6 +28,17 @@ public sealed class RestoredLeasesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_Lease_in_an_etcd_with_lower_revisions_is_released_only_once()
+    {
+        await HoldAsync(Manager, "old", isFenced: true);
+        var handing = new RestoredLeases(_api, restoredAt: 1_000_000_000, TimeProvider.System).HandOverAsync(_steps, Cancel);
+        await Eventually.TrueAsync(async () => await HolderAsync(Manager) == "");
+        await HoldAsync(Manager, "new", isFenced: true);
+        await handing;
+        Assert.Equal("new", await HolderAsync(Manager));
+    }
+
+    [Fact]
     public async Task The_leader_of_the_snapshot_is_released_and_its_successor_is_waited_for()
     {
         var restoredAt = await HoldAsync(Manager, "old", isFenced: true);

@@ -166,6 +166,8 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
     private async Task<NewAuthorities> BeginAsync(RotationRecord record, ClusterConfiguration cluster, CancellationToken cancel)
     {
         var authorities = HostCertificate.Authorities.Where(a => cluster.ExternalEtcd is null || WithEtcdHosts || a != "etcd/ca").ToList();
+        if (authorities.Contains("etcd/ca"))
+            EtcdOverrideChecks.RefuseNewEtcdCa(cluster);
         HostRotation.RefuseWithoutKeys(hostSet.First, authorities);
         foreach (var authority in authorities)
         {

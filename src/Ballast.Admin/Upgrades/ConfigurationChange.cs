@@ -41,6 +41,7 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
         {
             KubernetesVersion = KubernetesVersion ?? File?.KubernetesVersion ?? current.KubernetesVersion,
         };
+        EtcdOverrideChecks.RefuseMovingLeases(current, wanted);
         if (AddressChecks.ProblemOfVirtualAddress(wanted) is { } problem)
             throw new ClusterException($"the virtual address would stop working: {problem}", 2);
         if (File is not null && DnsChecks.Problems(wanted).ToList() is [var (field, misfit), ..])

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ballast.Admin;
 using Ballast.Client;
 using Ballast.Client.LeaderElection;
@@ -17,6 +18,9 @@ public sealed class RestoredLeases(ApiClient api, long restoredAt, TimeProvider 
 {
     private static readonly string[] Components = ["kube-controller-manager", "kube-scheduler"];
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
+
+    // Leases in an etcd of their own have other revisions, which may never reach those of the restored one.
+    private readonly ConcurrentDictionary<string, long> _releasedAt = [];
 
     /// <summary>Enough for a Lease that has to expire.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
@@ -38,11 +42,13 @@ public sealed class RestoredLeases(ApiClient api, long restoredAt, TimeProvider 
         {
             if (await leases.FindAsync("kube-system", name, cancel) is not { Spec: not null } lease)
                 return true; // Nothing keeps a candidate waiting.
-            if (ResourceVersions.Parse(lease.Metadata.ResourceVersion) > restoredAt)
+            if (ResourceVersions.Parse(lease.Metadata.ResourceVersion) > _releasedAt.GetValueOrDefault(name, restoredAt))
                 return lease.Spec.HolderIdentity is { Length: > 0 };
             // The holder may still live on another machine. That is harmless only if its writes are fenced.
-            if (LeaseLock.EndpointOf(lease) is not null)
-                await leases.UpdateAsync(lease with { Spec = lease.Spec with { HolderIdentity = "" } }, cancel);
+            if (LeaseLock.EndpointOf(lease) is null || _releasedAt.ContainsKey(name))
+                return false;
+            var released = await leases.UpdateAsync(lease with { Spec = lease.Spec with { HolderIdentity = "" } }, cancel);
+            _releasedAt[name] = ResourceVersions.Parse(released.Metadata.ResourceVersion);
             return false;
         }
         catch (Exception failure)

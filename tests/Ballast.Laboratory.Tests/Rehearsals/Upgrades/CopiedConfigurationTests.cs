@@ -10,7 +10,7 @@ public sealed class CopiedConfigurationTests
     [Theory]
     [InlineData("kube-apiserver:audit-log-path=audit.log")]
     [InlineData("kube-apiserver:etcd-servers=10.0.0.1:2379")]
-    [InlineData("kube-apiserver:etcd-servers-overrides=coordination.k8s.io/leases#https://10.0.0.1:2379")]
+    [InlineData("kube-apiserver:etcd-servers-overrides=events.k8s.io/events#https://10.0.0.1:2379")]
     [InlineData("kube-apiserver:authorization-mode=Webhook")]
     [InlineData("kube-apiserver:of-a-later-build=/var/log/x")]
     [InlineData("kube-controller-manager:kubeconfig=other.conf")]
