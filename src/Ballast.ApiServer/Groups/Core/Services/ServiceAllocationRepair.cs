@@ -67,7 +67,7 @@ public sealed class ServiceAllocationRepair(
         var services = await ListAsync(ServiceResource, cancel).ConfigureAwait(false);
 
         await ReturnAddressesAsync(allocated, services, cancel).ConfigureAwait(false);
-        await AllocateMissingAsync(allocated, services, cancel).ConfigureAwait(false);
+        await AllocateMissingAsync(services, cancel).ConfigureAwait(false);
         await RepairPortsAsync(takenPorts, services, cancel).ConfigureAwait(false);
     }
 
@@ -94,9 +94,10 @@ public sealed class ServiceAllocationRepair(
         }
     }
 
-    private async Task AllocateMissingAsync(List<JsonObject> allocated, List<JsonObject> services, CancellationToken cancel)
+    private async Task AllocateMissingAsync(List<JsonObject> services, CancellationToken cancel)
     {
-        var known = allocated.Select(a => a.Name).ToHashSet();
+        // After the services, so that the addresses of one created in between do not look missing.
+        var known = (await ListAsync(Addresses, cancel).ConfigureAwait(false)).Select(a => a.Name).ToHashSet();
         var missing = services.SelectMany(s => s.ClusterIps.Where(ip => !known.Contains(ip)).Select(ip => (Service: s, Ip: ip))).ToList();
         if (missing.Count == 0)
             return;
