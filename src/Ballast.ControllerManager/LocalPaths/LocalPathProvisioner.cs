@@ -18,6 +18,7 @@ public sealed class LocalPathProvisioner : ObjectController<V1PersistentVolumeCl
     private const string Hostname = "kubernetes.io/hostname";
 
     private readonly Store<V1StorageClass> _classes;
+    private readonly Store<V1PersistentVolume> _volumes;
     private readonly LocalPathDeleter _deleter;
     private readonly LocalPathRecorder _recorder;
 
@@ -25,6 +26,7 @@ public sealed class LocalPathProvisioner : ObjectController<V1PersistentVolumeCl
         : base(context, "local_path_claims", workers: 1)
     {
         _classes = WakeOn<V1StorageClass>(_ => Items.List().Where(IsWaiting).Select(c => ObjectKey.Of(c))).Store;
+        _volumes = context.Informers.For<V1PersistentVolume>().Store;
         _deleter = new(context);
         _recorder = new(context);
     }
@@ -80,6 +82,10 @@ public sealed class LocalPathProvisioner : ObjectController<V1PersistentVolumeCl
 
     private async Task CreateAsync(V1PersistentVolumeClaim claim, V1PersistentVolume volume, CancellationToken cancel)
     {
+        // A former leader's volume may be bound and deleted before this request arrives, and would come back. The claim is read
+        // second: it stops waiting before its volume goes.
+        if (_volumes.Get("", volume.Name()) is not null || Items.Get(claim.Namespace(), claim.Name()) is not { } now || !IsWaiting(now))
+            return;
         try
         {
             await Context.Client.Resources<V1PersistentVolume>().CreateAsync(volume, cancel);
