@@ -68,6 +68,16 @@ public sealed class SharedLeases(ILeases leases, TimeProvider time)
         return lease;
     }
 
+    /// <summary>For a lease that etcd does not know, as after the loss of its data.</summary>
+    public void Forget(long lease)
+    {
+        lock (_gate)
+        {
+            if (_last?.Lease == lease)
+                _last = null;
+        }
+    }
+
     private bool Fits(Grant grant, TimeSpan ttl)
     {
         var left = grant.Ttl - time.GetElapsedTime(grant.Asked);

@@ -5,6 +5,7 @@ using Ballast.Admin.LoadBalancers;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ComponentBase.ClusterDns;
 using Ballast.ComponentBase.Configuration;
+using Ballast.Etcd;
 
 namespace Ballast.Admin.Configuration;
 
@@ -180,6 +181,8 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
                 value.Warn($"its probes follow this {name}, but the dashboard and monitoring will not reach {component}");
             else if ((component, name) is ("kube-apiserver", "secure-port"))
                 _ = ApiPort(value);
+            else if ((component, name) is ("kube-apiserver", EtcdOverride.Flag) && EtcdOverrideChecks.ProblemOf(text) is { } problem)
+                value.Refuse(problem);
             else if ((component, name) is ("etcd", "data-dir"))
                 value.Warn("restores and reset do not follow this flag: set etcd.local.dataDir instead");
         }

@@ -1,10 +1,26 @@
+using Ballast.ComponentBase.Commands;
+using Ballast.Etcd;
+
 namespace Ballast.Admin.Configuration;
 
 /// <summary>Changes that would break a cluster whose API servers have <c>--etcd-servers-overrides</c>.</summary>
 internal static class EtcdOverrideChecks
 {
-    private const string Flag = "etcd-servers-overrides";
-    private const string Leases = "coordination.k8s.io/leases#";
+    private const string Flag = EtcdOverride.Flag;
+
+    /// <summary>Why no API server would start with this value; null if it would.</summary>
+    public static string? ProblemOf(string value)
+    {
+        try
+        {
+            _ = Parse(value);
+            return null;
+        }
+        catch (UsageException mistyped)
+        {
+            return mistyped.Message;
+        }
+    }
 
     /// <summary>Members may come and go: while one stays, it is the same etcd.</summary>
     public static void RefuseMovingLeases(ClusterConfiguration current, ClusterConfiguration wanted)
@@ -19,15 +35,19 @@ internal static class EtcdOverrideChecks
 
     public static void RefuseNewEtcdCa(ClusterConfiguration cluster)
     {
-        if (Entries(cluster).Any())
+        if (Entries(cluster).Count > 0)
             throw new ClusterException($"the CA of etcd cannot be replaced: the members in {Flag} would keep the old one", 2);
     }
 
-    private static HashSet<string> LeaseServers(ClusterConfiguration cluster) =>
-        [.. Entries(cluster).Where(e => e.StartsWith(Leases, StringComparison.Ordinal)).SelectMany(e => e[Leases.Length..].Split(';'))];
+    private static HashSet<Uri> LeaseServers(ClusterConfiguration cluster) =>
+        [.. Entries(cluster).Where(entry => entry.Prefix == EtcdOverride.Leases).SelectMany(entry => entry.Servers)];
 
-    private static IEnumerable<string> Entries(ClusterConfiguration cluster) =>
-        cluster
-            .ApiServerArguments.Where(flag => flag.Key == Flag)
-            .SelectMany(flag => flag.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
+    private static IReadOnlyList<EtcdOverride> Entries(ClusterConfiguration cluster)
+    {
+        var value = string.Join(',', cluster.ApiServerArguments.Where(flag => flag.Key == Flag).Select(flag => flag.Value));
+        return ProblemOf(value) is { } problem ? throw new ClusterException(problem, 2) : Parse(value);
+    }
+
+    private static IReadOnlyList<EtcdOverride> Parse(string value) =>
+        EtcdOverride.Parse(value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Ballast.ApiServer.Storage.Overrides;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Tracing;
 using Ballast.Etcd;
@@ -10,23 +9,16 @@ namespace Ballast.ApiServer.Server;
 internal static class EtcdClients
 {
     public static EtcdClient OfMain(ApiServerOptions options, TimeProvider time) =>
-        new(OptionsOf(options, "etcd-servers", options.EtcdServers), time);
+        new(OptionsOf(options, EtcdUrls.Parse("etcd-servers", options.EtcdServers)), time);
 
     /// <summary>By storage prefix.</summary>
     public static Dictionary<string, EtcdClient> OfOverrides(ApiServerOptions options, TimeProvider time) =>
         EtcdOverride
             .Parse(options.EtcdServersOverrides)
-            .ToDictionary(entry => entry.Prefix, entry => new EtcdClient(OptionsOf(options, EtcdOverride.Flag, entry.Servers), time));
+            .ToDictionary(entry => entry.Prefix, entry => new EtcdClient(OptionsOf(options, entry.Servers), time));
 
-    private static EtcdOptions OptionsOf(ApiServerOptions options, string flag, IReadOnlyList<string> servers)
+    private static EtcdOptions OptionsOf(ApiServerOptions options, IReadOnlyList<Uri> endpoints)
     {
-        var endpoints = new List<Uri>();
-        foreach (var server in servers)
-            endpoints.Add(
-                Uri.TryCreate(server, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"
-                    ? uri
-                    : throw new UsageException($"--{flag}: \"{server}\" is not a URL like https://ADDRESS:2379")
-            );
         var tls =
             options.EtcdCaFile.Length + options.EtcdCertFile.Length > 0
                 ? new EtcdTls(options.EtcdCaFile, options.EtcdCertFile, options.EtcdKeyFile)

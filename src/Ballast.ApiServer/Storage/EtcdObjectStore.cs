@@ -60,10 +60,20 @@ internal sealed class EtcdObjectStore(
         CancellationToken cancel
     )
     {
-        var lease = ttl is null ? 0 : await LeaseAsync(ttl.Value, cancel);
-        var written = await writer.PutAsync(key, expected, json, lease, conditions, cancel);
-        Saw(written.Version);
-        return written;
+        for (var isAgain = false; ; isAgain = true)
+        {
+            var lease = ttl is null ? 0 : await LeaseAsync(ttl.Value, cancel);
+            try
+            {
+                var written = await writer.PutAsync(key, expected, json, lease, conditions, cancel);
+                Saw(written.Version);
+                return written;
+            }
+            catch (StorageException refused) when (!isAgain && refused.InnerException is EtcdException { Error: EtcdError.NotFound })
+            {
+                leases.Forget(lease);
+            }
+        }
     }
 
     private async Task<long> DeleteAsync(string key, long expected, IReadOnlyList<WriteCondition> conditions, CancellationToken cancel)

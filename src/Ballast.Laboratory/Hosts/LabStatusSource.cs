@@ -33,6 +33,7 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
     {
         var seen = _spec.Hosts.AsParallel().AsOrdered().Select(HostOf).ToList();
         var nodes = probes.RunAsync("the API", NodesAsync, null);
+        var events = probes.RunAsync("the etcd of Events", AskForEventsAsync, false);
         var etcd = EtcdAsync(seen, cancel);
         var backends = probes.RunAsync("the load balancer", token => BackendsAsync(null, token), []);
         var endpoint = _spec.Front is null
@@ -40,6 +41,7 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
             : Task.FromResult<string?>(null);
         var damage = await endpoint is null ? await probes.RunAsync($"the endpoint {_spec.Endpoint}", DamageAsync, null) : null;
         var ready = await nodes;
+        await events;
         HostStatus[] hosts =
         [
             .. seen.Select(h => h with { Node = ready?.GetValueOrDefault(h.Name)?.Readiness ?? "", Missing = MissingOn(h) }),
@@ -92,6 +94,17 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
         from host in hosts
         where host is { Role: "control-plane" or "worker", State: "running", Node: not "Ready" }
         select $"node {host.Name} is {(host.Node.Length == 0 ? "not registered" : host.Node)}";
+
+    /// <summary>Only where they have an etcd of their own: the API servers stay ready without it.</summary>
+    private async Task<bool> AskForEventsAsync(CancellationToken cancel)
+    {
+        var manifests = Files.Select(host => host.Paths.Manifest("kube-apiserver")).Where(File.Exists);
+        if (!manifests.Any(manifest => File.ReadAllText(manifest).Contains("/events#", StringComparison.Ordinal)))
+            return false;
+        using var api = ClientFactory.Create(Kubeconfig, "ballast");
+        await api.Resources<Corev1Event>().FindAsync("default", "any", cancel);
+        return true;
+    }
 
     private IEnumerable<string> ProblemsOf(HostStatus host)
     {

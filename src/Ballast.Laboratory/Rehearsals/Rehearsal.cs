@@ -5,6 +5,7 @@ using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Phases;
+using Ballast.Etcd;
 using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Laboratory.Rehearsals;
@@ -134,6 +135,8 @@ public sealed class Rehearsal
 
     private static bool IsAboutAddresses(KeyValuePair<string, string> flag) => flag.Key is "node-ip" or "address";
 
+    private bool IsEtcdOfMachines(KeyValuePair<string, string> flag) => NamesHosts && flag.Key == EtcdOverride.Flag;
+
     private ClusterSpec WithSettings(ClusterSpec spec, ClusterSpec? kept)
     {
         var kubelets = spec.Hosts.Where(host => host.IsNode).ToDictionary(host => host.Name, KubeletOf);
@@ -162,6 +165,8 @@ public sealed class Rehearsal
             _omissions.Add($"the API servers' port {cluster.ApiPort}: it is {ClusterConfiguration.DefaultPort} here");
         if (cluster.ExternalEtcd is not null && file.Hosts.All(host => host.IsNode))
             _omissions.Add("etcd.external: your etcd is not touched, and this cluster has its own");
+        if (cluster.ApiServerArguments.Any(IsEtcdOfMachines))
+            _omissions.Add($"{EtcdOverride.Flag}: your etcd is not touched, and this cluster keeps everything in its own");
         if (cluster.Volumes.Count > 0)
             _omissions.Add("a disk for each host: the paths of extraVolumes are this machine's, and all control planes share them");
         if (cluster.Fencing is { PowersOff: true })
@@ -181,7 +186,7 @@ public sealed class Rehearsal
             PodNetworkDisabled = false,
             ExternalEtcd = null,
             Fencing = cluster.Fencing is { } fencing ? new(fencing.Enabled) : null,
-            ApiServerArguments = [.. cluster.ApiServerArguments.Where(flag => flag.Key != "secure-port")],
+            ApiServerArguments = [.. cluster.ApiServerArguments.Where(flag => flag.Key != "secure-port" && !IsEtcdOfMachines(flag))],
             PodSubnet = isIPv6 ? defaults.PodSubnet : cluster.PodSubnet,
             ServiceSubnet = isIPv6 ? defaults.ServiceSubnet : cluster.ServiceSubnet,
         };

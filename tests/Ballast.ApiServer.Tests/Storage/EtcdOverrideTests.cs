@@ -19,6 +19,7 @@ public sealed class EtcdOverrideTests
     [InlineData("is not like", "/events")]
     [InlineData("is not like", "events#https://a")]
     [InlineData("backups have only", "/pods#https://a")]
+    [InlineData("not a URL", "/events#")]
     [InlineData("twice", "/events#https://a", "events.k8s.io/events#https://b")]
     public void A_bad_entry_is_refused(string message, params string[] entries) =>
         Assert.Contains(message, Assert.Throws<UsageException>(() => EtcdOverride.Parse(entries)).Message, StringComparison.Ordinal);
@@ -61,6 +62,22 @@ public sealed class EtcdOverrideTests
         string[] overrides = [$"/events#http://127.0.0.1:{TestApiServer.FreePort()}"];
         await using var server = await TestApiServer.StartAsync(main, options => options with { EtcdServersOverrides = overrides });
         Assert.StartsWith("test-", await server.NamespaceAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_Event_is_stored_although_etcd_has_lost_the_shared_lease()
+    {
+        await using var cluster = await EtcdCluster.StartAsync();
+        using var etcd = cluster.CreateClient();
+        await using var storage = NewCachedStorage(etcd);
+        var events = storage.Open("events", Resource);
+        await events.CreateAsync("a/before", Json("before"), TimeSpan.FromHours(1), Cancel);
+        await etcd.Leases.RevokeAsync(await LeaseOfAsync("before"), Cancel);
+
+        await events.CreateAsync("a/after", Json("after"), TimeSpan.FromHours(1), Cancel);
+        Assert.NotEqual(0, await LeaseOfAsync("after"));
+
+        async Task<long> LeaseOfAsync(string name) => (await etcd.KeyValues.GetAsync($"{Root}events/a/{name}", Cancel))!.Lease;
     }
 
     [Theory]

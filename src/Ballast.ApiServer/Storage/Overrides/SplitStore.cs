@@ -1,3 +1,5 @@
+using Ballast.Etcd;
+
 namespace Ballast.ApiServer.Storage.Overrides;
 
 /// <summary>

@@ -1,11 +1,11 @@
 using Ballast.ComponentBase.Commands;
 
-namespace Ballast.ApiServer.Storage.Overrides;
+namespace Ballast.Etcd;
 
 /// <summary>One entry of <c>--etcd-servers-overrides</c>.</summary>
 /// <param name="Prefix">The resource's storage prefix.</param>
 /// <param name="Servers">The client URLs of its etcd.</param>
-internal sealed record EtcdOverride(string Prefix, IReadOnlyList<string> Servers)
+public sealed record EtcdOverride(string Prefix, IReadOnlyList<Uri> Servers)
 {
     public const string Flag = "etcd-servers-overrides";
     public const string Events = "events";
@@ -27,8 +27,8 @@ internal sealed record EtcdOverride(string Prefix, IReadOnlyList<string> Servers
     private static EtcdOverride Parse(string entry) =>
         entry.Split('#') switch
         {
-            ["/events" or "events.k8s.io/events", var servers] => new(Events, servers.Split(';')),
-            ["coordination.k8s.io/leases", var servers] => new(Leases, servers.Split(';')),
+            ["/events" or "events.k8s.io/events", var servers] => new(Events, EtcdUrls.Parse(Flag, servers.Split(';'))),
+            ["coordination.k8s.io/leases", var servers] => new(Leases, EtcdUrls.Parse(Flag, servers.Split(';'))),
             [var resource, _] when resource.Contains('/', StringComparison.Ordinal) => throw new UsageException(
                 $"--{Flag}: \"{resource}\" must be /events or coordination.k8s.io/leases, because backups have only the main etcd"
             ),
