@@ -235,6 +235,22 @@ public sealed class ServiceAllocationTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
 
+    [Fact]
+    public async Task Repair_does_not_warn_of_a_service_that_is_created_while_it_reads()
+    {
+        await RangeAsync("10.96.0.0/24");
+        var (log, ports, service) = (new WarningLog(), new HeldRead(_raw), Service("new"));
+        var repair = new ServiceAllocationRepair(_catalog, ports, BuiltInOptions.Default.NodePorts, new FakeTimeProvider(), log);
+        var running = repair.RunOnceAsync(Cancel);
+
+        await Server(1).BeforeCreateAsync(service, false, Cancel);
+        await _catalog["services"].AddAsync(service);
+        ports.Released.SetResult();
+        await running;
+
+        Assert.Empty(log.Warnings);
+    }
+
     private ServiceAllocation Server(int seed) =>
         new(
             new ClusterIPAllocator(_catalog, new Random(seed)),
@@ -251,6 +267,23 @@ public sealed class ServiceAllocationTests
 
     private async Task<IEnumerable<string>> AddressesAsync() =>
         (await _catalog["ipaddresses", "networking.k8s.io"].Objects.ListAsync(new(""), Cancel)).Objects.Select(o => o.Attributes.Name);
+
+    private sealed class HeldRead(IRawStore store) : IRawStore
+    {
+        public TaskCompletionSource Released { get; } = new();
+
+        public async Task<RawValue?> GetAsync(string key, CancellationToken cancel)
+        {
+            await Released.Task;
+            return await store.GetAsync(key, cancel);
+        }
+
+        public Task<long> CreateAsync(string key, ReadOnlyMemory<byte> json, CancellationToken cancel) =>
+            store.CreateAsync(key, json, cancel);
+
+        public Task<long> UpdateAsync(string key, long expectedVersion, ReadOnlyMemory<byte> json, CancellationToken cancel) =>
+            store.UpdateAsync(key, expectedVersion, json, cancel);
+    }
 
     private sealed class WarningLog : ILogger<ServiceAllocationRepair>
     {
