@@ -26,7 +26,7 @@ public sealed class EventWindowTests
         for (var version = 11; version <= 20; version++)
             Add(version);
         Assert.Equal([18, 19, 20], _window.After(17).Select(c => c.Version));
-        Assert.Equal(10, _window.After(10).Length);
+        Assert.Equal(10, _window.After(10).Count);
         Assert.Empty(_window.After(20));
         Assert.Empty(_window.After(99));
     }
@@ -39,7 +39,7 @@ public sealed class EventWindowTests
         Assert.Equal(10, _window.Floor);
         _time.Advance(TimeSpan.FromSeconds(76));
         Add(511);
-        Assert.Equal(EventWindow.Fewest, _window.After(_window.Floor).Length);
+        Assert.Equal(EventWindow.Fewest, _window.After(_window.Floor).Count);
         Assert.Equal(411, _window.Floor);
     }
 
@@ -82,7 +82,7 @@ public sealed class EventWindowTests
     {
         for (var version = 11; version < 1011; version++)
             Add(version, 100_000);
-        Assert.InRange(_window.After(_window.Floor).Length, EventWindow.Fewest, 170);
+        Assert.InRange(_window.After(_window.Floor).Count, EventWindow.Fewest, 170);
     }
 
     [Fact]

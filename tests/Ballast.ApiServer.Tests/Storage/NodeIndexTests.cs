@@ -55,6 +55,26 @@ public sealed class NodeIndexTests
     }
 
     [Fact]
+    public async Task A_node_s_resumed_watch_misses_none_of_its_pods_and_reads_no_others()
+    {
+        Write("b/foreign", "two");
+        foreach (var node in (string[])["", "one", "one", "two"])
+            Write("b/new", node);
+        Write("a/listed", null);
+        var watcher = _cache.Subscribe(new("", 1) { NodeName = "one", Predicate = IsOwn }, _revision)!;
+        _cache.Close();
+
+        var seen = await watcher.ReadAsync(Cancel).Select(e => $"{e.Type} {e.Object!.Key}").ToArrayAsync(Cancel);
+        Assert.Equal(["Added b/new", "Modified b/new", "Deleted b/new", "Deleted a/listed"], seen);
+
+        static bool IsOwn(StoredObject pod)
+        {
+            Assert.NotEqual("b/foreign", pod.Key);
+            return pod.NodeName == "one";
+        }
+    }
+
+    [Fact]
     public void A_damaged_pod_is_not_taken_for_one_without_a_node()
     {
         Assert.Equal(StorageError.Corrupt, Assert.Throws<StorageException>(() => Write("a/listed", "\\x")).Error);

@@ -30,13 +30,17 @@ internal sealed class EventWindow(TimeProvider time)
         Floor = floor;
     }
 
-    public void Add(Change change)
+    /// <param name="change">The newest.</param>
+    /// <param name="byNode">Whether <see cref="After"/> will be asked for one node's changes.</param>
+    public void Add(Change change, bool byNode = false)
     {
         var now = time.GetTimestamp();
         DropOld(now, keep: Fewest - 1);
         if (_count == _ring.Length)
             Resize(_ring.Length * 2);
-        _ring[(_first + _count) % _ring.Length] = new Entry(change, now);
+        _ring[(_first + _count) % _ring.Length] = byNode
+            ? new(change, now, HashOf(change.Object.NodeName), HashOf(change.Previous?.NodeName))
+            : new(change, now);
         _count++;
         _bytes += change.Object.Json.Length;
     }
@@ -50,25 +54,32 @@ internal sealed class EventWindow(TimeProvider time)
     }
 
     /// <summary>The changes after <paramref name="version"/>, which must not be below <see cref="Floor"/>.</summary>
-    public Change[] After(long version)
+    /// <remarks>With a node, those of other nodes are left out, unless their names have the same hash.</remarks>
+    public List<Change> After(long version, string? node = null)
     {
         int low = 0,
             high = _count;
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (At(middle).Version <= version)
+            if (At(middle).Change.Version <= version)
                 low = middle + 1;
             else
                 high = middle;
         }
-        var changes = new Change[_count - low];
-        for (var i = 0; i < changes.Length; i++)
-            changes[i] = At(low + i);
+        var (changes, hash) = (new List<Change>(node is null ? _count - low : 0), HashOf(node));
+        for (var i = low; i < _count; i++)
+        {
+            var entry = At(i);
+            if (node is null || entry.Node == hash || entry.NodeBefore == hash)
+                changes.Add(entry.Change);
+        }
         return changes;
     }
 
-    private Change At(int index) => _ring[(_first + index) % _ring.Length].Change;
+    private static int HashOf(string? node) => node?.GetHashCode(StringComparison.Ordinal) ?? 0;
+
+    private Entry At(int index) => _ring[(_first + index) % _ring.Length];
 
     private void DropOld(long now, int keep)
     {
@@ -98,5 +109,6 @@ internal sealed class EventWindow(TimeProvider time)
         _first = 0;
     }
 
-    private readonly record struct Entry(Change Change, long At);
+    /// <remarks>After a server's death, all its nodes search the ring at once. With the hashes, none reads another's pods.</remarks>
+    private readonly record struct Entry(Change Change, long At, int Node = 0, int NodeBefore = 0);
 }

@@ -124,7 +124,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         _state = new State(objects, version, IsFilled: true);
         foreach (var change in changes)
         {
-            _window.Add(change);
+            _window.Add(change, byNode: _index is not null);
             Dispatch(change);
         }
         metrics.Applied(changes.Count, objects.Count, version, _window.Capacity);
@@ -206,7 +206,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
                     Version = _window.Floor,
                 };
             var watcher = query.SinceVersion is { } start
-                ? new CacheWatcher(query, start, null, _window.After(start))
+                ? new CacheWatcher(query, start, null, _window.After(start, _index is null ? null : query.NodeName))
                 : new CacheWatcher(query, Math.Max(feedRevision, state.Version), state.Objects.Under(query.Prefix), []);
             if (!_watchers.TryGetValue(ScopeOf(query), out var watchers))
                 _watchers.Add(ScopeOf(query), watchers = []);
