@@ -28,6 +28,10 @@ internal sealed class ControlPlanes : IAsyncDisposable
     public ControlPlanes(Programs programs)
     {
         _hosts = StandaloneServer.Prepare(Count, programs, [], etcdTls: true);
+        // As docs/production/sizing.md advises.
+        foreach (var host in _hosts)
+            host.ApiServerVariables = [("DOTNET_GCgen0size", "4000000"), ("DOTNET_GCGen0MaxBudget", "4000000")];
+        Status = new(Leader, programs);
         _authority = CertificateAuthority.Load(_hosts[0].Paths.Pki("ca"));
         _target = _hosts[0].Target with { Server = new($"https://{HostBalancer.ServerName}") };
     }
@@ -36,6 +40,8 @@ internal sealed class ControlPlanes : IAsyncDisposable
 
     /// <summary>Its scheduler and controller manager start first, and so lead.</summary>
     public StandaloneServer Leader => _hosts[0];
+
+    public StatusRun Status { get; }
 
     public ILookup<string, ServerProcesses> Processes => _hosts.SelectMany(host => host.Processes).ToLookup(p => p.Name, p => p.Process);
 
@@ -49,6 +55,7 @@ internal sealed class ControlPlanes : IAsyncDisposable
             await Wait.UntilAsync(path, () => api.ExistsAsync(path, cancel), cancel);
         foreach (var standby in _hosts.Skip(1))
             StartClients(standby);
+        await Status.PrepareAsync(cancel);
     }
 
     public Task KillLeaderAsync()

@@ -11,7 +11,7 @@ namespace Ballast.Bench.Load.LiveNodes;
 internal sealed class Fleet : IAsyncDisposable
 {
     private const int PodsPerNode = 6;
-    private const string Users = "bench";
+    private const string Users = "kubeadm:cluster-admins";
 
     private static readonly TimeSpan PodInterval = TimeSpan.FromMilliseconds(100);
 

@@ -47,7 +47,7 @@ internal sealed class LiveNodesSuite : SerialSuite
             await MeasureSteadyAsync();
             await MeasureDeathAsync();
             await pass.MeasureAsync(LiveWorks.Balance, MeasureReturnAsync, cancel);
-            await pass.MeasureAsync(LiveWorks.Restart, MeasureRestartAsync, cancel);
+            await MeasureRestartAsync();
         }
 
         /// <summary>Before there are pods. It includes what the servers use at rest.</summary>
@@ -101,10 +101,13 @@ internal sealed class LiveNodesSuite : SerialSuite
             return poll.IsOver ? figures with { Seconds = null } : figures;
         }
 
-        private async Task<Figures> MeasureRestartAsync()
+        private async Task MeasureRestartAsync()
         {
             await planes.KillApiServersAsync();
-            return await TimeAsync(killed => Task.WhenAll(planes.StartApiServersAsync(cancel), UntilBackAsync(killed)));
+            var back = TimeAsync(UntilBackAsync);
+            await planes.StartApiServersAsync(cancel);
+            await pass.MeasureAsync(LiveWorks.Status, () => TimeAsync(_ => planes.Status.RunAsync(options.Nodes, cancel)), cancel);
+            await pass.MeasureAsync(LiveWorks.Restart, () => back, cancel);
         }
 
         private async Task MeasureLatenciesAsync(Slos<Work> works)

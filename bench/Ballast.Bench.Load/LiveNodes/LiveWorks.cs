@@ -30,8 +30,10 @@ internal static class LiveWorks
 
     public static Work Restart { get; } = Row("restart", "all nodes are back after all API servers were killed", "s", 30);
 
+    public static Work Status { get; } = Row("status", "`ballast status`, while they come back", "s");
+
     public static IReadOnlyList<Work> All { get; } =
-    [Join, Heartbeat, Cpu, Memory, .. Steady.All, .. AfterDeath.All, Back, Balance, Restart];
+    [Join, Heartbeat, Cpu, Memory, .. Steady.All, .. AfterDeath.All, Back, Balance, Restart, Status];
 
     private static Slos<Work> Latencies(string key, string when) =>
         new(

@@ -25,9 +25,11 @@ internal sealed class ChildProcess
 
     public bool HasExited => _process.HasExited;
 
-    public static ChildProcess Start(string program, IEnumerable<string> arguments, string logFile)
+    public static ChildProcess Start(string program, IEnumerable<string> arguments, string logFile, params (string, string)[] variables)
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        foreach (var (name, value) in variables)
+            start.Environment.TryAdd(name, value);
         try
         {
             return new(Process.Start(start)!, logFile);
@@ -39,6 +41,19 @@ internal sealed class ChildProcess
     }
 
     public string LogTail() => string.Join('\n', File.ReadLines(_logFile).TakeLast(15));
+
+    /// <summary>Waits until it ends by itself; cancelling kills it.</summary>
+    public async Task FinishAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await _process.WaitForExitAsync(cancel);
+        }
+        finally
+        {
+            await KillAsync();
+        }
+    }
 
     /// <summary>Its data is thrown away, so there is nothing to wait for.</summary>
     public async Task KillAsync()

@@ -47,6 +47,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
             files.Certificate(certificate);
         files.Pki.EnsureEtcdClient();
         WriteKubeconfigs(files);
+        Files = files;
     }
 
     /// <summary>Writes the files of a cluster's control planes, and starts nothing.</summary>
@@ -85,6 +86,12 @@ internal sealed class StandaloneServer : IAsyncDisposable
     public IPAddress Address { get; }
 
     public HostPaths Paths => _paths;
+
+    public HostFiles Files { get; }
+
+    public (string, string)[] ApiServerVariables { get; set; } = [];
+
+    public ClusterConfiguration Configuration => _spec.Configuration;
 
     /// <summary>From the start of the API server's process until it is ready, on an empty etcd.</summary>
     public Figures StartFigures { get; private set; } = new();
@@ -142,7 +149,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
     public async Task StartApiServerAsync(CancellationToken cancel)
     {
         string[] members = [.. _spec.EtcdHosts.Select(host => $"{EtcdUrl.Scheme}://{host.Address}:2379")];
-        Start(With(_manifests.KubeApiServer(members, ClusterConfiguration.DefaultServiceSubnet), _flags));
+        Start(With(_manifests.KubeApiServer(members, ClusterConfiguration.DefaultServiceSubnet), _flags), ApiServerVariables);
         using var api = Target.Connect();
         await UntilAsync("kube-apiserver", async () => await api.GetAsync("/readyz", cancel) > 0, cancel);
     }
@@ -236,11 +243,11 @@ internal sealed class StandaloneServer : IAsyncDisposable
     }
 
     /// <param name="command">As a static pod has it: the component's name, then its flags. Our one program takes both.</param>
-    private void Start(IReadOnlyList<string> command)
+    private void Start(IReadOnlyList<string> command, params (string, string)[] variables)
     {
         var own = command[0] == "etcd" ? "etcd" : _programs.UpstreamOf(command[0]);
         var log = Path.Combine(_paths.Logs, command[0] + ".log");
-        _children.Add(ChildProcess.Start(own ?? _programs.Ballast, own is null ? command : command.Skip(1), log));
+        _children.Add(ChildProcess.Start(own ?? _programs.Ballast, own is null ? command : command.Skip(1), log, variables));
     }
 
     /// <summary>The pod's command, with flags that replace those of the same name.</summary>
