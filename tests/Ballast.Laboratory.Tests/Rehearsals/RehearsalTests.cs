@@ -84,7 +84,10 @@ public sealed class RehearsalTests : IDisposable
     [InlineData(Kubeadm + "InitConfiguration\nlocalAPIEndpoint: {bindPort: 8443}\n", "the API servers' port 8443")]
     [InlineData(Kubeadm + "JoinConfiguration\nnodeRegistration: {criSocket: /run/crio.sock}\n", "criSocket")]
     [InlineData(Kubeadm + "ClusterConfiguration\nproxy: {disabled: true}\n", "proxy.disabled")]
-    [InlineData(Kubeadm + "ClusterConfiguration\napiServer: {extraArgs: [{name: etcd-servers-overrides, value: /events#http://a}]}", "etcd-servers")]
+    [InlineData(
+        Kubeadm + "ClusterConfiguration\napiServer: {extraArgs: [{name: etcd-servers-overrides, value: /events#http://a}]}",
+        "etcd-servers"
+    )]
     public void What_is_not_rehearsed_is_said_and_leaves_no_trace(string more, string named)
     {
         Assert.StartsWith($"not rehearsed: {named}", Assert.Single(Read(Hosts + more).Warnings), StringComparison.Ordinal);
