@@ -5,6 +5,9 @@ namespace Ballast.Drills.Workloads;
 /// <summary>Background loops that outlast outages and end together. Disposing rethrows what was no outage.</summary>
 internal sealed class Loops(Recording seen, TimeProvider time) : IAsyncDisposable
 {
+    // A client may have several connections, and learns of each one's end only by using it.
+    private const int MostRetries = 3;
+
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
     private readonly CancellationTokenSource _stop = new();
@@ -32,10 +35,8 @@ internal sealed class Loops(Recording seen, TimeProvider time) : IAsyncDisposabl
         Repeat(pause, async stop =>
         {
             // A client with work to do does not sit out its usual pause after a failure, and that pause would count as a stall.
-            if (await AttemptAsync(stop) is not { IsApi: true, Failure: not null })
-                return;
-            await Task.Delay(RetryPause, time, stop);
-            await AttemptAsync(stop);
+            for (var retries = 0; await AttemptAsync(stop) is { IsApi: true, Failure: not null } && retries < MostRetries; retries++)
+                await Task.Delay(RetryPause, time, stop);
         });
 
         async Task<Attempt> AttemptAsync(CancellationToken stop)
