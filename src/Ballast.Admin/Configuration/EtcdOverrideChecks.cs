@@ -25,6 +25,8 @@ internal static class EtcdOverrideChecks
     /// <summary>Members may come and go: while one stays, it is the same etcd.</summary>
     public static void RefuseMovingLeases(ClusterConfiguration current, ClusterConfiguration wanted)
     {
+        if (ProblemOf(ValueIn(wanted)) is { } problem)
+            throw new ClusterException(problem, 2);
         var (before, after) = (LeaseServers(current), LeaseServers(wanted));
         if (before.Count + after.Count > 0 && !before.Overlaps(after))
             throw new ClusterException(
@@ -35,18 +37,19 @@ internal static class EtcdOverrideChecks
 
     public static void RefuseNewEtcdCa(ClusterConfiguration cluster)
     {
-        if (Entries(cluster).Count > 0)
+        if (ValueIn(cluster).Length > 0)
             throw new ClusterException($"the CA of etcd cannot be replaced: the members in {Flag} would keep the old one", 2);
     }
 
     private static HashSet<Uri> LeaseServers(ClusterConfiguration cluster) =>
         [.. Entries(cluster).Where(entry => entry.Prefix == EtcdOverride.Leases).SelectMany(entry => entry.Servers)];
 
-    private static IReadOnlyList<EtcdOverride> Entries(ClusterConfiguration cluster)
-    {
-        var value = string.Join(',', cluster.ApiServerArguments.Where(flag => flag.Key == Flag).Select(flag => flag.Value));
-        return ProblemOf(value) is { } problem ? throw new ClusterException(problem, 2) : Parse(value);
-    }
+    /// <summary>Without mistyped ones: one that is stored must not block its own correction.</summary>
+    private static IEnumerable<EtcdOverride> Entries(ClusterConfiguration cluster) =>
+        ValueIn(cluster).Split(',').Where(entry => ProblemOf(entry) is null).SelectMany(Parse);
+
+    private static string ValueIn(ClusterConfiguration cluster) =>
+        string.Join(',', cluster.ApiServerArguments.Where(flag => flag.Key == Flag).Select(flag => flag.Value));
 
     private static IReadOnlyList<EtcdOverride> Parse(string value) =>
         EtcdOverride.Parse(value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));

@@ -68,6 +68,9 @@ public sealed class LocalPathProvisioner : ObjectController<V1PersistentVolumeCl
         claim.Metadata.Annotation(StorageAnnotations.Provisioner) == LocalPath.Provisioner
         && claim is { Spec.VolumeName: null or "", Metadata.DeletionTimestamp: null };
 
+    private bool IsStillWaiting(V1PersistentVolumeClaim claim) =>
+        Items.Get(claim.Namespace(), claim.Name()) is { } now && now.Uid() == claim.Uid() && IsWaiting(now);
+
     private static string? Obstacle(V1PersistentVolumeClaim claim, V1StorageClass storageClass) =>
         claim.Spec switch
         {
@@ -84,7 +87,7 @@ public sealed class LocalPathProvisioner : ObjectController<V1PersistentVolumeCl
     {
         // A former leader's volume may be bound and deleted before this request arrives, and would come back. The claim is read
         // second: it stops waiting before its volume goes.
-        if (_volumes.Get("", volume.Name()) is not null || Items.Get(claim.Namespace(), claim.Name()) is not { } now || !IsWaiting(now))
+        if (_volumes.Get("", volume.Name()) is not null || !IsStillWaiting(claim))
             return;
         try
         {

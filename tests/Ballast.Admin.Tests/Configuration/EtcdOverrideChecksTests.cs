@@ -16,6 +16,7 @@ public sealed class EtcdOverrideChecksTests
 
     [Theory]
     [InlineData("", "/events#https://a")]
+    [InlineData("mistyped#https://a", "/events#https://a")]
     [InlineData(Leases + "https://a;https://b", Leases + "https://b;https://c")]
     public void An_upgrade_moves_Events_and_replaces_members(string before, string after) =>
         Assert.True(new ConfigurationChange(With(after), []).Changes(With(before)));

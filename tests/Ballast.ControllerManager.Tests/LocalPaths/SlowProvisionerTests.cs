@@ -13,6 +13,7 @@ public sealed class SlowProvisionerTests
     [InlineData("nothing", 1)]
     [InlineData("the volume appears", 0)]
     [InlineData("the claim goes", 0)]
+    [InlineData("the claim is replaced", 1)]
     public async Task A_volume_is_created_only_if_it_is_still_missed_once_the_node_is_known(string meanwhile, int attempts)
     {
         await using var cluster = new Cluster();
@@ -33,8 +34,11 @@ public sealed class SlowProvisionerTests
         };
         if (meanwhile == "the volume appears")
             await cluster.Client.Resources<V1PersistentVolume>().CreateAsync(volume, Cluster.Cancel);
-        else if (meanwhile == "the claim goes")
-            await cluster.Client.Resources<V1PersistentVolumeClaim>().DeleteAsync("default", "data", null, Cluster.Cancel);
+        var claims = cluster.Client.Resources<V1PersistentVolumeClaim>();
+        if (meanwhile is "the claim goes" or "the claim is replaced")
+            await claims.DeleteAsync("default", "data", null, Cluster.Cancel);
+        if (meanwhile == "the claim is replaced")
+            await claims.CreateAsync(claim with { Metadata = claim.Metadata with { Uid = null, ResourceVersion = null } }, Cluster.Cancel);
         await Idle.WaitAsync();
         nodeIsKnown.SetResult(null);
         await Idle.WaitAsync();
