@@ -18,6 +18,9 @@ internal sealed class LeaseSilences(ControllerContext context, ApiClient manager
     private readonly Store<V1Lease> _leases = context.Informers.For<V1Lease>(new ListScope(Namespace)).Store;
     private readonly Dictionary<string, SeenLease> _seen = [];
 
+    /// <summary>How often a kubelet renews such a Lease.</summary>
+    public static TimeSpan PeriodOf(V1LeaseSpec? spec) => TimeSpan.FromSeconds((spec?.LeaseDurationSeconds ?? 40) / 4.0);
+
     /// <summary>Null if the node has no Lease.</summary>
     public SeenLease? Observe(string node)
     {
@@ -25,9 +28,8 @@ internal sealed class LeaseSilences(ControllerContext context, ApiClient manager
             return null;
         if (_seen.TryGetValue(node, out var seen) && seen.Version == lease.ResourceVersion())
             return seen;
-        var period = TimeSpan.FromSeconds((spec.LeaseDurationSeconds ?? 40) / 4.0);
         var age = seen is null && context.Now - spec.RenewTime is { Ticks: > 0 } byClocks ? byClocks : TimeSpan.Zero;
-        return _seen[node] = new(lease.ResourceVersion(), context.Time.GetTimestamp(), period, age);
+        return _seen[node] = new(lease.ResourceVersion(), context.Time.GetTimestamp(), PeriodOf(spec), age);
     }
 
     /// <summary>Forgets the nodes that are gone.</summary>

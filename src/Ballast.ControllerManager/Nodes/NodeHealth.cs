@@ -6,21 +6,33 @@ namespace Ballast.ControllerManager.Nodes;
 /// How long each node has been silent, by this process's monotonic clock: node clocks are never used. Only time during which this process
 /// was listening counts, so after a pause of the process or its host, nodes can report before they are judged.
 /// </summary>
-/// <param name="longestPause">The most time that is counted between two passes.</param>
-internal sealed class NodeHealth(TimeProvider time, TimeSpan longestPause)
+/// <param name="grace">At most half of it is counted between two passes.</param>
+internal sealed class NodeHealth(TimeProvider time, TimeSpan grace)
 {
+    // Fewer are nodes with troubles of their own, which must not hide the death of another.
+    private const int SmallestHerd = 10;
+    private const double SmallestHerdShare = 0.05;
+
     private readonly Dictionary<string, Seen> _seen = [];
 
     private TimeSpan _listened;
     private long _last = time.GetTimestamp();
+
+    /// <summary>
+    /// Longer while many nodes have just returned from a silence, as after an outage of the API. The others may be waiting to connect,
+    /// and marking them would add to the load that keeps them away.
+    /// </summary>
+    public TimeSpan AllowedSilence { get; private set; }
 
     /// <summary>Begins a pass over all nodes.</summary>
     public void Listen()
     {
         var now = time.GetTimestamp();
         var pause = time.GetElapsedTime(_last, now);
-        _listened += pause < longestPause ? pause : longestPause;
+        _listened += pause < grace / 2 ? pause : grace / 2;
         _last = now;
+        var returned = _seen.Values.Count(seen => _listened - seen.ReturnedAt < grace);
+        AllowedSilence = returned >= Math.Max(SmallestHerd, SmallestHerdShare * _seen.Count) ? 3 * grace : grace;
     }
 
     /// <summary>Notes what the node and its lease show now.</summary>
@@ -30,7 +42,9 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan longestPause)
         if (!_seen.TryGetValue(node.Metadata.Name, out var seen) || seen.Uid != node.Metadata.Uid)
             seen = new(node.Metadata.Uid, renewed, Heartbeat(node), _listened);
         else if (renewed != seen.Renewed || seen.Heartbeat != Heartbeat(node))
-            seen = new(seen.Uid, renewed, Heartbeat(node), _listened);
+            seen = new(seen.Uid, renewed, Heartbeat(node), _listened) { ReturnedAt = seen.IsLate ? _listened : seen.ReturnedAt };
+        else if (SilenceOf(node) > 1.2 * LeaseSilences.PeriodOf(lease?.Spec))
+            seen = seen with { IsLate = true };
         _seen[node.Metadata.Name] = seen;
     }
 
@@ -52,5 +66,12 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan longestPause)
     /// <summary>The kubelet writes it; our own writes leave it as it is. Other conditions may be other programs'.</summary>
     private static DateTime? Heartbeat(V1Node node) => node.Condition("Ready")?.LastHeartbeatTime;
 
-    private sealed record Seen(string Uid, DateTime? Renewed, DateTime? Heartbeat, TimeSpan At, DateTime? Confirmed = null);
+    private sealed record Seen(string Uid, DateTime? Renewed, DateTime? Heartbeat, TimeSpan At, DateTime? Confirmed = null)
+    {
+        /// <summary>It has missed a heartbeat.</summary>
+        public bool IsLate { get; init; }
+
+        /// <summary>When it last stopped being late.</summary>
+        public TimeSpan? ReturnedAt { get; init; }
+    }
 }

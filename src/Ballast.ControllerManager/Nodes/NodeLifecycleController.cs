@@ -42,7 +42,7 @@ public sealed class NodeLifecycleController : IController
         _nodes = context.Informers.For<V1Node>();
         _leases = context.Informers.For<V1Lease>(new ListScope("kube-node-lease"));
         _podsByNode = context.Informers.For<V1Pod>().ByNode;
-        _health = new NodeHealth(context.Time, context.Options.NodeMonitorGracePeriod / 2);
+        _health = new NodeHealth(context.Time, context.Options.NodeMonitorGracePeriod);
         _zones = new ZoneEvictions(context.Options, context.Time);
         _taints = new TaintWriter(_client);
         _metrics = new NodeMetrics(context.Metrics, _nodes.Store);
@@ -115,7 +115,7 @@ public sealed class NodeLifecycleController : IController
         using var timed = _metrics.Judgements.NewTimer();
         _health.Observe(node, _leases.Store.Get("kube-node-lease", node.Metadata.Name));
         var hasReported = node.Condition("Ready") is not null;
-        var grace = hasReported ? _context.Options.NodeMonitorGracePeriod : _context.Options.NodeStartupGracePeriod;
+        var grace = hasReported ? _health.AllowedSilence : _context.Options.NodeStartupGracePeriod;
         if (_health.SilenceOf(node) <= grace || node.Condition("Ready")?.Status == "Unknown")
             return node;
         return await HasRenewedUnseenAsync(node, cancel) ? node : await MarkUnknownAsync(node, cancel);

@@ -43,6 +43,25 @@ public sealed class NodeLifecycleTests : IAsyncDisposable
         Assert.False(await IsLeavingAsync("elsewhere"));
     }
 
+    [Theory]
+    [InlineData(9, false)]
+    [InlineData(10, true)]
+    public async Task A_silent_node_gets_more_time_only_while_many_others_return(int others, bool isSpared)
+    {
+        var herd = Enumerable.Range(0, others).Select(number => $"node-{number}").ToList();
+        foreach (var node in herd.Append("last"))
+            await AddNodeAsync(node);
+        await _cluster.RunAsync(c => new NodeLifecycleController(c));
+        _alive.Clear();
+        await PassAsync(TimeSpan.FromSeconds(30));
+        _alive.UnionWith(herd);
+
+        await PassAsync(TimeSpan.FromSeconds(40));
+        Assert.Equal(isSpared, (await NodeAsync("last")).IsReady);
+        await PassAsync(TimeSpan.FromSeconds(25));
+        Assert.False((await NodeAsync("last")).IsReady);
+    }
+
     [Fact]
     public async Task A_new_leader_announces_only_new_nodes()
     {
