@@ -46,13 +46,13 @@ public sealed class ClientCertificateAuthenticator(CertificateAuthorities author
         {
             if (items.TryGetValue(this, out var found) && found is Verdict known && ReferenceEquals(known.Generation, generation))
                 return known;
-        }
-        var verdict = Verify(certificate, generation);
-        if (verdict.Refusal is { } refusal)
-            log.LogInformation("Unable to authenticate the client certificate {Subject}: {Reason}", certificate.Subject, refusal);
-        lock (items)
+            // Under the lock, because a client that reconnects opens all its watches at once.
+            var verdict = Verify(certificate, generation);
+            if (verdict.Refusal is { } refusal)
+                log.LogInformation("Unable to authenticate the client certificate {Subject}: {Reason}", certificate.Subject, refusal);
             items[this] = verdict;
-        return verdict;
+            return verdict;
+        }
     }
 
     private Verdict Verify(X509Certificate2 certificate, object generation)

@@ -24,6 +24,7 @@ public sealed class ServerAuthorization : IAuthorizer, IRuleResolver
 
     // By type. They follow objects from the start on, so they outlive reloads.
     private Dictionary<string, Link>? _builtIn;
+    private Task _graphSynced = Task.CompletedTask;
 
     /// <param name="modes">In order: <c>Node</c>, <c>RBAC</c>, <c>Webhook</c>, <c>AlwaysAllow</c>, <c>AlwaysDeny</c>.</param>
     /// <param name="catalog">Read once <see cref="RunAsync"/> is called; may still be empty now.</param>
@@ -67,6 +68,9 @@ public sealed class ServerAuthorization : IAuthorizer, IRuleResolver
 
     public IRuleResolver Rules => this;
 
+    /// <summary>Kubelets' requests wait until then, which takes seconds in a large cluster.</summary>
+    internal string? NotReadyBecause => _graphSynced.IsCompleted ? null : "the node authorizer has not read all pods yet";
+
     /// <summary>Watches the objects and the file that decisions depend on, until <paramref name="cancel"/> fires.</summary>
     public Task RunAsync(CancellationToken cancel) => Supervisor.RunAsync(_background, cancel);
 
@@ -108,6 +112,7 @@ public sealed class ServerAuthorization : IAuthorizer, IRuleResolver
                 var graph = new NodeGraph(_catalog, _context.Time, log);
                 var nodes = new NodeAuthorizer(graph, _catalog, DefaultClusterRoles.Roles.Single(r => r.Name == "system:node").Rules);
                 _background.Add(graph.RunAsync);
+                _graphSynced = graph.Synced;
                 return new(nodes, nodes);
             case "RBAC":
                 var objects = new RbacObjects(_catalog, _context.Time, log);

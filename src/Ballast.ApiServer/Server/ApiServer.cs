@@ -376,7 +376,12 @@ public sealed class ApiServer : IAsyncDisposable
         if (_stores.OfLeases is { } leases)
             etcdReady.Add(new("etcd-override-leases", async cancel => await leases.ProbeAsync(cancel) ?? leases.NotReadyBecause));
         var caches = new HealthCheck("informer-sync", _ =>
-            new(_storage.NotReadyBecause ?? _customResources.NotReadyBecause ?? _extensions.Aggregator.NotReadyBecause)
+            new(
+                _storage.NotReadyBecause
+                    ?? _authorization.NotReadyBecause
+                    ?? _customResources.NotReadyBecause
+                    ?? _extensions.Aggregator.NotReadyBecause
+            )
         );
         var log = new HealthCheck("log", _ => default);
         var shutdown = new HealthCheck("shutdown", _ => new(_lifecycle.IsShuttingDown ? "process is shutting down" : null));

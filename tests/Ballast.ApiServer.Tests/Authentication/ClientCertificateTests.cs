@@ -50,6 +50,21 @@ public sealed class ClientCertificateTests : IDisposable
     }
 
     [Fact]
+    public async Task Streams_that_begin_together_share_one_verification()
+    {
+        using var certificate = Issue(_authority, Subject("jane"));
+        using var together = new Barrier(2);
+        var connections = Enumerable.Range(0, 20).Select(_ => Context(certificate)).ToList();
+
+        var users = await Task.WhenAll(Task.Run(StreamAsync), Task.Run(StreamAsync));
+
+        Assert.All(users[0].Zip(users[1]), pair => Assert.Same(pair.First, pair.Second));
+
+        Task<UserInfo?[]> StreamAsync() =>
+            Task.WhenAll(connections.Where(_ => together.SignalAndWait(Timeout.Infinite)).Select(async c => await AuthenticateAsync(c)));
+    }
+
+    [Fact]
     public async Task No_certificate_is_no_opinion() => Assert.Null(await AuthenticateAsync(Context(null)));
 
     [Fact]

@@ -124,6 +124,22 @@ public sealed class NodeAuthorizerTests : IAsyncLifetime
         );
 
     [Fact]
+    public async Task Before_the_graph_is_built_the_server_is_not_ready_and_decides_only_on_leases()
+    {
+        await DecideAsync("get", "", "secrets", "a", "pull");
+        Assert.Null(_authorization.NotReadyBecause);
+        _authorization = new ServerAuthorization(["Node"], _catalog, TimeProvider.System, NullLoggerFactory.Instance);
+
+        var own = DecideAsync("update", "coordination.k8s.io", "leases", "kube-node-lease", "n1").AsTask();
+        var foreign = DecideAsync("update", "coordination.k8s.io", "leases", "kube-node-lease", "n2").AsTask();
+        var secret = DecideAsync("get", "", "secrets", "a", "pull").AsTask();
+
+        Assert.NotNull(_authorization.NotReadyBecause);
+        Assert.Equal((true, true, false), (own.IsCompleted, foreign.IsCompleted, secret.IsCompleted));
+        Assert.Equal((AuthorizationDecision.Allow, AuthorizationDecision.NoOpinion), ((await own).Decision, (await foreign).Decision));
+    }
+
+    [Fact]
     public async Task A_pod_that_is_gone_opens_nothing()
     {
         Assert.Equal(AuthorizationDecision.Allow, (await DecideAsync("get", "", "secrets", "a", "pull")).Decision);

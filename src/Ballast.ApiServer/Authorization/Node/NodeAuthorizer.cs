@@ -27,7 +27,8 @@ internal sealed class NodeAuthorizer(NodeGraph graph, IResourceCatalog catalog, 
             return (NoOpinion, "");
         if (node.Length == 0)
             return (NoOpinion, $"unknown node for user \"{attributes.User.Name}\"");
-        if (!graph.Synced.IsCompleted)
+        // A heartbeat needs no graph, and load balancers use an unready server when there is no other.
+        if (attributes.Resource != "leases")
             await graph.Synced.WaitAsync(cancel);
         var refusal =
             !attributes.IsResourceRequest ? null

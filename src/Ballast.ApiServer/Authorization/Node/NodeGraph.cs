@@ -44,6 +44,7 @@ internal sealed class NodeGraph
             Feed("storage.k8s.io", "volumeattachments", NodeObject.VolumeAttachment, NodeGraphEdges.OfNamedNode),
             Feed("resource.k8s.io", "resourceslices", NodeObject.ResourceSlice, NodeGraphEdges.OfNamedNode),
         ];
+        Synced = Task.WhenAll(_feeds.Select(f => f.Synced));
 
         ObjectFeed Feed(string group, string resource, NodeObject kind, Func<JsonObject, IReadOnlyList<Edge>> edges) =>
             new(catalog, new GroupResource(group, resource), new Source(this, kind, edges), time, log);
@@ -61,7 +62,7 @@ internal sealed class NodeGraph
     public Task RunAsync(CancellationToken cancel) =>
         Supervisor.RunAsync(_feeds.Select(f => (Func<CancellationToken, Task>)f.RunAsync), cancel);
 
-    public Task Synced => Task.WhenAll(_feeds.Select(f => f.Synced));
+    public Task Synced { get; }
 
     /// <summary>Whether there is a path from <paramref name="node"/> to the object.</summary>
     public bool Leads(string node, NodeObject kind, string ns, string name)
