@@ -66,6 +66,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly CustomResourceController _customResources;
     private readonly ServerExtensions _extensions;
     private readonly ServerLifecycle _lifecycle = new();
+    private readonly HandshakeLimiter _handshakes = new(Environment.ProcessorCount, TimeProvider.System);
     private readonly ClientConnections _clients;
     private readonly ConnectionRebalancer _rebalancer;
     private readonly WebApplication _web;
@@ -216,6 +217,7 @@ public sealed class ApiServer : IAsyncDisposable
         {
             RequestClientCertificate = true,
             LargeBuffers = true,
+            Handshakes = _handshakes,
             BeforeTls = _tracing is null
                 ? _clients.TrackAsync
                 : (connection, next) => _clients.TrackAsync(connection, tracked => _tracing.NoteConnectionAsync(tracked, next)),
@@ -299,6 +301,7 @@ public sealed class ApiServer : IAsyncDisposable
         _lifecycle.Abandon();
         await stopped;
         await _web.DisposeAsync();
+        _handshakes.Dispose();
         await _auditor.DisposeAsync();
         _tracing?.Dispose();
         _connections.Dispose();

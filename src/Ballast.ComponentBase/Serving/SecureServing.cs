@@ -25,6 +25,9 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
     /// <summary>Building a certificate's chain is costly, so it is not done for each connection.</summary>
     private static readonly ConditionalWeakTable<X509Certificate2, SslStreamCertificateContext> Chains = [];
 
+    // Upstream's. With Kestrel's 10 s, a busy server drops handshakes that their clients have already finished.
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(32);
+
     private static readonly TlsCipherSuite[] Tls13Suites =
     [
         TlsCipherSuite.TLS_AES_128_GCM_SHA256,
@@ -49,6 +52,9 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
 
     /// <summary>Sees each connection before its handshake, and must consume none of its bytes until it has been served.</summary>
     public Func<ConnectionContext, ConnectionDelegate, Task>? BeforeTls { get; init; }
+
+    /// <summary>For a server whose clients all come at once after a failure.</summary>
+    public HandshakeLimiter? Handshakes { get; init; }
 
     /// <summary>The certificate of the two flags, or one made in memory if both are empty.</summary>
     /// <exception cref="UsageException">Only one was given, or they cannot be read.</exception>
@@ -115,7 +121,8 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
                     listen.Protocols = HttpProtocols.Http1AndHttp2;
                     if (BeforeTls is not null)
                         listen.Use(BeforeTls);
-                    listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(TlsOptions()) });
+                    listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = OnHelloAsync, HandshakeTimeout = HandshakeTimeout });
+                    listen.Use(HandshakeLimiter.EndTurnAsync);
                 });
             });
         // After Kestrel's own: the last one counts.
@@ -140,6 +147,13 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
         {
             throw new UsageException($"cannot listen on {new IPEndPoint(address, port)}: {failure.GetBaseException().Message}");
         }
+    }
+
+    private async ValueTask<SslServerAuthenticationOptions> OnHelloAsync(TlsHandshakeCallbackContext hello)
+    {
+        if (Handshakes is not null)
+            await Handshakes.WaitAsync(hello.Connection, hello.CancellationToken);
+        return TlsOptions();
     }
 
     private SslServerAuthenticationOptions TlsOptions() =>
