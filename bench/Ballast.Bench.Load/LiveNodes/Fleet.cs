@@ -91,8 +91,18 @@ internal sealed class Fleet : IAsyncDisposable
             await requests.Failed;
         });
 
-    public Task UntilAllAsync(string what, Func<LiveNode, bool> holds, CancellationToken cancel) =>
-        Wait.UntilAsync(what, () => Task.FromResult(Nodes.All(holds)), cancel);
+    /// <summary>It need not hold for all at once: while servers rebalance, some node is always between two of them.</summary>
+    public Task UntilAllAsync(string what, Predicate<LiveNode> holds, CancellationToken cancel)
+    {
+        var left = Nodes.ToList();
+        return Wait.UntilAsync(what, IsNoneLeftAsync, cancel);
+
+        Task<bool> IsNoneLeftAsync()
+        {
+            left.RemoveAll(holds);
+            return Task.FromResult(left.Count == 0);
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {
