@@ -24,6 +24,9 @@ public sealed class EventsEtcdTests : IDisposable
         await using var cluster = await TestCluster.UpAsync("-f", FileWith("/events#https://127.0.0.1:1"));
 
         Assert.Contains("the etcd of Events", $"{(await cluster.StatusAsync())["problems"]}", StringComparison.Ordinal);
+
+        (await cluster.BallastAsync("node", "kill", "control-plane-1")).MustSucceed();
+        Assert.DoesNotContain("the etcd of Events", $"{(await cluster.StatusAsync())["problems"]}", StringComparison.Ordinal);
     }
 
     private string FileWith(string overrides)

@@ -33,7 +33,6 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
     {
         var seen = _spec.Hosts.AsParallel().AsOrdered().Select(HostOf).ToList();
         var nodes = probes.RunAsync("the API", NodesAsync, null);
-        var events = probes.RunAsync("the etcd of Events", AskForEventsAsync, false);
         var etcd = EtcdAsync(seen, cancel);
         var backends = probes.RunAsync("the load balancer", token => BackendsAsync(null, token), []);
         var endpoint = _spec.Front is null
@@ -41,7 +40,8 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
             : Task.FromResult<string?>(null);
         var damage = await endpoint is null ? await probes.RunAsync($"the endpoint {_spec.Endpoint}", DamageAsync, null) : null;
         var ready = await nodes;
-        await events;
+        if (ready is not null)
+            await probes.RunAsync("the etcd of Events", AskForEventsAsync, false);
         HostStatus[] hosts =
         [
             .. seen.Select(h => h with { Node = ready?.GetValueOrDefault(h.Name)?.Readiness ?? "", Missing = MissingOn(h) }),

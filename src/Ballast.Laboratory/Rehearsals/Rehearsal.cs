@@ -135,7 +135,7 @@ public sealed class Rehearsal
 
     private static bool IsAboutAddresses(KeyValuePair<string, string> flag) => flag.Key is "node-ip" or "address";
 
-    private bool IsEtcdOfMachines(KeyValuePair<string, string> flag) => NamesHosts && flag.Key == EtcdOverride.Flag;
+    private bool IsEtcdOfMachines(KeyValuePair<string, string> flag) => NamesHosts && flag.Key is "etcd-servers" or EtcdOverride.Flag;
 
     private ClusterSpec WithSettings(ClusterSpec spec, ClusterSpec? kept)
     {
@@ -143,7 +143,11 @@ public sealed class Rehearsal
         var (kubelet, proxy) = kept is null
             ? (Cluster.KubeletConfiguration, Cluster.ProxyConfiguration)
             : (kept.FromFile?.Kubelet, kept.FromFile?.Proxy);
-        return spec with { FromFile = new(Cluster.Render(), kubelet, proxy, kubelets) };
+        // The file may be this cluster's own export, which must not take its etcd away.
+        var flags = Cluster.ApiServerArguments.Where(flag =>
+            !IsEtcdOfMachines(flag) || kept?.Configuration.ApiServerArguments.Contains(flag) == true
+        );
+        return spec with { FromFile = new((Cluster with { ApiServerArguments = [.. flags] }).Render(), kubelet, proxy, kubelets) };
 
         KubeletFlags KubeletOf(ClusterHost host)
         {
@@ -165,8 +169,8 @@ public sealed class Rehearsal
             _omissions.Add($"the API servers' port {cluster.ApiPort}: it is {ClusterConfiguration.DefaultPort} here");
         if (cluster.ExternalEtcd is not null && file.Hosts.All(host => host.IsNode))
             _omissions.Add("etcd.external: your etcd is not touched, and this cluster has its own");
-        if (cluster.ApiServerArguments.Any(IsEtcdOfMachines))
-            _omissions.Add($"{EtcdOverride.Flag}: your etcd is not touched, and this cluster keeps everything in its own");
+        foreach (var flag in cluster.ApiServerArguments.Where(IsEtcdOfMachines).DistinctBy(flag => flag.Key))
+            _omissions.Add($"{flag.Key}: a file with hosts does not point this cluster at another etcd");
         if (cluster.Volumes.Count > 0)
             _omissions.Add("a disk for each host: the paths of extraVolumes are this machine's, and all control planes share them");
         if (cluster.Fencing is { PowersOff: true })
@@ -186,7 +190,7 @@ public sealed class Rehearsal
             PodNetworkDisabled = false,
             ExternalEtcd = null,
             Fencing = cluster.Fencing is { } fencing ? new(fencing.Enabled) : null,
-            ApiServerArguments = [.. cluster.ApiServerArguments.Where(flag => flag.Key != "secure-port" && !IsEtcdOfMachines(flag))],
+            ApiServerArguments = [.. cluster.ApiServerArguments.Where(flag => flag.Key != "secure-port")],
             PodSubnet = isIPv6 ? defaults.PodSubnet : cluster.PodSubnet,
             ServiceSubnet = isIPv6 ? defaults.ServiceSubnet : cluster.ServiceSubnet,
         };

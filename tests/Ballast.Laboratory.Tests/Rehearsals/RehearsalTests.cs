@@ -86,12 +86,29 @@ public sealed class RehearsalTests : IDisposable
     [InlineData(Kubeadm + "ClusterConfiguration\nproxy: {disabled: true}\n", "proxy.disabled")]
     [InlineData(
         Kubeadm + "ClusterConfiguration\napiServer: {extraArgs: [{name: etcd-servers-overrides, value: /events#http://a}]}",
-        "etcd-servers"
+        "etcd-servers-overrides:"
     )]
+    [InlineData(Kubeadm + "ClusterConfiguration\napiServer: {extraArgs: [{name: etcd-servers, value: http://a}]}", "etcd-servers:")]
     public void What_is_not_rehearsed_is_said_and_leaves_no_trace(string more, string named)
     {
         Assert.StartsWith($"not rehearsed: {named}", Assert.Single(Read(Hosts + more).Warnings), StringComparison.Ordinal);
         Assert.Equal(New(Hosts).Configuration.Render(), New(Hosts + more).Configuration.Render());
+    }
+
+    [Theory]
+    [InlineData("/events#http://own", true)]
+    [InlineData("/events#http://production", false)]
+    public void A_file_with_hosts_keeps_only_the_etcd_that_the_cluster_has(string value, bool isKept)
+    {
+        const string Own = "hosts: [{address: 10.0.0.1, role: control-plane}]\n";
+        var cluster = New("controlPlanes: 1\nworkers: 0\n" + Override("/events#http://own"));
+
+        var changed = Read(Own + Override(value)).Rehearsal!.Existing(cluster, _steps);
+
+        Assert.Equal(isKept, changed.Configuration.ApiServerArguments.Any(flag => flag.Value == value));
+
+        static string Override(string value) =>
+            $"{Kubeadm}ClusterConfiguration\napiServer: {{extraArgs: [{{name: etcd-servers-overrides, value: {value}}}]}}";
     }
 
     private UpFile Read(string text)
