@@ -145,7 +145,7 @@ public sealed class LeaderElector
     {
         try
         {
-            while (!await TryAcquireOrRenewAsync(cancel))
+            while (!await TryAcquireOrRenewAsync(isOptimistic: false, cancel))
                 await NextAttemptAsync(cancel);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -197,7 +197,8 @@ public sealed class LeaderElector
             while (true)
             {
                 await Task.Delay(Least(_options.RetryPeriod, Remaining(_options.RenewDeadline)), _time, stop.Token);
-                while (!await TryAcquireOrRenewAsync(stop.Token))
+                // A renewal without an answer may have been written, and a second one would then only conflict with it.
+                for (var isFirst = true; !await TryAcquireOrRenewAsync(isOptimistic: isFirst, stop.Token); isFirst = false)
                 {
                     if (Remaining(_options.RenewDeadline) <= TimeSpan.Zero)
                     {
@@ -231,19 +232,19 @@ public sealed class LeaderElector
     }
 
     /// <summary>
-    /// As in client-go: renew if we lead, acquire if the lock is free, otherwise only observe. A hung attempt leaves time for further ones.
+    /// As in client-go: renew if we lead, acquire if the lock is free, otherwise only observe. A hung request leaves time for further ones.
     /// </summary>
-    private async Task<bool> TryAcquireOrRenewAsync(CancellationToken cancel)
+    private async Task<bool> TryAcquireOrRenewAsync(bool isOptimistic, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
-        var timeout = _leading ? Least(_options.RenewDeadline / 4, Remaining(_options.RenewDeadline)) : _options.RenewDeadline / 4;
-        using var limit = new CancellationTokenSource(timeout, _time);
+        using var limit = new CancellationTokenSource(RequestTimeout, _time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
         try
         {
-            if (_leading && _observed is { } mine && mine.HolderIdentity == _lock.Identity && await TryRenewFastAsync(mine, both.Token))
+            if (isOptimistic && await TryRenewFastAsync(_observed!, both.Token))
                 return true;
             var current = await _lock.GetAsync(both.Token);
+            limit.CancelAfter(RequestTimeout); // a slow read does not cut the write short
             if (current is null)
                 return await WriteAsync(NewRecord(transitions: 0, acquired: null), _lock.CreateAsync, both.Token);
             if (current != _observed)
@@ -251,12 +252,8 @@ public sealed class LeaderElector
             var ours = current.HolderIdentity == _lock.Identity;
             if (!ours && _leading)
                 return false; // taken by another meanwhile: our term is over, whoever leads now
-            if (!ours)
-            {
-                limit.CancelAfter(timeout); // a slow read does not cut the takeover short
-                if (!await IsFreeAsync(current, both.Token))
-                    return false;
-            }
+            if (!ours && !await IsFreeAsync(current, both.Token))
+                return false;
             return await WriteAsync(
                 ours ? NewRecord(current.LeaderTransitions, current.AcquireTime) : NewRecord(current.LeaderTransitions + 1, acquired: null),
                 _lock.UpdateAsync,
@@ -298,6 +295,9 @@ public sealed class LeaderElector
         );
         return true;
     }
+
+    private TimeSpan RequestTimeout =>
+        _leading ? Least(_options.RenewDeadline / 4, Remaining(_options.RenewDeadline)) : _options.RenewDeadline / 4;
 
     /// <summary>Until the holder's next renewal should have been seen.</summary>
     private TimeSpan UntilOverdue => _options.RetryPeriod * 1.1 - _time.GetElapsedTime(_observedAt);

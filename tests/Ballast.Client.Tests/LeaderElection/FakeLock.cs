@@ -69,6 +69,9 @@ internal sealed class FakeLock(SharedRecord shared, string identity, Func<Fate> 
     /// <summary>Whether changes are told of at once, as a watch does that works.</summary>
     public bool HearsOfChanges { get; init; }
 
+    /// <summary>Awaited before each request meets its fate.</summary>
+    public Func<CancellationToken, Task> Latency { get; init; } = _ => Task.CompletedTask;
+
     public string Identity => identity;
 
     public string Description => "test/lock";
@@ -98,6 +101,7 @@ internal sealed class FakeLock(SharedRecord shared, string identity, Func<Fate> 
     private async Task<T> SendAsync<T>(Func<T> request, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
+        await Latency(cancel);
         switch (fate())
         {
             case Fate.Lost:

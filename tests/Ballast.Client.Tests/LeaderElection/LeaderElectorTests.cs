@@ -170,6 +170,37 @@ public sealed class LeaderElectorTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Timeouts_followed_by_slow_answers_do_not_cost_the_leadership()
+    {
+        // So long that the steps of PassAsync do not count. Two timeouts leave time for two slow answers, but not for three.
+        var options = new LeaderElectionOptions(TimeSpan.FromHours(15), TimeSpan.FromHours(10), TimeSpan.FromSeconds(1));
+        var sent = 0;
+        var work = new Work();
+        var slowLock = new FakeLock(_record, "a", () => _fate) { Latency = LatencyAsync };
+        var elector = new LeaderElector(slowLock, options, "test", _time, new Random(1), NullLogger.Instance);
+        var run = Run(elector, work);
+        await Eventually.TrueAsync(() => work.IsRunning);
+
+        foreach (var (fate, hours) in Enumerable.Repeat((Fate.Late, 2.5), 2).Concat(Enumerable.Repeat((Fate.Answered, 2.0), 4)))
+        {
+            while (!run.IsCompleted && Interlocked.Exchange(ref sent, 0) == 0)
+                await PassAsync(1);
+            _fate = fate;
+            _time.Advance(TimeSpan.FromHours(hours));
+            Assert.True(elector.MayAct);
+        }
+
+        Task LatencyAsync(CancellationToken cancel)
+        {
+            if (!work.IsRunning)
+                return Task.CompletedTask;
+            var latency = Task.Delay(TimeSpan.FromHours(2), _time, cancel);
+            Volatile.Write(ref sent, 1);
+            return latency;
+        }
+    }
+
+    [Fact]
     public async Task A_leader_whose_lock_was_taken_stops()
     {
         var elector = Elector("a");
