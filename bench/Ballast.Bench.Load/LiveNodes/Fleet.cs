@@ -14,6 +14,7 @@ internal sealed class Fleet : IAsyncDisposable
     private const string Users = "kubeadm:cluster-admins";
 
     private static readonly TimeSpan PodInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FillPause = TimeSpan.FromMilliseconds(500);
 
     private readonly Supervisor _tasks = new(NullLogger.Instance);
     private readonly ControlPlanes _planes;
@@ -68,7 +69,15 @@ internal sealed class Fleet : IAsyncDisposable
         await Wait.UntilAsync("the first pod to run", async () => await ReadAsync("status", "phase") == "Running", cancel);
         var uid = await ReadAsync("metadata", "uid");
         using var etcd = _planes.Leader.ConnectToEtcd();
-        await StoredCopies.CopyAsync(etcd.KeyValues, "/registry/pods/default/pod-", uid, Nodes.Count * PodsPerNode, Nodes.Count, cancel);
+        await StoredCopies.CopyAsync(
+            etcd.KeyValues,
+            "/registry/pods/default/pod-",
+            uid,
+            Nodes.Count * PodsPerNode,
+            Nodes.Count,
+            cancel,
+            FillPause
+        );
 
         async Task<string> ReadAsync(string part, string field) =>
             (string)(await _user.GetObjectAsync($"{LiveObjects.Pods}/{name}", cancel))[part]![field]!;

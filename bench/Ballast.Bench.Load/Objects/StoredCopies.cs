@@ -12,17 +12,27 @@ internal static class StoredCopies
 
     private const int PerTransaction = 100;
 
-    public static async Task CopyAsync(IKeyValues etcd, string prefix, string uid, int count, int nodes, CancellationToken cancel)
+    /// <param name="pause">After each transaction. No flow control protects running servers from these writes.</param>
+    public static async Task CopyAsync(
+        IKeyValues etcd,
+        string prefix,
+        string uid,
+        int count,
+        int nodes,
+        CancellationToken cancel,
+        TimeSpan pause = default
+    )
     {
         var stored = await etcd.GetAsync(prefix + First, cancel) ?? throw new WorkloadException($"etcd has no {prefix}{First}");
         var original = Encoding.Latin1.GetString(stored.Value.Span);
         await Parallel.ForEachAsync(
             Enumerable.Range(1, count - 1).Chunk(PerTransaction),
-            new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = cancel },
+            new ParallelOptions { MaxDegreeOfParallelism = pause == default ? 4 : 1, CancellationToken = cancel },
             async (numbers, stop) =>
             {
                 var copies = Array.ConvertAll(numbers, i => new KeyRevision(prefix + (First + i), 0, Copy(i)));
                 await etcd.PutIfModRevisionAsync(copies[0].Key, 0, copies[0].NewValue!.Value, 0, stop, copies[1..]);
+                await Task.Delay(pause, stop);
             }
         );
 
