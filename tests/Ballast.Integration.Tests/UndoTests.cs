@@ -232,7 +232,7 @@ public sealed class UndoTests(UndoTests.Fixture fixture) : IClassFixture<UndoTes
             TimeSpan.FromMinutes(3),
             ["undo", .. arguments, "-n", _ns, "--to", to, "--yes", "-o", "json"]
         );
-        Assert.True(undone.Code == code, undone.Error + undone.Output);
+        Assert.True(undone.Code == code, $"exit code {undone.Code}\n{undone.Error}{undone.Output.ReplaceLineEndings("")}");
         return JsonNode.Parse(undone.Output)!;
     }
 

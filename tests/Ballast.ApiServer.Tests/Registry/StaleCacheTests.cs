@@ -155,11 +155,4 @@ public sealed class StaleCacheTests
 
         public IAsyncEnumerable<WatchEvent> WatchAsync(WatchQuery query, CancellationToken cancel) => newest.WatchAsync(query, cancel);
     }
-
-    private sealed class NoAdmission : IWriteAdmission
-    {
-        public ValueTask MutateAsync(AdmissionAttributes attributes, CancellationToken cancel) => ValueTask.CompletedTask;
-
-        public ValueTask ValidateAsync(AdmissionAttributes attributes, CancellationToken cancel) => ValueTask.CompletedTask;
-    }
 }

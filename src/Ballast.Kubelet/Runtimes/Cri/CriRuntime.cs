@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Probes;
 using k8s.Models;
@@ -108,7 +109,7 @@ internal sealed class CriRuntime : IRuntime
             await RemovePodSandboxAsync(unused.Id, cancel);
         _settings.Cgroups.Limit(config.Pod!, PodResources.Cgroup(config.Pod!));
         Directory.CreateDirectory(config.LogDirectory);
-        using var start = new LateCancellation(_time, cancel);
+        using var start = LetStartFinish(cancel);
         using var timer = CriMetrics.SandboxStarts.WithLabels(config.RuntimeHandler).NewTimer();
         var answer = await _connection
             .Runtime.RunPodSandboxAsync(
@@ -168,7 +169,7 @@ internal sealed class CriRuntime : IRuntime
 
     public async Task StartContainerAsync(string containerId, CancellationToken cancel)
     {
-        using var start = new LateCancellation(_time, cancel);
+        using var start = LetStartFinish(cancel);
         try
         {
             await _connection
@@ -284,6 +285,9 @@ internal sealed class CriRuntime : IRuntime
             // Already in the desired state.
         }
     }
+
+    /// <summary>If a start is cancelled, containerd forgets the shim that it has started, or leaves a <c>runc init</c> waiting.</summary>
+    private LateCancellation LetStartFinish(CancellationToken cancel) => new(TimeSpan.FromSeconds(30), _time, cancel);
 
     private async Task FollowAsync()
     {
