@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Apply;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Storage;
-using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Registry;
@@ -235,8 +234,7 @@ public sealed partial class ResourceStore(
     )
     {
         var (document, old) = (write.Document!, write.Old!);
-        using var late = LetEffectsFinish(cancel);
-        cancel = late.Token;
+        using var scope = new WriteEffectsScope(time, ref cancel);
         var undo = await effects.BeforeUpdateAsync(document, old, write.Request.DryRun, cancel);
         StoredObject written;
         try
@@ -329,8 +327,7 @@ public sealed partial class ResourceStore(
         var removed = current;
         if (!request.DryRun)
         {
-            using var late = definition.Effects is null ? null : LetEffectsFinish(cancel);
-            cancel = late?.Token ?? cancel;
+            using var scope = definition.Effects is null ? null : new WriteEffectsScope(time, ref cancel);
             var removal = await new WriteTransaction(objects, request).CommitAsync(
                 writer => writer.DeleteAsync(current.Key, current.Version, cancel),
                 cancel
@@ -381,8 +378,7 @@ public sealed partial class ResourceStore(
         CancellationToken cancel
     )
     {
-        using var late = LetEffectsFinish(cancel);
-        cancel = late.Token;
+        using var scope = new WriteEffectsScope(time, ref cancel);
         var undo = await effects.BeforeCreateAsync(document, transaction.Request.DryRun, cancel);
         try
         {
@@ -404,9 +400,6 @@ public sealed partial class ResourceStore(
             ? created
             : throw new StorageException(StorageError.KeyExists, key);
     }
-
-    /// <summary>Otherwise a client that hangs up leaks an allocation, and its next try finds its own address taken.</summary>
-    private LateCancellation LetEffectsFinish(CancellationToken cancel) => new(TimeSpan.FromSeconds(5), time, cancel);
 
     private static bool WroteNothing(Exception failure) =>
         failure is StatusException or StorageException { Error: not StorageError.Unknown };

@@ -26,6 +26,7 @@ public sealed class WriteEffectsTests
         var store = new ResourceStore(definition, new InMemoryObjectStore(), new InMemoryCatalog(), new NoAdmission(), time, log);
         var request = new ResourceRequest(UserInfo.ApiServer, "", "x");
         using var client = new CancellationTokenSource();
+        using var work = CancellationScope.Begin(client.Token);
         if (verb != "create")
             await CreateAsync();
         var etcd = new TaskCompletionSource();
@@ -39,11 +40,11 @@ public sealed class WriteEffectsTests
         };
         await client.CancelAsync();
 
-        Assert.False(effects.Token.IsCancellationRequested);
+        Assert.Equal([false, false], effects.Tokens.Select(token => token.IsCancellationRequested));
         time.Advance(TimeSpan.FromSeconds(5));
-        Assert.True(effects.Token.IsCancellationRequested);
-        etcd.SetResult();
-        await write;
+        Assert.Equal([true, true], effects.Tokens.Select(token => token.IsCancellationRequested));
+        etcd.SetException(new TimeoutException());
+        await Assert.ThrowsAsync<TimeoutException>(() => write);
 
         Task CreateAsync() => store.CreateAsync(request, JsonNode.Parse(Role)!.AsObject(), client.Token);
 
@@ -58,7 +59,7 @@ public sealed class WriteEffectsTests
     {
         public Task Until { get; set; } = Task.CompletedTask;
 
-        public CancellationToken Token { get; private set; }
+        public CancellationToken[] Tokens { get; private set; } = [];
 
         public Task<Func<Task>?> BeforeCreateAsync(JsonObject document, bool dryRun, CancellationToken cancel) => HoldAsync(cancel);
 
@@ -71,7 +72,7 @@ public sealed class WriteEffectsTests
 
         private async Task<Func<Task>?> HoldAsync(CancellationToken cancel)
         {
-            Token = cancel;
+            Tokens = [cancel, CancellationScope.Token];
             await Until;
             return null;
         }
