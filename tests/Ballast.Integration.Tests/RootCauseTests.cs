@@ -55,6 +55,7 @@ public sealed class RootCauseTests(RootCauseTests.Fixture fixture) : IClassFixtu
     public async Task Certificates_that_were_copied_from_another_host_are_named_and_renewal_mends_them()
     {
         string[] files = ["apiserver.key", "apiserver.crt", "etcd/server.key", "etcd/server.crt", "etcd/peer.key", "etcd/peer.crt"];
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(FirstRenewalAsync));
         foreach (var (file, host) in files.SelectMany(file => new[] { (file, 2), (file, 3) }))
             File.Copy(Host(1).Pki(file), Host(host).Pki(file), overwrite: true);
 
@@ -148,6 +149,14 @@ public sealed class RootCauseTests(RootCauseTests.Fixture fixture) : IClassFixtu
 
     private static async Task<ShellResult> FollowAsync(string problem) =>
         (await Shell.RunAsync(TestCluster.Program, problem.Split("; try: ballast ")[1].Split(' '), limit: Timeout)).MustSucceed();
+
+    /// <summary>A host renews what is due 30 s after its start, and then not for twelve hours. It leaves its lock file behind.</summary>
+    private async Task FirstRenewalAsync(int host)
+    {
+        var path = Path.Combine(Host(host).Kubernetes, ".certificates.lock");
+        await TestCluster.EventuallyAsync(() => Task.FromResult(File.Exists(path)), Timeout, "the host's own renewal");
+        (await Shell.RunAsync("flock", [path, "true"], limit: Timeout)).MustSucceed();
+    }
 
     /// <returns>The sentence of <c>status</c>.</returns>
     private async Task<string> NamedAsync(string check, string words)

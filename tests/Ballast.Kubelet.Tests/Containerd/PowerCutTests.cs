@@ -94,10 +94,13 @@ public sealed class PowerCutTests(ContainerdHost host) : WholeKubelet, IAsyncLif
     public async Task A_layer_of_an_interrupted_pull_is_unpacked_again()
     {
         const string Image = "localhost/young:1";
-        await new PullJournal(host["root"]).Begin(TimeProvider.System.GetUtcNow()).DisposeAsync();
-        await host.LoadBusyboxAsync(Image, note: "young");
+        // Held as a pull holds it, or the kubelet that is just starting would clear it away.
+        await using (new PullJournal(host["root"]).Begin(TimeProvider.System.GetUtcNow()))
+        {
+            await host.LoadBusyboxAsync(Image, note: "young");
+            await CutPowerAsync(() => Damage(Below($"{Snapshotter}/snapshots", "note").Single(), "empty"));
+        }
 
-        await CutPowerAsync(() => Damage(Below($"{Snapshotter}/snapshots", "note").Single(), "empty"));
         Start();
 
         await RunAsync("web", "Always", "test -s /note", Image);
