@@ -23,8 +23,10 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
     /// <summary>What selectors ask for; read from the bytes once, on first use.</summary>
     public ObjectAttributes Attributes => field ??= ObjectAttributes.Read(Json.Span);
 
+    private string? _nodeName;
+
     /// <summary>Its <c>spec.nodeName</c>, or empty; likewise read once.</summary>
-    internal string NodeName => field ??= Caching.NodeIndex.ReadField(this);
+    internal string NodeName => _nodeName ??= Caching.NodeIndex.ReadField(this);
 
     /// <summary>From the JSON of a value in etcd.</summary>
     /// <exception cref="StorageException"><see cref="StorageError.Corrupt"/>.</exception>
@@ -44,7 +46,8 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
     }
 
     /// <summary>The same content at a later revision.</summary>
-    internal StoredObject AtVersion(long version) => new(Key, version, ResourceVersionText.Replace(Json.Span, version));
+    internal StoredObject AtVersion(long version) =>
+        new(Key, version, ResourceVersionText.Replace(Json.Span, version)) { _nodeName = _nodeName };
 
     /// <summary>A new document that the caller owns.</summary>
     public JsonObject ToDocument() =>
