@@ -9,7 +9,7 @@ namespace Ballast.ApiServer.Registry;
 /// </summary>
 internal sealed class WriteEffectsScope : IDisposable
 {
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
 
     private readonly LateCancellation _late;
     private readonly IDisposable _ambient;

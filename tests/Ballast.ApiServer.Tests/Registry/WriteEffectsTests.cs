@@ -39,9 +39,10 @@ public sealed class WriteEffectsTests
             _ => store.DeleteAsync(request, new DeleteOptions(), client.Token),
         };
         await client.CancelAsync();
+        time.Advance(TimeSpan.FromSeconds(29));
 
         Assert.Equal([false, false], effects.Tokens.Select(token => token.IsCancellationRequested));
-        time.Advance(TimeSpan.FromSeconds(5));
+        time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal([true, true], effects.Tokens.Select(token => token.IsCancellationRequested));
         etcd.SetException(new TimeoutException());
         await Assert.ThrowsAsync<TimeoutException>(() => write);

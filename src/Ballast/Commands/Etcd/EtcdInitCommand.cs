@@ -51,6 +51,7 @@ internal static class EtcdInitCommand
                         {self.Name} is an etcd member at https://{new System.Net.IPEndPoint(self.Address, 2379)}.
                         A further member needs these files of {self.Paths.Pki("")}: etcd/ca.crt, etcd/ca.key.
                         A control plane also needs apiserver-etcd-client.crt and .key, and etcd.external in its configuration.
+                        If this etcd is only for Events or Leases, name it in the API servers' etcd-servers-overrides instead.
                         """
                     );
                 return 0;
