@@ -62,8 +62,13 @@ public sealed class TestScriptTests
 
     [Theory]
     [InlineData("Other", 0, 0, "flaky: Some.Test\n3 passed, 0 failed, 1 skipped\n")]
-    [InlineData("Other", 1, 1, "Failed: 1, Skipped: 0\nTo repeat the random choices: SEED=7\n2 passed, 1 failed, 1 skipped\n")]
-    [InlineData("Correctness", 0, 1, "SEED=7\n2 passed, 1 failed, 1 skipped\n")]
+    [InlineData("Other", 1, 1, "Skipped: 0\nfailed: Some.Test\nTo repeat the random choices: SEED=7\n2 passed, 1 failed, 1 skipped\n")]
+    [InlineData(
+        "Correctness",
+        0,
+        1,
+        "Skipped: 1\nfailed: Some.Test\nTo repeat the random choices: SEED=7\n2 passed, 1 failed, 1 skipped\n"
+    )]
     public async Task A_failed_test_is_run_again_alone_unless_it_tests_correctness(string category, int failuresAlone, int code, string end)
     {
         var result = await ScratchScript.RunAsync($"{Checkout}FAILED=1 ALONE={failuresAlone} CATEGORY={category} eng/test --project Cel");
