@@ -94,7 +94,7 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
         await TestCluster.EventuallyAsync(
             async () =>
                 (await MetricsAsync()).Any(m => gauges.All(g => m.Contains($"\nballast_change_log_{g} ", StringComparison.Ordinal))),
-            Timeout,
+            Timeout + TimeSpan.FromMinutes(1), // If the log had not reached the snapshot at one survey, the next is a minute later.
             "the change log has metrics"
         );
         var host = new HostPaths(Cluster.HostFolder("control-plane-1"));
