@@ -61,6 +61,24 @@ public sealed class TestScriptTests
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Only_a_failed_run_says_what_the_machine_waited_for(int failed)
+    {
+        const string Pressure = """
+            mkdir pressure; echo 'some avg10=0.00 total=5000000' | tee pressure/io >pressure/cpu
+            sed -i 's#/proc/pressure#pressure#' eng/test
+            echo 'some avg10=9.00 total=95000000' >stalled
+            sed -i 's#total=4#cp stalled pressure/io; &#' bin/dotnet
+
+            """;
+
+        var (output, _) = await ScratchScript.RunAsync($"{Checkout}{Pressure}FAILED={failed} ALONE=0 eng/test --project Cel");
+
+        Assert.Equal(failed, Regex.Count(output, "waited 90 s for I/O and 0 s for a processor"));
+    }
+
+    [Theory]
     [InlineData("Other", 0, 0, "flaky: Some.Test\n3 passed, 0 failed, 1 skipped\n")]
     [InlineData("Other", 1, 1, "Skipped: 0\nfailed: Some.Test\nTo repeat the random choices: SEED=7\n2 passed, 1 failed, 1 skipped\n")]
     [InlineData(
