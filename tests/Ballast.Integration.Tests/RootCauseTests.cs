@@ -193,7 +193,7 @@ public sealed class RootCauseTests(RootCauseTests.Fixture fixture) : IClassFixtu
         public TestCluster Cluster { get; private set; } = null!;
 
         public async ValueTask InitializeAsync() =>
-            Cluster = await TestCluster.UpAsync("--workers", "0", "--encrypt-secrets", "--network", "namespaces");
+            Cluster = await TestCluster.UpOnDiskAsync("--workers", "0", "--encrypt-secrets", "--network", "namespaces");
 
         public ValueTask DisposeAsync() => Cluster.DisposeAsync();
     }

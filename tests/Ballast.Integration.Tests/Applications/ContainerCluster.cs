@@ -36,7 +36,7 @@ public sealed class ContainerCluster : IAsyncLifetime
             return;
         try
         {
-            _cluster = await TestCluster.UpAsync(
+            _cluster = await TestCluster.UpOnDiskAsync(
                 "--control-planes",
                 "1",
                 "--network",

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Ballast.Testing.Files;
 
 namespace Ballast.Integration.Tests.Clusters;
 
@@ -10,6 +11,8 @@ namespace Ballast.Integration.Tests.Clusters;
 /// </summary>
 public sealed class TestCluster : IAsyncDisposable
 {
+    private const string FolderPrefix = "ballast-it-";
+
     private readonly string _program;
     private readonly string _folder;
 
@@ -28,14 +31,17 @@ public sealed class TestCluster : IAsyncDisposable
     public static Task<TestCluster> UpAsync(params string[] options) => UpWithAsync(Program, options);
 
     /// <summary>A cluster whose hosts run another build. Commands other than <c>up</c> are still this one's.</summary>
-    public static async Task<TestCluster> UpWithAsync(string program, params string[] options)
+    public static Task<TestCluster> UpWithAsync(string program, params string[] options) =>
+        UpInAsync(DataFolder.Create(FolderPrefix), program, options);
+
+    /// <summary>A cluster that is never in a tmpfs: for faults of the disk, and for containers' file systems.</summary>
+    public static Task<TestCluster> UpOnDiskAsync(params string[] options) =>
+        UpInAsync(Directory.CreateTempSubdirectory(FolderPrefix), Program, options);
+
+    private static async Task<TestCluster> UpInAsync(DirectoryInfo folder, string program, string[] options)
     {
         Testing.OtherContainerd.PutOnPath();
-        var cluster = new TestCluster(
-            program,
-            Directory.CreateTempSubdirectory("ballast-it-").FullName,
-            $"t{Random.Shared.Next(10000):0000}"
-        );
+        var cluster = new TestCluster(program, folder.FullName, $"t{Random.Shared.Next(10000):0000}");
         try
         {
             if (!options.Contains("--runtime"))

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Testing.Files;
 
 namespace Ballast.Integration.Tests.Hosts;
 
@@ -17,7 +18,7 @@ public sealed class HostNetwork : IAsyncDisposable
 
     private HostNetwork() { }
 
-    public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-hosts-").FullName;
+    public string Folder { get; } = DataFolder.Create("ballast-hosts-").FullName;
 
     /// <summary>Makes hosts that reach each other and nothing else.</summary>
     public static async Task<HostNetwork> CreateAsync(params (string Name, int Number)[] hosts)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Ballast.Etcd;
+using Ballast.Testing.Files;
 
 namespace Ballast.Testing.Etcd;
 
@@ -127,7 +128,7 @@ public sealed class EtcdCluster : IAsyncDisposable
 
     private static EtcdCluster Prepare(int count, bool tls, PeerNetwork? peers)
     {
-        var folder = Directory.CreateTempSubdirectory("ballast-etcd-");
+        var folder = DataFolder.Create("ballast-etcd-");
         var certificates = tls ? EtcdCertificates.Create(folder.FullName) : null;
         var ports = FreePorts(2 * count);
         var scheme = tls ? "https" : "http";
