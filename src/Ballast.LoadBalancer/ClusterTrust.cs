@@ -11,6 +11,10 @@ namespace Ballast.LoadBalancer;
 /// </summary>
 internal sealed class ClusterTrust
 {
+    // An HTTP/2 connection outlives its unanswered requests, so only a ping finds it dead. Together less than --drain-timeout's default.
+    private static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(5);
+
     private readonly KubeconfigFile? _kubeconfig;
     private readonly TimeProvider _time;
     private volatile AuthorityFile? _authority;
@@ -27,6 +31,8 @@ internal sealed class ClusterTrust
 
     public string? Token => _kubeconfig?.Current.Config.AccessToken;
 
+    public bool HasClientCertificate => _kubeconfig?.Current.ClientCertificate is not null;
+
     /// <summary>Opens new connections when the client certificate changes, because a server refuses the old one once it expires.</summary>
     /// <param name="connectionLifetime">How long a connection takes new requests.</param>
     /// <param name="connect">Opens a connection; null to connect to the request's host.</param>
@@ -34,14 +40,18 @@ internal sealed class ClusterTrust
     {
         return _kubeconfig is null ? Sockets(null) : new CertificateRotationHandler(_kubeconfig, Sockets, _time);
 
-        SocketsHttpHandler Sockets(X509Certificate2? own) =>
-            new HttpTransport
+        SocketsHttpHandler Sockets(X509Certificate2? own)
+        {
+            var sockets = new HttpTransport
             {
                 Trust = ServerTrust.Current(() => ServerTrust.Of(Authorities())),
                 ClientCertificate = own is null ? null : () => own,
                 Connect = connect is null ? null : (_, cancel) => connect(cancel),
                 ConnectionLifetime = connectionLifetime,
             }.CreateHandler();
+            (sockets.KeepAlivePingDelay, sockets.KeepAlivePingTimeout) = (PingDelay, PingTimeout);
+            return sockets;
+        }
     }
 
     private X509Certificate2Collection Authorities()

@@ -11,7 +11,9 @@ internal sealed class ReadyzProbe(ClusterTrust trust, TimeProvider time) : IHeal
     private readonly HttpClient _http = new(trust.CreateHandler(TimeSpan.FromMinutes(2)))
     {
         Timeout = Timeout.InfiniteTimeSpan,
-        DefaultRequestVersion = HttpVersion.Version11,
+        // With HTTP/1.1, each check that times out or overlaps another costs a handshake, and those of all balancers stall a busy server.
+        // But upstream closes an anonymous client's HTTP/2 connection after every request.
+        DefaultRequestVersion = trust.HasClientCertificate ? HttpVersion.Version20 : HttpVersion.Version11,
     };
 
     public async ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel)

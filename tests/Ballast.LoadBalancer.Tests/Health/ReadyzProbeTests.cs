@@ -1,0 +1,95 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Threading.Channels;
+using Ballast.ComponentBase.Serving;
+using Ballast.LoadBalancer.Backends;
+using Ballast.LoadBalancer.Health;
+using Ballast.LoadBalancer.Tests.Fixtures;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Ballast.LoadBalancer.Tests.Health;
+
+public sealed class ReadyzProbeTests : IAsyncLifetime
+{
+    private readonly TestAuthority _authority = new();
+    private readonly Channel<(string Connection, string Protocol)> _requests = Channel.CreateUnbounded<(string, string)>();
+    private readonly TaskCompletionSource _mayAnswer = new();
+    private readonly CancellationTokenSource _limit = new(TimeSpan.FromSeconds(60));
+    private readonly WebApplication _server;
+
+    public ReadyzProbeTests() =>
+        _server = new SecureServing(IPAddress.Loopback, 0, () => _authority.Server).Build(NullLoggerFactory.Instance, AnswerAsync);
+
+    private BackendAddress Address => new("127.0.0.1", new Uri(_server.Urls.Single()).Port);
+
+    public async ValueTask InitializeAsync() => await _server.StartAsync(_limit.Token);
+
+    public async ValueTask DisposeAsync()
+    {
+        _mayAnswer.TrySetResult();
+        await _server.DisposeAsync();
+        _authority.Dispose();
+        _limit.Dispose();
+    }
+
+    [Fact]
+    public async Task Checks_that_time_out_or_overlap_cost_a_slow_server_no_further_handshake()
+    {
+        using var probe = Probe(_authority.WriteKubeconfig());
+        using var timeout = new CancellationTokenSource();
+        var late = probe.ProbeAsync(Address, timeout.Token).AsTask();
+        var first = await NextRequestAsync();
+        await timeout.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => late);
+
+        var (ready, alive) = (probe.ProbeAsync(Address, _limit.Token).AsTask(), probe.PingAsync(Address, _limit.Token));
+
+        Assert.Equal([first, first], [await NextRequestAsync(), await NextRequestAsync()]);
+        _mayAnswer.SetResult();
+        Assert.Null(await ready);
+        await alive;
+    }
+
+    /// <summary>Otherwise a server would stay down after a firewall has forgotten the connection.</summary>
+    [Fact]
+    public async Task A_connection_that_carries_nothing_is_given_up()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var probe = Probe(_authority.WriteKubeconfig());
+        var check = probe.ProbeAsync(new("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port), _limit.Token).AsTask();
+
+        await using var silent = new SslStream(new NetworkStream(await listener.AcceptSocketAsync(_limit.Token), ownsSocket: true));
+        await silent.AuthenticateAsServerAsync(
+            new() { ServerCertificate = _authority.Server, ApplicationProtocols = [SslApplicationProtocol.Http2] },
+            _limit.Token
+        );
+
+        var failure = await Assert.ThrowsAsync<HttpRequestException>(() => check);
+        Assert.Contains("ping", failure.GetBaseException().Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Anonymous_checks_use_HTTP_1()
+    {
+        using var probe = Probe(kubeconfig: "");
+        _mayAnswer.SetResult();
+
+        Assert.Null(await probe.ProbeAsync(Address, _limit.Token));
+
+        Assert.Equal("HTTP/1.1", (await NextRequestAsync()).Protocol);
+    }
+
+    private ReadyzProbe Probe(string kubeconfig) => new(new(_authority.CaFile, kubeconfig, TimeProvider.System), TimeProvider.System);
+
+    private ValueTask<(string Connection, string Protocol)> NextRequestAsync() => _requests.Reader.ReadAsync(_limit.Token);
+
+    private Task AnswerAsync(HttpContext http)
+    {
+        _requests.Writer.TryWrite((http.Connection.Id, http.Request.Protocol));
+        return _mayAnswer.Task;
+    }
+}
