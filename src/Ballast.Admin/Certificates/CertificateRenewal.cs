@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
+using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Admin.Certificates;
 
@@ -19,13 +20,13 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
     /// <returns>Their names.</returns>
     /// <exception cref="ClusterException">Another command has locked the host's certificates.</exception>
     /// <exception cref="PkiException">A file is damaged, or a CA has expired.</exception>
-    public IReadOnlyList<string> Renew(IEnumerable<HostCertificate> wanted, bool onlyDue)
+    public async Task<IReadOnlyList<string>> RenewAsync(IEnumerable<HostCertificate> wanted, bool onlyDue, CancellationToken cancel)
     {
-        using var held = Lock(paths);
+        using var held = await LockAsync(paths, time, cancel);
         return RenewWhileLocked(wanted, onlyDue);
     }
 
-    /// <summary>Like <see cref="Renew"/>, for a caller that holds the <see cref="Lock"/>.</summary>
+    /// <summary>Like <see cref="RenewAsync"/>, for a caller that holds the lock.</summary>
     public IReadOnlyList<string> RenewWhileLocked(IEnumerable<HostCertificate> wanted, bool onlyDue)
     {
         var renewed = new List<string>();
@@ -50,11 +51,18 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
         [.. wanted.Where(c => c.IsOn(paths) && !File.Exists(authorities.Pki(c.Authority + ".key"))).Select(c => c.Name)];
 
     /// <summary>Locks a host's certificates against other commands until disposed.</summary>
-    /// <exception cref="ClusterException">Another command holds the lock.</exception>
-    public static IDisposable Lock(HostPaths paths)
+    /// <exception cref="ClusterException">Another command keeps the lock.</exception>
+    public static async Task<IDisposable> LockAsync(HostPaths paths, TimeProvider time, CancellationToken cancel)
     {
         AtomicFile.Folder(paths.Kubernetes);
-        return HostLock.TryTake(paths, ".certificates.lock") ?? throw ClusterException.Locked($"the certificates in {paths.Kubernetes}");
+        // The host's automatic renewal holds it briefly, at a time that no operator knows.
+        var poll = new Poll(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(15), time);
+        do
+        {
+            if (HostLock.TryTake(paths, ".certificates.lock") is { } held)
+                return held;
+        } while (await poll.NextAsync(cancel));
+        throw ClusterException.Locked($"the certificates in {paths.Kubernetes}");
     }
 
     private bool IsDue(X509Certificate2 certificate)

@@ -49,17 +49,12 @@ internal sealed class CertificatesExpiring()
     }
 
     /// <summary>Hosts renew what is due by themselves, first 30 s after their start. That would end the fault before it is seen.</summary>
-    private static Task LockAsync(Stage stage, IReadOnlyList<CertificateHost> hosts)
+    private static async Task LockAsync(Stage stage, IReadOnlyList<CertificateHost> hosts)
     {
         List<IDisposable> locks = [];
         stage.Cleanups.Add("unlock the certificates", () => locks.ForEach(held => held.Dispose()));
-        // A host that is renewing just now is asked again.
-        return stage.UntilAsync("the certificates are locked", () =>
-        {
-            foreach (var host in hosts.Skip(locks.Count))
-                locks.Add(CertificateRenewal.Lock(host.Paths));
-            return true;
-        });
+        foreach (var host in hosts)
+            locks.Add(await CertificateRenewal.LockAsync(host.Paths, stage.Target.Time, stage.Cancel));
     }
 
     private static async Task<DateTimeOffset> ServedUntilAsync(Target target, CancellationToken cancel)

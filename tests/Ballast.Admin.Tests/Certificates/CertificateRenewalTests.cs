@@ -13,17 +13,19 @@ public sealed class CertificateRenewalTests : IDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly FakeTimeProvider _time = new(Start);
 
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
     public void Dispose() => _folder.Dispose();
 
     [Theory]
     [InlineData(KeyAlgorithm.EcdsaP256)]
     [InlineData(KeyAlgorithm.Rsa2048)]
-    public void All_are_renewed_with_the_same_subject_names_usages_and_kind_of_key(KeyAlgorithm algorithm)
+    public async Task All_are_renewed_with_the_same_subject_names_usages_and_kind_of_key(KeyAlgorithm algorithm)
     {
         var paths = TestHost.Make(_folder.Path, _time, algorithm);
         var before = Read(paths);
         _time.Advance(TimeSpan.FromDays(100));
-        Assert.Equal(before.Keys, new CertificateRenewal(paths, paths, _time).Renew(HostCertificate.All, onlyDue: false));
+        Assert.Equal(before.Keys, await RenewAsync(paths, onlyDue: false));
         foreach (var (name, after) in Read(paths))
         {
             Assert.Equal(before[name].Subject, after.Subject);
@@ -36,7 +38,7 @@ public sealed class CertificateRenewalTests : IDisposable
     }
 
     [Fact]
-    public void A_kubeconfig_keeps_everything_else_that_is_in_it()
+    public async Task A_kubeconfig_keeps_everything_else_that_is_in_it()
     {
         var paths = TestHost.Make(_folder.Path, _time);
         var file = paths.Kubeconfig("admin.conf");
@@ -44,7 +46,11 @@ public sealed class CertificateRenewalTests : IDisposable
             file,
             "# mine\n" + File.ReadAllText(file).Replace("https://127.0.9.1:6443", "https://api.example.com:6443", StringComparison.Ordinal)
         );
-        new CertificateRenewal(paths, paths, _time).Renew(HostCertificate.All.Where(c => c.Name == "admin.conf"), onlyDue: false);
+        await new CertificateRenewal(paths, paths, _time).RenewAsync(
+            HostCertificate.All.Where(c => c.Name == "admin.conf"),
+            onlyDue: false,
+            Cancel
+        );
         Assert.StartsWith("# mine\n", File.ReadAllText(file), StringComparison.Ordinal);
         Assert.Contains("server: https://api.example.com:6443", File.ReadAllText(file), StringComparison.Ordinal);
     }
@@ -52,7 +58,7 @@ public sealed class CertificateRenewalTests : IDisposable
     /// <summary>Looked after every twelve hours for three years, no certificate is ever found ended, whatever the length of a
     /// month.</summary>
     [Fact]
-    public void The_clock_moves_past_every_expiry_and_no_certificate_has_ended_at_any_time()
+    public async Task The_clock_moves_past_every_expiry_and_no_certificate_has_ended_at_any_time()
     {
         var paths = TestHost.Make(_folder.Path, _time);
         var renewed = 0;
@@ -64,7 +70,7 @@ public sealed class CertificateRenewalTests : IDisposable
             Assert.All(ends, c =>
                 Assert.True(c.ResidualTime > TimeSpan.FromDays(365 / 3 - 1), $"{c.Name} had {c.ResidualTime} left on {_time.GetUtcNow():u}")
             );
-            renewed += new CertificateRenewal(paths, paths, _time).Renew(HostCertificate.All, onlyDue: true).Count;
+            renewed += (await RenewAsync(paths, onlyDue: true)).Count;
             // Twice a day, as on a host, but in long strides while no renewal is near.
             step = ends.Min(c => c.ResidualTime) > TimeSpan.FromDays(365 / 3 + 11) ? TimeSpan.FromDays(10) : TimeSpan.FromHours(12);
         }
@@ -73,25 +79,25 @@ public sealed class CertificateRenewalTests : IDisposable
 
     /// <summary>The host was switched off for two years: no API and no etcd is asked, so nothing keeps it out.</summary>
     [Fact]
-    public void A_host_whose_certificates_have_all_ended_renews_them_too()
+    public async Task A_host_whose_certificates_have_all_ended_renews_them_too()
     {
         var paths = TestHost.Make(_folder.Path, _time);
         _time.Advance(TimeSpan.FromDays(730));
         Assert.All(CertificateExpiration.Of("control-plane-1", paths, paths, _time).Where(c => c.CaName.Length > 0), c =>
             Assert.True(c.ResidualTime < TimeSpan.Zero)
         );
-        new CertificateRenewal(paths, paths, _time).Renew(HostCertificate.All, onlyDue: true);
+        await RenewAsync(paths, onlyDue: true);
         Assert.All(CertificateExpiration.Of("control-plane-1", paths, paths, _time), c =>
             Assert.True(c.ResidualTime > TimeSpan.FromDays(364))
         );
     }
 
     [Fact]
-    public void Without_the_key_of_the_CA_a_certificate_is_left_alone_and_told_as_externally_managed()
+    public async Task Without_the_key_of_the_CA_a_certificate_is_left_alone_and_told_as_externally_managed()
     {
         var paths = TestHost.Make(_folder.Path, _time);
         File.Delete(paths.Pki("etcd/ca.key"));
-        var renewed = new CertificateRenewal(paths, paths, _time).Renew(HostCertificate.All, onlyDue: false);
+        var renewed = await RenewAsync(paths, onlyDue: false);
         Assert.DoesNotContain("etcd-server", renewed);
         Assert.Contains("apiserver", renewed);
         Assert.True(
@@ -100,23 +106,42 @@ public sealed class CertificateRenewalTests : IDisposable
     }
 
     [Fact]
-    public void A_CA_that_has_ended_signs_nothing()
+    public async Task A_CA_that_has_ended_signs_nothing()
     {
         var paths = TestHost.Make(_folder.Path, _time);
         _time.Advance(TimeSpan.FromDays(CertificateAuthority.CaDays + 1));
-        var refused = Assert.Throws<PkiException>(() =>
-            new CertificateRenewal(paths, paths, _time).Renew(HostCertificate.All, onlyDue: false)
-        );
+        var refused = await Assert.ThrowsAsync<PkiException>(() => RenewAsync(paths, onlyDue: false));
         Assert.Contains("expired on", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Two_at_once_are_refused()
+    public async Task A_renewal_waits_for_another_to_finish()
     {
         var paths = TestHost.Make(_folder.Path, _time);
-        using var held = CertificateRenewal.Lock(paths);
-        Assert.Throws<ClusterException>(() => new CertificateRenewal(paths, paths, _time).Renew(HostCertificate.All, onlyDue: false));
+        var held = await CertificateRenewal.LockAsync(paths, _time, Cancel);
+        var renewal = RenewAsync(paths, onlyDue: false);
+        Assert.False(renewal.IsCompleted);
+
+        held.Dispose();
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Contains("apiserver", await renewal);
     }
+
+    [Fact]
+    public async Task A_renewal_is_refused_if_another_does_not_finish()
+    {
+        var paths = TestHost.Make(_folder.Path, _time);
+        using var held = await CertificateRenewal.LockAsync(paths, _time, Cancel);
+        var renewal = RenewAsync(paths, onlyDue: false);
+
+        _time.Advance(TimeSpan.FromSeconds(15));
+
+        await Assert.ThrowsAsync<ClusterException>(() => renewal);
+    }
+
+    private Task<IReadOnlyList<string>> RenewAsync(HostPaths paths, bool onlyDue) =>
+        new CertificateRenewal(paths, paths, _time).RenewAsync(HostCertificate.All, onlyDue, Cancel);
 
     private static Dictionary<string, X509Certificate2> Read(HostPaths paths) =>
         HostCertificate

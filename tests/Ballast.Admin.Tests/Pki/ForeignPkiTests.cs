@@ -28,13 +28,20 @@ public sealed class ForeignPkiTests : IDisposable
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void One_without_a_key_identifier_signs_and_renews(bool isIntermediate, bool withRoot)
+    public async Task One_without_a_key_identifier_signs_and_renews(bool isIntermediate, bool withRoot)
     {
         using var ca = new ForeignAuthority("kubernetes", isIntermediate ? _root : null);
         ca.Write(Paths.Pki("ca"), withRoot ? _root.Pem : "");
         TestHost.Make(_folder.Path, Time);
 
-        Assert.Contains("apiserver", new CertificateRenewal(Paths, Paths, Time).Renew(HostCertificate.All, onlyDue: false));
+        Assert.Contains(
+            "apiserver",
+            await new CertificateRenewal(Paths, Paths, Time).RenewAsync(
+                HostCertificate.All,
+                onlyDue: false,
+                TestContext.Current.CancellationToken
+            )
+        );
 
         using var renewed = Certificate("apiserver");
         using var impostor = new ForeignAuthority("kubernetes", isIntermediate ? _root : null);

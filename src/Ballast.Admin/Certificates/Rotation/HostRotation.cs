@@ -44,7 +44,7 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
     /// <exception cref="PkiException">A file is missing or damaged.</exception>
     public async Task<IReadOnlyList<HostCertificate>> DistributeAsync(RotationStage stage, CancellationToken cancel)
     {
-        using var held = CertificateRenewal.Lock(paths);
+        using var held = await CertificateRenewal.LockAsync(paths, time, cancel);
         foreach (var authority in next.Certificates.Keys)
             DistributeAuthority(authority, stage);
         new EtcdHostScraping(paths).FollowAuthority();

@@ -33,7 +33,7 @@ internal static class RenewCommand
         var hosts = new CertificateHosts(command);
         command.Options.Add(due);
         command.OnRun(
-            (result, cancel) =>
+            async (result, cancel) =>
             {
                 var wanted = Named(result.GetValue(which)!);
                 var (renewed, external) = (0, new List<string>());
@@ -41,7 +41,7 @@ internal static class RenewCommand
                 {
                     cancel.ThrowIfCancellationRequested();
                     var renewal = new CertificateRenewal(host.Paths, host.Authorities, TimeProvider.System);
-                    foreach (var name in renewal.Renew(wanted, result.GetValue(due)))
+                    foreach (var name in await renewal.RenewAsync(wanted, result.GetValue(due), cancel))
                     {
                         Console.WriteLine($"{host.Name}: {name} renewed");
                         renewed++;
@@ -50,7 +50,7 @@ internal static class RenewCommand
                 }
                 if (!result.GetValue(due))
                     PrintWhatIsLeft(wanted, renewed, [.. external.Distinct()]);
-                return Task.FromResult(0);
+                return 0;
             }
         );
         return command.WithFile(
