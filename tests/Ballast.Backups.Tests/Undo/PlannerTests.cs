@@ -220,6 +220,13 @@ public sealed class PlannerTests
             "sa/app",
             ["create serviceaccount/app: the tokens of its pods are valid again"]
         ),
+        ["an account was deleted with its token"] = new(
+            ["sa/app", "sa/other", Token("app"), Token("other")],
+            [],
+            "sa/app",
+            ["create serviceaccount/app", "create secret/app: with a new token"]
+        ),
+        ["only an account's token was deleted"] = new(["sa/app", Token("app")], ["sa/app"], "sa/app", []),
         ["an account was made anew under a pod"] = new(
             ["sa/default"],
             [
@@ -333,6 +340,10 @@ public sealed class PlannerTests
     private static string Set(int replicas, string words = "") =>
         $"sts/db {words} {{spec: {{replicas: {replicas}, volumeClaimTemplates: [{{metadata: {{name: data}}}}], "
         + "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}";
+
+    private static string Token(string account) =>
+        $"secret/{account} {{type: kubernetes.io/service-account-token, "
+        + $"metadata: {{annotations: {{kubernetes.io/service-account.name: {account}}}}}}}";
 
     private static string Terminating(string line) => line.Insert(line.IndexOf('{', StringComparison.Ordinal), "terminating ");
 

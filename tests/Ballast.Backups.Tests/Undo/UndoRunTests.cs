@@ -132,6 +132,20 @@ public sealed class UndoRunTests(UndoneCluster cluster) : IClassFixture<UndoneCl
     }
 
     [Fact]
+    public async Task The_user_hears_of_an_owner_that_stays_gone()
+    {
+        var ns = await cluster.CreateAsync(Set(1, whenDeleted: "Delete"));
+        var past = await cluster.AtRestAsync(ns);
+        await cluster.DeleteAsync(ns, "sts/db");
+        await cluster.AtRestAsync(ns);
+        var steps = new NoSteps();
+
+        await cluster.RunAsync(await cluster.PlanAsync(past, ns, new(), "pvc/data-db-0"), new(), steps);
+
+        Assert.Contains("persistentvolumeclaim/data-db-0: without its owner StatefulSet db, which is gone", steps.Warnings);
+    }
+
+    [Fact]
     public async Task A_set_is_not_scaled_up_if_its_claim_has_gone_since_the_plan()
     {
         var ns = await cluster.CreateAsync(Set(1));

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.Admin;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Backups.History;
 using Ballast.Backups.Undo;
@@ -111,7 +112,7 @@ public sealed class UndoneCluster : IAsyncLifetime
         return (planner.Plan(selection), live);
     }
 
-    internal Task RunAsync((List<UndoStep> Steps, ClusterState Live) plan, UndoOptions options) =>
+    internal Task RunAsync((List<UndoStep> Steps, ClusterState Live) plan, UndoOptions options, ISteps? steps = null) =>
         new UndoRun(
             plan.Steps,
             plan.Live,
@@ -120,7 +121,7 @@ public sealed class UndoneCluster : IAsyncLifetime
             {
                 Timeout = Patience.Seconds(20),
             },
-            new NoSteps(),
+            steps ?? new NoSteps(),
             TimeProvider.System
         ).RunAsync(Cancel);
 

@@ -99,6 +99,12 @@ internal static class Content
     public static bool IsToken(ApiObject item) =>
         item.Kind == "Secret" && item.Document.StringAt("type") == "kubernetes.io/service-account-token";
 
+    /// <summary>The ServiceAccount of a token Secret; null for any other object.</summary>
+    public static ObjectId? AccountOf(ApiObject item) =>
+        IsToken(item) && item.Document.Annotations?.StringAt("kubernetes.io/service-account.name") is { } account
+            ? new("ServiceAccount", item.Id.Namespace, account)
+            : null;
+
     /// <param name="mayResume">False for one that was created again: it may have finished before its deletion.</param>
     private static void KeepOfJob(JsonObject job, JsonObject now, bool mayResume)
     {

@@ -261,9 +261,7 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
         [
             .. needed.Select(other => other.Id),
             .. item.Kind == Kinds.Claim && step.Volume is { } volume ? [volume.Id] : Array.Empty<ObjectId>(),
-            .. Content.IsToken(item) && item.Document.Annotations?.StringAt("kubernetes.io/service-account.name") is { } account
-                ? [new("ServiceAccount", item.Id.Namespace, account)]
-                : Array.Empty<ObjectId>(),
+            .. Content.AccountOf(item) is { } account ? [account] : Array.Empty<ObjectId>(),
         ];
 
         static bool IsData(ApiObject item) => item.Kind is "Secret" or "ConfigMap" or Kinds.Claim || Kinds.IsRevision(item.Kind);

@@ -21,6 +21,7 @@ internal sealed class UndoScope
         foreach (var name in selection.Names.DefaultIfEmpty())
             Select(name, selection);
         AddDependents();
+        AddTokens();
         AddClaims();
         AddVolumes();
         AddParents();
@@ -102,6 +103,16 @@ internal sealed class UndoScope
             _live.FindLasting(dependent.Id) is { } present
                 ? present.Uid == dependent.Uid && !present.Owners.Any()
                 : Kinds.IsRevision(dependent.Kind);
+    }
+
+    /// <summary>The token controller deletes a ServiceAccount's token Secrets with it, although it does not own them.</summary>
+    private void AddTokens()
+    {
+        foreach (var token in _past.OfKind("Secret").Where(secret => _live.FindLasting(secret.Id) is null))
+        {
+            if (Content.AccountOf(token) is { } account && Has(account) && _live.FindLasting(account) is null)
+                _then.TryAdd(token.Id, token);
+        }
     }
 
     private void AddClaims()

@@ -62,11 +62,17 @@ internal sealed class Rounds(ISteps steps, TimeSpan timeout, TimeProvider time)
         }
     }
 
-    /// <summary>Tells the user, once, of what only they can end.</summary>
+    /// <summary>Tells the user, once, of what the plan could not.</summary>
+    public void Tell(UndoStep step, string what)
+    {
+        if (_said.Add($"{step.Item.Id} {what}"))
+            steps.Warn($"{step.Object}: {what}");
+    }
+
+    /// <summary>For a wait that only the user can end.</summary>
     public Wait Ask(UndoStep step, string why)
     {
-        if (_said.Add($"{step.Item.Id} {why}"))
-            steps.Warn($"{step.Object}: {why}");
+        Tell(step, why);
         return new(why);
     }
 

@@ -202,7 +202,7 @@ internal sealed class UndoRun(
             await found.PatchAsync(api, patch, cancel);
         await Dependents.LinkAsync(step, found.Uid, cancel);
         if (gone.Count > 0)
-            step.Note = $"without its owner {string.Join(", ", gone)}, which is gone";
+            _rounds.Tell(step, step.Note = $"without its owner {string.Join(", ", gone)}, which is gone");
         return step is { Item.Kind: Kinds.Claim, Volume: not null } && await VolumeOf(step).ReleaseHoldAsync(found.Uid, cancel) is { } why
             ? new(why)
             : Done();
