@@ -262,7 +262,9 @@ public sealed class ApiServer : IAsyncDisposable
         _ = _background.Start("rebalancing", _rebalancer.RunAsync);
         _ = StartChecked(PostStartChecks.CustomResources, _customResources.RunAsync);
         _ = StartChecked(PostStartChecks.Extensions, _extensions.RunAsync);
-        _ = StartChecked(PostStartChecks.ServiceAllocations, _serviceAllocations.RunAsync);
+        _ = StartChecked(PostStartChecks.ServiceAllocations, stop =>
+            _options.ServiceAllocationRepair ? _serviceAllocations.RunAsync(stop) : Task.CompletedTask
+        );
         // This one stops first, when the shutdown begins.
         _registration = StartChecked(PostStartChecks.KubernetesService, _ => Supervisor.RunAsync([RegisterAsync], _lifecycle.ShuttingDown));
 

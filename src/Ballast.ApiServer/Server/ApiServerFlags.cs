@@ -68,6 +68,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<TimeSpan> _shutdownDelay;
     private readonly Flag<double> _goAwayChance;
     private readonly Flag<bool> _rebalancing;
+    private readonly Flag<bool> _allocationRepair;
 
     public ApiServerFlags(FlagSet flags)
     {
@@ -267,6 +268,11 @@ internal sealed class ApiServerFlags
             true,
             "Send some clients away while another apiserver has far fewer, as after its restart."
         );
+        _allocationRepair = flags.Bool(
+            "service-allocation-repair",
+            true,
+            "Release leaked cluster IPs and node ports, and allocate missing ones. Off for a server that only reads a backup."
+        );
 
         flags.Accepted("profiling", "there is no profiler on the serving port.");
         flags.Accepted("storage-backend", "etcd3 is the only one.");
@@ -346,6 +352,7 @@ internal sealed class ApiServerFlags
                     ? _shutdownDelay.Value
                     : throw new UsageException("--shutdown-delay-duration can not be negative value"),
             ConnectionRebalancing = _rebalancing.Value,
+            ServiceAllocationRepair = _allocationRepair.Value,
             GoAwayChance = _goAwayChance.Value is >= 0 and <= 0.02
                 ? _goAwayChance.Value
                 : throw new UsageException("--goaway-chance can not be less than 0 or greater than 0.02"),

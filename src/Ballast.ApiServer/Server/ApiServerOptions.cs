@@ -124,5 +124,7 @@ public sealed record ApiServerOptions
 
     public bool ConnectionRebalancing { get; init; } = true;
 
+    public bool ServiceAllocationRepair { get; init; } = true;
+
     public TimeSpan ShutdownDelayDuration { get; init; }
 }

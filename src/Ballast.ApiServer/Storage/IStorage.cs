@@ -52,4 +52,7 @@ public interface IRawStore
     /// <returns>The revision of the write.</returns>
     /// <exception cref="StorageException"><see cref="StorageError.Conflict"/> or <see cref="StorageError.NotFound"/>.</exception>
     Task<long> UpdateAsync(string key, long expectedVersion, ReadOnlyMemory<byte> json, CancellationToken cancel);
+
+    /// <inheritdoc cref="IObjectStore.While"/>
+    IRawStore While(IReadOnlyList<WriteCondition> conditions);
 }

@@ -61,6 +61,8 @@ internal sealed class InMemoryRawStore : IRawStore
     private readonly Dictionary<string, RawValue> _values = [];
     private long _revision;
 
+    public IRawStore While(IReadOnlyList<WriteCondition> conditions) => this;
+
     public Task<RawValue?> GetAsync(string key, CancellationToken cancel)
     {
         lock (_lock)

@@ -93,6 +93,39 @@ public sealed class ServiceAllocationTests
         Assert.Single(await AddressesAsync());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(30053)]
+    public async Task The_protocols_of_a_new_services_port_share_a_node_port(int asked)
+    {
+        await RangeAsync("10.96.0.0/24");
+        var service = Service(
+            "dns",
+            $"type: NodePort, ports: [{{name: t, port: 53}}, {{name: w, port: 80}}, "
+                + $"{{name: u, port: 53, protocol: UDP, nodePort: {asked}}}]"
+        );
+
+        await WriteAsync(service);
+
+        var ports = service.NodePorts.ToList();
+        Assert.Equal([asked == 0 ? ports[0] : asked, ports[1], ports[0]], ports);
+        Assert.Equal(2, (await new NodePortAllocator(_raw, BuiltInOptions.Default.NodePorts, new Random(1)).TakenAsync(Cancel)).Count);
+    }
+
+    [Theory]
+    [InlineData("externalTrafficPolicy: Local, healthCheckNodePort: 30011, ports: [{port: 80, nodePort: 30011}]", "healthCheckNodePort")]
+    [InlineData("ports: [{name: t, port: 80, nodePort: 30011}, {name: u, port: 81, protocol: UDP, nodePort: 30011}]", "ports[1].nodePort")]
+    public async Task A_new_service_cannot_use_a_node_port_for_two_things(string spec, string field)
+    {
+        await RangeAsync("10.96.0.0/24");
+        var refused = await Assert.ThrowsAsync<StatusException>(() => WriteAsync(Service("s", $"type: LoadBalancer, {spec}")));
+        Assert.EndsWith(
+            $"spec.{field}: Invalid value: 30011: provided port is already allocated",
+            refused.Message,
+            StringComparison.Ordinal
+        );
+    }
+
     [Fact]
     public async Task An_update_gives_back_what_it_no_longer_has()
     {
@@ -238,6 +271,8 @@ public sealed class ServiceAllocationTests
     private sealed class HeldRead(IRawStore store) : IRawStore
     {
         public TaskCompletionSource Released { get; } = new();
+
+        public IRawStore While(IReadOnlyList<WriteCondition> conditions) => this;
 
         public async Task<RawValue?> GetAsync(string key, CancellationToken cancel)
         {

@@ -41,21 +41,39 @@ internal sealed class ClusterIPAllocator(IResourceCatalog catalog, Random random
         range.Objects("status", "conditions").All(c => c.Text("type") != "Ready" || c.Text("status") == "True");
 
     /// <summary>Allocates exactly <paramref name="address"/>, at once. Returns null on success, otherwise the reason.</summary>
+    /// <exception cref="StorageException"><see cref="StorageError.ConditionFailed"/>.</exception>
     public async Task<string?> AllocateAsync(
         JsonObject service,
+        WriteCondition unchanged,
         IPAddress address,
         IReadOnlyList<IPRange> ranges,
         CancellationToken cancel
-    ) =>
-        WhyNotIn(ranges, address)
-        ?? (await TryTakeAsync(service, address, dryRun: false, cancel).ConfigureAwait(false) is null ? Taken : null);
+    )
+    {
+        if (WhyNotIn(ranges, address) is { } outside)
+            return outside;
+        if (await AdmitAsync(service, address, cancel).ConfigureAwait(false) is not { } admitted)
+            return Taken;
+        try
+        {
+            await Store(Addresses)
+                .Objects.While([unchanged])
+                .CreateAsync(address.ToString(), admitted.Json, null, cancel)
+                .ConfigureAwait(false);
+            return null;
+        }
+        catch (StorageException taken) when (taken.Error == StorageError.KeyExists)
+        {
+            return Taken;
+        }
+    }
 
     public static string? WhyNotIn(IReadOnlyList<IPRange> ranges, IPAddress address) =>
         ranges.Any(r => r.Contains(address)) ? null : $"provided IP ({address}) is not in the valid range";
 
     /// <summary>The creation of its IPAddress, as admission lets it pass; null if there is one.</summary>
     public async Task<WriteCondition?> PrepareAsync(JsonObject service, IPAddress address, CancellationToken cancel) =>
-        await TryTakeAsync(service, address, dryRun: true, cancel).ConfigureAwait(false) is { } admitted
+        await AdmitAsync(service, address, cancel).ConfigureAwait(false) is { } admitted
             ? new(KeyOf(address.ToString()), 0, new(Addresses, admitted.Json))
             : null;
 
@@ -109,7 +127,7 @@ internal sealed class ClusterIPAllocator(IResourceCatalog catalog, Random random
 
     private string KeyOf(string address) => $"{Store(Addresses).Definition.StoragePrefix}/{address}";
 
-    private async Task<StoredObject?> TryTakeAsync(JsonObject service, IPAddress address, bool dryRun, CancellationToken cancel)
+    private async Task<StoredObject?> AdmitAsync(JsonObject service, IPAddress address, CancellationToken cancel)
     {
         var document = new JsonObject
         {
@@ -139,7 +157,7 @@ internal sealed class ClusterIPAllocator(IResourceCatalog catalog, Random random
         try
         {
             return await Store(Addresses)
-                .CreateAsync(new(UserInfo.ApiServer, "", address.ToString()) { DryRun = dryRun }, document, cancel)
+                .CreateAsync(new(UserInfo.ApiServer, "", address.ToString()) { DryRun = true }, document, cancel)
                 .ConfigureAwait(false);
         }
         catch (StatusException taken) when (taken.Reason == "AlreadyExists")

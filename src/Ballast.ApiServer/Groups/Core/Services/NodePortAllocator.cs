@@ -45,12 +45,17 @@ internal sealed class NodePortAllocator(IRawStore raw, PortRange range, Random r
 
     public PortRange Range => range;
 
-    /// <summary>At once, for a Service that has it already.</summary>
-    public Task MarkAsync(int port, CancellationToken cancel) =>
-        ChangeAsync(taken => range.Contains(port) ? taken | Bit(port) : taken, cancel);
+    /// <summary>At once, for a Service that has them already.</summary>
+    /// <exception cref="StorageException"><see cref="StorageError.ConditionFailed"/>.</exception>
+    public Task MarkAsync(IReadOnlyCollection<int> ports, WriteCondition unchanged, CancellationToken cancel) =>
+        ChangeAsync(
+            raw.While([unchanged]),
+            taken => ports.Where(range.Contains).Aggregate(taken, (bits, port) => bits | Bit(port)),
+            cancel
+        );
 
     public Task ReleaseAsync(IReadOnlyCollection<int> ports, CancellationToken cancel) =>
-        ChangeAsync(taken => Without(taken, ports), cancel);
+        ChangeAsync(raw, taken => Without(taken, ports), cancel);
 
     public async Task<IReadOnlySet<int>> TakenAsync(CancellationToken cancel)
     {
@@ -58,7 +63,7 @@ internal sealed class NodePortAllocator(IRawStore raw, PortRange range, Random r
         return Enumerable.Range(range.First, range.Count).Where(port => IsTaken(taken, port)).ToHashSet();
     }
 
-    private async Task ChangeAsync(Func<BigInteger, BigInteger> change, CancellationToken cancel)
+    private async Task ChangeAsync(IRawStore writer, Func<BigInteger, BigInteger> change, CancellationToken cancel)
     {
         while (true)
         {
@@ -68,9 +73,9 @@ internal sealed class NodePortAllocator(IRawStore raw, PortRange range, Random r
             try
             {
                 if (version is { } expected)
-                    await raw.UpdateAsync(Key, expected, Encode(next), cancel).ConfigureAwait(false);
+                    await writer.UpdateAsync(Key, expected, Encode(next), cancel).ConfigureAwait(false);
                 else
-                    await raw.CreateAsync(Key, Encode(next), cancel).ConfigureAwait(false);
+                    await writer.CreateAsync(Key, Encode(next), cancel).ConfigureAwait(false);
                 return;
             }
             catch (StorageException lost) when (lost.Error is StorageError.Conflict or StorageError.KeyExists or StorageError.NotFound)

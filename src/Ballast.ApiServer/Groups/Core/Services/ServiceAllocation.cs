@@ -79,9 +79,16 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
 
     private async Task<WriteCondition?> ChangePortsAsync(JsonObject document, JsonObject old, CancellationToken cancel)
     {
-        var (wanted, released) = (document.NodePorts.Except(old.NodePorts).ToList(), old.NodePorts.Except(document.NodePorts).ToList());
-        var without = document.NeedsNodePorts ? document.Ports.Where(p => (p.Long("nodePort") ?? 0) == 0).ToList() : [];
-        var forHealth = document.NeedsHealthCheckPort && (document.Long("spec", "healthCheckNodePort") ?? 0) == 0;
+        // As upstream: only in a new service does a node port go with the port's number, whatever the protocol.
+        var isNew = old.Count == 0;
+        var groups = document.Ports.Index().GroupBy(port => isNew ? port.Item.Long("port") : port.Index, port => port.Item).ToList();
+        var asked = groups.SelectMany(group => group.Select(NodePortOf).Where(number => number != 0).Distinct());
+        var wanted = (isNew ? asked : asked.Except(old.Ports.Select(NodePortOf))).ToList();
+        if (HealthPortOf(document) is not 0 and var health && health != HealthPortOf(old))
+            wanted.Add(health);
+        var released = old.NodePorts.Except(document.NodePorts).ToList();
+        var without = document.NeedsNodePorts ? groups.FindAll(group => group.All(port => NodePortOf(port) == 0)) : [];
+        var forHealth = document.NeedsHealthCheckPort && HealthPortOf(document) == 0;
         if (wanted.Count + released.Count + without.Count == 0 && !forHealth)
             return null;
 
@@ -89,19 +96,32 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
             .PrepareAsync(wanted, without.Count + (forHealth ? 1 : 0), released, cancel)
             .ConfigureAwait(false);
         if (failed is { } port)
-            throw Refused(document, port);
-        foreach (var (target, number) in without.Zip(chosen))
-            target["nodePort"] = number;
+            throw Refused(document, old, port, isTwice: wanted.Count(number => number == port) > 1);
+        foreach (var (group, number) in without.Zip(chosen))
+            group.First()["nodePort"] = number;
+        foreach (var group in document.NeedsNodePorts ? groups : [])
+        {
+            foreach (var target in group.Where(other => NodePortOf(other) == 0))
+                target["nodePort"] = group.Select(NodePortOf).First(number => number != 0);
+        }
         if (forHealth)
             document.ObjectAt("spec")["healthCheckNodePort"] = chosen[^1];
         return change;
     }
 
-    private StatusException Refused(JsonObject document, int port)
+    private static int NodePortOf(JsonObject port) => (int)(port.Long("nodePort") ?? 0);
+
+    private static int HealthPortOf(JsonObject service) => (int)(service.Long("spec", "healthCheckNodePort") ?? 0);
+
+    private StatusException Refused(JsonObject document, JsonObject old, int port, bool isTwice)
     {
         if (port == 0)
             return StatusException.Internal("failed to allocate a nodePort: range is full");
-        var index = document.Ports.ToList().FindIndex(p => p.Long("nodePort") == port);
+        var numbers = document.Ports.Select(NodePortOf).ToList();
+        var index =
+            port == HealthPortOf(document) && port != HealthPortOf(old) ? -1
+            : isTwice ? numbers.LastIndexOf(port)
+            : numbers.IndexOf(port);
         var path =
             index < 0
                 ? FieldPath.Of("spec").Child("healthCheckNodePort")

@@ -64,11 +64,27 @@ public sealed class ServiceAllocationRepair(
         // List allocations first, so that those of a service created in between do not look leaked.
         var allocated = await ListAsync(Addresses, cancel).ConfigureAwait(false);
         var takenPorts = await _ports.TakenAsync(cancel).ConfigureAwait(false);
-        var services = await ListAsync(ServiceResource, cancel).ConfigureAwait(false);
+        var prefix = StoreOf(ServiceResource).Definition.StoragePrefix;
+        var services = (await StoredAsync(ServiceResource, cancel).ConfigureAwait(false))
+            .Select(stored => new SeenService(stored.ToDocument(), new($"{prefix}/{stored.Key}", stored.Version)))
+            .ToList();
 
-        await ReturnAddressesAsync(allocated, services, cancel).ConfigureAwait(false);
+        await ReturnAddressesAsync(allocated, [.. services.Select(seen => seen.Service)], cancel).ConfigureAwait(false);
         await AllocateMissingAsync(services, cancel).ConfigureAwait(false);
         await RepairPortsAsync(takenPorts, services, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>A service that was deleted since it was read must get nothing. One that has changed waits for the next pass.</summary>
+    private static async Task UnlessChangedAsync(Task write)
+    {
+        try
+        {
+            await write.ConfigureAwait(false);
+        }
+        catch (StorageException changed) when (changed.Error == StorageError.ConditionFailed)
+        {
+            // Nothing was written.
+        }
     }
 
     private async Task ReturnAddressesAsync(List<JsonObject> allocated, List<JsonObject> services, CancellationToken cancel)
@@ -94,19 +110,22 @@ public sealed class ServiceAllocationRepair(
         }
     }
 
-    private async Task AllocateMissingAsync(List<JsonObject> services, CancellationToken cancel)
+    private async Task AllocateMissingAsync(List<SeenService> services, CancellationToken cancel)
     {
         // After the services, so that the addresses of one created in between do not look missing.
         var known = (await ListAsync(Addresses, cancel).ConfigureAwait(false)).Select(a => a.Name).ToHashSet();
-        var missing = services.SelectMany(s => s.ClusterIps.Where(ip => !known.Contains(ip)).Select(ip => (Service: s, Ip: ip))).ToList();
+        var missing = services.SelectMany(s => s.Service.ClusterIps.Where(ip => !known.Contains(ip)).Select(ip => (s, ip))).ToList();
         if (missing.Count == 0)
             return;
         var ranges = await _addresses.RangesAsync(cancel).ConfigureAwait(false);
-        foreach (var (service, ip) in missing)
+        foreach (var ((service, unchanged), ip) in missing)
+            await UnlessChangedAsync(AllocateAsync(service, unchanged, ip)).ConfigureAwait(false);
+
+        async Task AllocateAsync(JsonObject service, WriteCondition unchanged, string ip)
         {
             if (
                 IPAddress.TryParse(ip, out var address)
-                && await _addresses.AllocateAsync(service, address, ranges, cancel).ConfigureAwait(false) is { } problem
+                && await _addresses.AllocateAsync(service, unchanged, address, ranges, cancel).ConfigureAwait(false) is { } problem
             )
                 log.LogWarning(
                     "Service {Namespace}/{Name} has address {Address}, which cannot be allocated to it: {Reason}",
@@ -118,9 +137,9 @@ public sealed class ServiceAllocationRepair(
         }
     }
 
-    private async Task RepairPortsAsync(IReadOnlySet<int> taken, List<JsonObject> services, CancellationToken cancel)
+    private async Task RepairPortsAsync(IReadOnlySet<int> taken, List<SeenService> services, CancellationToken cancel)
     {
-        var used = services.SelectMany(s => s.NodePorts).ToHashSet();
+        var used = services.SelectMany(s => s.Service.NodePorts).ToHashSet();
         var unused = taken.Where(p => !used.Contains(p)).ToHashSet();
         var forgotten = unused.Intersect(_suspects).ToList();
         if (forgotten.Count > 0)
@@ -129,16 +148,24 @@ public sealed class ServiceAllocationRepair(
             await _ports.ReleaseAsync(forgotten, cancel).ConfigureAwait(false);
         }
         _suspects = unused;
-        foreach (var port in used.Where(p => !taken.Contains(p)))
-            await _ports.MarkAsync(port, cancel).ConfigureAwait(false);
+        foreach (var (service, unchanged) in services)
+        {
+            if (service.NodePorts.Where(p => !taken.Contains(p)).ToList() is [_, ..] missing)
+                await UnlessChangedAsync(_ports.MarkAsync(missing, unchanged, cancel)).ConfigureAwait(false);
+        }
     }
 
-    private async Task<List<JsonObject>> ListAsync(GroupResource resource, CancellationToken cancel)
+    private async Task<List<JsonObject>> ListAsync(GroupResource resource, CancellationToken cancel) =>
+        [.. (await StoredAsync(resource, cancel).ConfigureAwait(false)).Select(o => o.ToDocument())];
+
+    private async Task<IReadOnlyList<StoredObject>> StoredAsync(GroupResource resource, CancellationToken cancel)
     {
-        var store = catalog.Find(resource) ?? throw StatusException.ServiceUnavailable($"{resource} are not served");
-        var list = await store
-            .Objects.ListAsync(new ListQuery("") { Consistency = ReadConsistency.Linearizable }, cancel)
-            .ConfigureAwait(false);
-        return [.. list.Objects.Select(o => o.ToDocument())];
+        var query = new ListQuery("") { Consistency = ReadConsistency.Linearizable };
+        return (await StoreOf(resource).Objects.ListAsync(query, cancel).ConfigureAwait(false)).Objects;
     }
+
+    private IResourceStore StoreOf(GroupResource resource) =>
+        catalog.Find(resource) ?? throw StatusException.ServiceUnavailable($"{resource} are not served");
+
+    private sealed record SeenService(JsonObject Service, WriteCondition Unchanged);
 }
