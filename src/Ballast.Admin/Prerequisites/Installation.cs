@@ -26,14 +26,19 @@ internal sealed record Installation(
     public async Task<Version?> OutdatedAsync(Package package, CancellationToken cancel) =>
         package.Oldest is null ? null : package.OutdatedIn(await OutputAsync(package.Programs[0], ["--version"], cancel));
 
-    /// <summary>The same for the version that apt would install. Only apt's distributions have such old ones.</summary>
-    public async Task<Version?> OutdatedCandidateAsync(Package package, CancellationToken cancel)
+    /// <summary>Null unless apt is known to have too old a version. Only apt's distributions have such old ones.</summary>
+    public async Task<string?> WhyNotFromAptAsync(Package package, CancellationToken cancel) =>
+        package.Archive is not null && await OutdatedCandidateAsync(package, cancel) is { } old
+            ? $"apt has {package.Apt} {old}, but Ballast needs {package.Oldest} or later: {package.Remedy}"
+            : null;
+
+    public string FolderFor(ReleaseArchive archive) => archive == ReleaseArchive.CniPlugins ? NewPlugins : NewPrograms;
+
+    private async Task<Version?> OutdatedCandidateAsync(Package package, CancellationToken cancel)
     {
         var record = package.Oldest is null ? "" : await OutputAsync("apt-cache", ["show", "--no-all-versions", package.Apt], cancel);
         return package.OutdatedIn(record.Split('\n').FirstOrDefault(line => line.StartsWith("Version:", StringComparison.Ordinal)) ?? "");
     }
-
-    public string FolderFor(ReleaseArchive archive) => archive == ReleaseArchive.CniPlugins ? NewPlugins : NewPrograms;
 
     private async Task<string> OutputAsync(string program, string[] arguments, CancellationToken cancel)
     {

@@ -61,8 +61,8 @@ public sealed class MachinePackages(Action<string> say, string? archives = null)
             if (isMissing || (hasArchive && await Machine.OutdatedAsync(package, cancel) is not null))
                 needed.Add(package.Name);
             var comesFromApt = isMissing && !hasArchive && !Has($"{package.Apt}_*.deb");
-            if (comesFromApt && package.Archive is not null && await Machine.OutdatedCandidateAsync(package, cancel) is { } old)
-                problems.Add($"apt has {package.Apt} {old}, but Ballast needs {package.Oldest} or later: {package.Remedy}");
+            if (comesFromApt && await Machine.WhyNotFromAptAsync(package, cancel) is { } problem)
+                problems.Add(problem);
         }
         return (needed, problems);
 

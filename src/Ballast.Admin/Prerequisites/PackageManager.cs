@@ -32,7 +32,7 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
     /// <summary>Installs the packages. Their services are not started, now or at boot.</summary>
     /// <returns>Null on success, else the reason.</returns>
     public Task<string?> InstallAsync(IReadOnlyList<Package> packages, CancellationToken cancel) =>
-        InstallAsync(packages, Arguments(packages), cancel);
+        InstallAsync(packages, Arguments(packages), fromLists: packages, cancel);
 
     /// <summary>Installs a folder's <c>.deb</c> or <c>.rpm</c> files: the packages, and all else as what they depend on.</summary>
     /// <inheritdoc cref="InstallAsync(IReadOnlyList{Package}, CancellationToken)"/>
@@ -45,24 +45,37 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
             .Where(file => !unwanted.Contains(FileName().Match(Path.GetFileName(file)).Groups["package"].Value))
             .Order(StringComparer.Ordinal)
             .ToList();
-        return files.Count == 0 ? null : await InstallAsync(packages, [.. kind.Install, .. files], cancel);
+        return files.Count == 0 ? null : await InstallAsync(packages, [.. kind.Install, .. files], fromLists: [], cancel);
     }
 
-    private async Task<string?> InstallAsync(IReadOnlyList<Package> packages, string[] arguments, CancellationToken cancel)
+    private async Task<string?> InstallAsync(
+        IReadOnlyList<Package> packages,
+        string[] arguments,
+        IReadOnlyList<Package> fromLists,
+        CancellationToken cancel
+    )
     {
-        var failure = kind == Apt ? await InstallByAptAsync(arguments, cancel) : await RunAsync(arguments, cancel);
+        var failure = kind == Apt ? await InstallByAptAsync(arguments, fromLists, cancel) : await RunAsync(arguments, cancel);
         // Also after a failure, which may have installed some.
         await DisableServicesAsync(packages, cancel);
         return failure;
     }
 
-    private async Task<string?> InstallByAptAsync(string[] arguments, CancellationToken cancel)
+    private async Task<string?> InstallByAptAsync(string[] arguments, IReadOnlyList<Package> fromLists, CancellationToken cancel)
     {
         using var policy = machine.Find("invoke-rc.d") is { } starter ? new ServicePolicy(Path.GetDirectoryName(starter)!) : null;
         if (await RunAsync(arguments, cancel) is null)
             return null;
         // The package lists may be old or missing. The other two refresh theirs unasked.
-        return await RunAsync(["update"], cancel) ?? await RunAsync(arguments, cancel);
+        if (await RunAsync(["update"], cancel) is { } failure)
+            return failure;
+        // Without lists, the survey has seen no version.
+        foreach (var package in fromLists)
+        {
+            if (await machine.WhyNotFromAptAsync(package, cancel) is { } problem)
+                throw new ClusterException(problem);
+        }
+        return await RunAsync(arguments, cancel);
     }
 
     private string[] Arguments(IEnumerable<Package> packages) => [.. kind.Install, .. packages.Select(kind.NameOf).Distinct()];

@@ -221,6 +221,18 @@ public sealed class MachinePackagesTests : IDisposable
         Assert.False(File.Exists(At("calls")));
     }
 
+    [Fact]
+    public async Task Nor_is_it_if_that_shows_only_once_apt_has_its_lists()
+    {
+        Manager("apt-get", $"[ $1 != update ] || : >{At("lists")}; [ -e {At("lists")} ] || exit 100");
+        Script("usr/bin/apt-cache", $"[ -e {At("lists")} ] || exit 100; echo 'Version: 3.3.25+dfsg-7'");
+
+        var refused = await Assert.ThrowsAsync<ClusterException>(() => EnsureAsync(["etcd-server"]));
+
+        Assert.Contains("apt has etcd-server 3.3.25", refused.Message, StringComparison.Ordinal);
+        Assert.Equal("update", Calls[^1]);
+    }
+
     [Theory]
     [InlineData("3.3.25", true)]
     [InlineData("3.4.0", false)]
