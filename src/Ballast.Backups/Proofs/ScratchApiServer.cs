@@ -149,6 +149,8 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
                 new("etcd-keyfile", etcd.Tls.KeyFile),
                 new("etcd-prefix", prefix),
                 new("etcd-compaction-interval", "0s"),
+                // It would release a leaked address before that is compared.
+                new("service-allocation-repair", "false"),
                 new("shutdown-delay-duration", "0s"),
                 // Objects are compared in the version that they are stored in, which may be a beta that is off by default.
                 new("runtime-config", "api/all=true"),

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
 using Ballast.Admin;
 using Ballast.Admin.Files;
@@ -169,7 +170,7 @@ public sealed class SnapshotProof(
             "Compare objects",
             async token =>
             {
-                wrong = await ObjectDifferenceAsync(new ObjectComparison(server.Client, contents.Revision), sample, token);
+                wrong = await ObjectDifferenceAsync(new ObjectComparison(server.Client, contents.Revision), restored.Client, sample, token);
                 return $"{sample.Count} of {contents.Count}";
             },
             cancel
@@ -201,22 +202,27 @@ public sealed class SnapshotProof(
             : $"the restored store has {count} keys at revision {contents.Revision}, but the snapshot holds {contents.Count}";
     }
 
-    private static async Task<string?> ObjectDifferenceAsync(
+    /// <summary>A new server replaces old bindings and finishes deletions. What it has written is no fault of the snapshot.</summary>
+    internal static async Task<string?> ObjectDifferenceAsync(
         ObjectComparison comparison,
-        IReadOnlyList<(JsonObject Object, long ModRevision)> sample,
+        EtcdClient etcd,
+        IReadOnlyList<(string Key, JsonObject Object, long ModRevision)> sample,
         CancellationToken cancel
     )
     {
-        foreach (var (stored, modRevision) in sample)
+        foreach (var (key, stored, modRevision) in sample)
         {
-            if (await comparison.DifferenceAsync(stored, modRevision, cancel) is { } difference)
+            if (
+                await comparison.DifferenceAsync(stored, modRevision, cancel) is { } difference
+                && (await etcd.KeyValues.GetAsync(key, cancel))?.ModRevision == modRevision
+            )
                 return difference;
         }
         return null;
     }
 
     /// <summary>Some objects of each resource, so that none is missed for being rare.</summary>
-    private List<(JsonObject Object, long ModRevision)> Sample(SnapshotContents contents)
+    private List<(string Key, JsonObject Object, long ModRevision)> Sample(SnapshotContents contents)
     {
         var names = contents
             .Names.Where(n =>
@@ -230,9 +236,15 @@ public sealed class SnapshotProof(
         [
             .. contents
                 .ValuesOf(names)
-                .Values.Select(v => (StoredValue.Parse(v.Value), v.ModRevision))
-                .Where(v => v.Item1?["kind"] is not null)
-                .Select(v => (v.Item1!, v.ModRevision)),
+                .Select(v =>
+                    (
+                        Key: Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(v.Key)),
+                        Object: StoredValue.Parse(v.Value.Value),
+                        v.Value.ModRevision
+                    )
+                )
+                .Where(v => v.Object?["kind"] is not null)
+                .Select(v => (v.Key, v.Object!, v.ModRevision)),
         ];
     }
 

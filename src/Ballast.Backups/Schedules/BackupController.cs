@@ -88,7 +88,7 @@ internal sealed class BackupController(
         {
             _owner = await work.OwnerAsync(cancel);
             await TryDeletingAsync(() => store.RemoveUnfinishedAsync(cancel));
-            if (await NameToTakeAsync(due, cancel) is { } name)
+            if ((isExtra || !await IsOvertakenAsync(due, cancel)) && await NameToTakeAsync(due, cancel) is { } name)
                 await TakeAsync(name, isExtra, cancel);
             // Check all unproven backups: a leader may have died before it had proven its own.
             foreach (var unproven in (await store.ListAsync(_owner, cancel)).Where(b => b.Proof is null && HasKeyOf(b.Backup)))
@@ -118,6 +118,16 @@ internal sealed class BackupController(
             reports.Warn("BackupPruneFailed", refused.Message);
         }
     }
+
+    /// <summary>After a change to a rarer schedule, a backup with the name of that time would count as the oldest, and be pruned.</summary>
+    private async Task<bool> IsOvertakenAsync(DateTimeOffset due, CancellationToken cancel) =>
+        (await store.ListAsync(_owner, cancel)).Any(stored =>
+            stored is { Backup.Extra: false, Proof: null or { Proven: true } }
+            && HasKeyOf(stored.Backup)
+            && string.CompareOrdinal(stored.Name, _owner.NameAt(due)) > 0
+            // One from a clock that was ahead must not end all backups.
+            && string.CompareOrdinal(stored.Name, _owner.NameAt(time.GetUtcNow())) <= 0
+        );
 
     /// <summary>Null if the backup is there. An earlier cluster may have used its name: it then takes the next free second.</summary>
     private async Task<string?> NameToTakeAsync(DateTimeOffset due, CancellationToken cancel)

@@ -46,6 +46,19 @@ public sealed class BackupControllerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_rarer_schedule_makes_up_for_no_time_before_the_newest_backup()
+    {
+        await using (Lead())
+            await ToldAsync("stored 1");
+        _reports.Clear();
+
+        await using (new Term(new BackupController(BackupSchedule.Parse("0 0 1 1 *"), keep: 1, _store, _work, _reports, _time).RunAsync))
+            await ToldAsync("stored 1");
+
+        Assert.Equal(["take 120000", "prove 120000"], _work.Done);
+    }
+
+    [Fact]
     public async Task Extra_backups_push_no_scheduled_one_out_and_do_not_pile_up()
     {
         var controller = new BackupController(BackupSchedule.Parse("0 * * * *"), keep: 2, _store, _work, _reports, _time);
