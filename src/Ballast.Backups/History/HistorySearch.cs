@@ -10,7 +10,8 @@ public sealed class HistorySearch(ObjectSelection selection)
 {
     private const string Definitions = "apiextensions.k8s.io/customresourcedefinitions/";
 
-    private (ObjectName Name, string[] Resources)[] _names = [];
+    private (ObjectName Name, string[] Resources, bool IsOfOtherGroup)[] _names = [];
+    private bool _hasUnreadLabels;
 
     /// <summary>Asks the cluster for its CustomResourceDefinitions. Its result is null if the cluster does not answer.</summary>
     public Func<CancellationToken, Task<List<JsonObject>?>> LiveDefinitions { get; init; } = _ => Task.FromResult<List<JsonObject>?>(null);
@@ -57,6 +58,8 @@ public sealed class HistorySearch(ObjectSelection selection)
             notes.Add(
                 $"\"{unknown.Type}\" is no built-in type, and the log does not define it; without the cluster, name it by its plural"
             );
+        if (_hasUnreadLabels)
+            notes.Add("--selector leaves out what is encrypted at rest, because its labels cannot be read");
         if (cluster is null && all.Select(segment => segment.Cluster).Except([own]).ToList() is [_, ..] others)
             notes.Add($"this is cluster {own}; for {string.Join(", ", others)}, add --cluster");
         if (found.Count > Limit)
@@ -78,7 +81,10 @@ public sealed class HistorySearch(ObjectSelection selection)
                 logged.AddRange(changes.Where(IsOfDefinition).Select(DefinitionIn).OfType<JsonObject>());
         }
         var types = new ResourceTypes([.. live ?? [], .. logged]);
-        _names = [.. selection.Names.Select(name => (name, types.ResourcesOf(name)))];
+        _names =
+        [
+            .. selection.Names.Select(name => (name, types.ResourcesOf(name), name.Group is not null && !ResourceTypes.IsBuiltIn(name))),
+        ];
         var unknown = selection.Names.FirstOrDefault(name => !types.Knows(name));
         return unknown is null || live is null
             ? unknown
@@ -119,9 +125,12 @@ public sealed class HistorySearch(ObjectSelection selection)
         if (isEvent ? change.IsDelete : !isNamed)
             return null;
         var described = new ChangeDescription(change, key);
-        if (!(isNamed || IsAboutNamed(described)) || !new[] { described.Before, described.After }.Any(HasLabels))
+        if (!(isNamed || IsAboutNamed(described)))
             return null;
-        return described.ToEntry(WithDiff, ShowsSecrets);
+        if (HasLabels(described.Before) || HasLabels(described.After))
+            return described.ToEntry(WithDiff, ShowsSecrets);
+        _hasUnreadLabels |= StoredValue.KeyNameOf((change.IsDelete ? change.Values().Previous : change.Values().Current).Span) is not null;
+        return null;
 
         bool HasLabels(JsonObject? version) =>
             selection.Labels.IsEverything || (version is not null && selection.Labels.Matches(version.Labels));
@@ -142,17 +151,20 @@ public sealed class HistorySearch(ObjectSelection selection)
         || key.Namespace == ns
         || (key.Namespace.Length == 0 && (_names is not [] || (key.Is("namespaces") && key.Name == ns)));
 
-    private bool IsNamed(StoredKey key) =>
+    /// <param name="isInAnyGroup">Otherwise a key without a group is that of a built-in type.</param>
+    private bool IsNamed(StoredKey key, bool isInAnyGroup = false) =>
         _names is []
         || Array.Exists(_names, named =>
             named.Resources.Contains(key.Resource)
             && (named.Name.Name ?? key.Name) == key.Name
-            && (key.Group.Length == 0 || (named.Name.Group ?? key.Group) == key.Group)
+            && (isInAnyGroup || (key.Group.Length == 0 ? !named.IsOfOtherGroup : (named.Name.Group ?? key.Group) == key.Group))
         );
 
     private bool IsAboutNamed(ChangeDescription said) =>
         said.After?["involvedObject"] is { } about
-        && Array.Exists(ResourceTypes.Guesses($"{about["kind"]}"), resource => IsNamed(new("", resource, "", $"{about["name"]}")));
+        && Array.Exists(ResourceTypes.Guesses($"{about["kind"]}"), resource =>
+            IsNamed(new("", resource, "", $"{about["name"]}"), isInAnyGroup: true)
+        );
 }
 
 /// <param name="Entries">Oldest first.</param>

@@ -44,18 +44,23 @@ internal sealed class ResourceTypes(IReadOnlyList<JsonObject> definitions)
     /// <summary>The category <c>all</c>.</summary>
     private static readonly string[] All = ["po", "rc", "svc", "ds", "deploy", "rs", "sts", "hpa", "cj", "jobs"];
 
-    public static bool IsBuiltIn(ObjectName name) =>
-        (
-            name.Group is null
-            || !name.Group.Contains('.', StringComparison.Ordinal)
-            || name.Group.EndsWith(".k8s.io", StringComparison.Ordinal)
-        )
-        && (
-            ShortNames.ContainsKey(name.Type)
-            || SchemaCatalog
-                .BuiltIn.Names.Select(schema => schema[(schema.LastIndexOf('.') + 1)..].ToLowerInvariant())
-                .Any(kind => kind == name.Type || Guesses(kind).Contains(name.Type))
+    public static bool IsBuiltIn(ObjectName name)
+    {
+        var type = ShortNames.GetValueOrDefault(name.Type, name.Type);
+        // A schema's name ends in GROUP.VERSION.KIND, with only the first word of the group.
+        var word = name.Group?.Split('.') switch
+        {
+            null => null,
+            ["internal", "apiserver", "k8s", "io"] => "apiserverinternal",
+            [_] or [_, .., "k8s", "io"] => name.Group.Split('.')[0],
+            _ => "",
+        };
+        return SchemaCatalog.BuiltIn.Names.Any(schema =>
+            schema.Split('.') is [.., var group, _, var kind]
+            && (word ?? group) == group
+            && (kind.Equals(type, StringComparison.OrdinalIgnoreCase) || Guesses(kind).Contains(type))
         );
+    }
 
     /// <summary>The resources that a kind or a plural may mean.</summary>
     public static string[] Guesses(string type)

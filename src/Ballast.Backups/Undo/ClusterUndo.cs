@@ -52,17 +52,17 @@ public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths host
 
         async Task<string> CompareAsync(CancellationToken token)
         {
-            var (reader, past) = await ReadPastAsync(point, snapshot, selection, token);
-            var (live, later) = (await reader.ReadAsync(api, revision: null, token), new LaterChanges(store, point, time));
+            var (past, live, deleted) = await ReadAsync(point, snapshot, selection, token);
             foreach (var (kind, why) in past.Unreadable.Concat(live.Unreadable).DistinctBy(unreadable => unreadable.Key))
                 steps.Warn($"objects of the kind {kind} are left out: {why}");
             var planner = new UndoPlanner(past, live, options with { NewUids = !await RestoresAsync(token) }, time.GetUtcNow())
             {
-                DeletedVolumes = await DeletedVolumesAsync(past, live, later, token),
+                DeletedVolumes = deleted,
+                UnknownVolumes = [.. MissingVolumes(past, live).Except(deleted.Keys)],
             };
             planner = planner with { Refusals = await new DryRuns(api).RefusalsAsync(planner.Plan(selection), token) };
             plan = new(point.Time, point.Revision, planner.Plan(selection)) { Live = live };
-            await later.RequireDatedAsync(to, plan.Steps, token);
+            await new LaterChanges(store, point, time).RequireDatedAsync(to, plan.Steps, token);
             return "";
         }
     }
@@ -78,7 +78,10 @@ public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths host
     public Task RunAsync(UndoPlan plan, CancellationToken cancel) =>
         new UndoRun(plan.Steps, plan.Live, api, options, steps, time).RunAsync(cancel);
 
-    private async Task<(StateReader, ClusterState)> ReadPastAsync(
+    private static List<string> MissingVolumes(ClusterState past, ClusterState live) =>
+        [.. past.OfKind(Kinds.Volume).Where(volume => live.Find(volume.Id) is null).Select(volume => volume.Id.Name)];
+
+    private async Task<(ClusterState Past, ClusterState Live, Dictionary<string, ApiObject> DeletedVolumes)> ReadAsync(
         PointInTime point,
         string snapshot,
         ObjectSelection selection,
@@ -91,7 +94,7 @@ public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths host
             await KeysAsync(point.Backup, snapshot, cancel)
         );
         await using var etcd = await ScratchEtcd.FromSnapshotAsync(snapshot, scratch, time, cancel);
-        await using var past = await Proofs.ScratchApiServer.StartAsync(
+        await using var server = await Proofs.ScratchApiServer.StartAsync(
             Environment.ProcessPath!,
             etcd,
             prefix,
@@ -100,9 +103,18 @@ public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths host
             time,
             cancel
         );
-        var (then, now) = (await ApiResource.DiscoverAsync(past.Client, cancel), await ApiResource.DiscoverAsync(api, cancel));
+        var (then, now) = (await ApiResource.DiscoverAsync(server.Client, cancel), await ApiResource.DiscoverAsync(api, cancel));
         var reader = new StateReader([.. then.UnionBy(now, resource => resource.Kind)], selection);
-        return (reader, await reader.ReadAsync(past.Client, point.Revision, cancel));
+        var (past, live) = (
+            await reader.ReadAsync(server.Client, point.Revision, cancel),
+            await reader.ReadAsync(api, revision: null, cancel)
+        );
+        var decryption = new Decryption(etcd.Client, prefix, server.Client, time);
+        var later = new LaterChanges(store, point, time)
+        {
+            Decrypt = (key, value, token) => decryption.ReadAsync(past.ResourceOf(Kinds.Volume)!, key, value, token),
+        };
+        return (past, live, await DeletedVolumesAsync(past, live, later, cancel));
     }
 
     /// <summary>Whether objects come back with their uids.</summary>
@@ -126,18 +138,10 @@ public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths host
         CancellationToken cancel
     )
     {
-        var missing = past.OfKind(Kinds.Volume).Where(volume => live.Find(volume.Id) is null).Select(volume => volume.Id.Name).ToList();
+        var missing = MissingVolumes(past, live);
         if (missing.Count == 0 && past.OfKind(Kinds.Claim).All(claim => claim.Spec("volumeName") is not null))
             return [];
-        var last = await later.DeletedVolumesAsync(
-            past.ResourceOf(Kinds.Volume)!,
-            missing,
-            (await NowAsync(cancel)).Revision!.Value,
-            cancel
-        );
-        if (missing.Except(last.Keys).ToList() is [var first, .. var more])
-            steps.Warn($"the log does not tell how the volume {first} and {more.Count} more were deleted, so their policy of then counts");
-        return last;
+        return await later.DeletedVolumesAsync(past.ResourceOf(Kinds.Volume)!, missing, (await NowAsync(cancel)).Revision!.Value, cancel);
     }
 
     private async Task<PointInTime> FindAsync(RecoveryTarget to, CancellationToken cancel)

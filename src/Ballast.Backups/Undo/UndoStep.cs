@@ -67,6 +67,11 @@ public sealed class UndoStep
 
     /// <summary>For a deletion that a controller carries out: the object whose step makes it do so.</summary>
     internal ObjectId? Cause { get; init; }
+
+    /// <summary>The pods that go with a replaced StatefulSet, because they would block those of the old form.</summary>
+    internal List<ApiObject> Displaced { get; } = [];
+
+    internal void AddNote(string note) => Note = Note is null ? note : $"{Note}; {note}";
 }
 
 /// <param name="Prune">Delete what was created since.</param>

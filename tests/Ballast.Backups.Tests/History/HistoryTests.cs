@@ -99,6 +99,33 @@ public sealed class HistoryTests : LoggedEtcd
             $$"""{"spec": {"group": "example.com", "names": {"plural": "{{plural}}", "shortNames": ["{{shortName}}"]} } }""";
     }
 
+    [Theory]
+    [InlineData("pods.foo", 0)]
+    [InlineData("deployments.batch", 0)]
+    [InlineData("deployments.example.com", 0)]
+    [InlineData("deploy.apps", 1)]
+    [InlineData("ingresses.networking.k8s.io", 1)]
+    public async Task A_built_in_type_is_only_in_its_own_group(string type, int count)
+    {
+        await using var leader = await RunAsync();
+        await PutAsync("pods/a/p", """{"kind":"Pod"}""");
+        await PutAsync("ingress/a/i", """{"kind":"Ingress"}""");
+        await LogAsync("deployments/a/d", """{"kind":"Deployment"}""");
+
+        Assert.Equal(count, (await LinesAsync(new(ObjectSelection.Parse([type])) { Limit = 9 })).Count());
+    }
+
+    [Fact]
+    public async Task A_selector_tells_of_the_labels_that_it_cannot_read()
+    {
+        await using var leader = await RunAsync();
+        await LogAsync("secrets/a/s", "k8s:enc:secretbox:v1:key1:abc");
+
+        var timeline = await new HistorySearch(ObjectSelection.Parse([], labels: "a=db")) { Limit = 9 }.RunAsync(Store, Uid, Cancel);
+
+        Assert.Contains("encrypted at rest", Assert.Single(timeline.Notes), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void An_empty_variable_or_a_malformed_selector_selects_nothing()
     {

@@ -12,6 +12,7 @@ public sealed class PlannerTests
     private const string Claim = "pvc/data-db-0 {spec: {volumeName: v}}";
     private const string Second = "pvc/data-db-1 {spec: {volumeName: w}}";
     private const string Scaler = "hpa/web {spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}}";
+    private const string SetScaler = "hpa/db {spec: {scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: db}}}";
     private const string Finished = "status: {conditions: [{type: Complete, status: 'True', lastTransitionTime: '2027-01-01T00:00:00Z'}]}";
 
     private static readonly DateTimeOffset Now = new(2027, 1, 3, 0, 0, 0, TimeSpan.Zero);
@@ -51,6 +52,18 @@ public sealed class PlannerTests
         {
             Deleted = Volume("Delete", "Released"),
         },
+        ["the log does not tell how a volume was deleted"] = new(
+            [Set(1), Claim, Volume("Retain")],
+            [],
+            "sts/db",
+            [
+                "skip persistentvolumeclaim/data-db-0: ✗ the change log does not tell whether the volume v was deleted with its data",
+                "skip statefulset/db: ✗ it would start empty without persistentvolumeclaim/data-db-0",
+            ]
+        )
+        {
+            Unknown = ["v"],
+        },
         ["a claim was bound only later"] = new(
             ["pvc/data-db-0 {spec: {}}"],
             [Volume("Retain", "Released")],
@@ -86,6 +99,100 @@ public sealed class PlannerTests
             [Set(2), Second],
             "sts/db --prune",
             ["revert statefulset/db", "delete persistentvolumeclaim/data-db-1: it goes when statefulset/db is scaled down; its data"]
+        ),
+        ["a set has grown by its autoscaler"] = new(
+            [SetScaler, Set(1)],
+            [SetScaler, Set(2), Second],
+            "ns/shop --prune",
+            ["skip statefulset/db: it keeps its 2", "skip persistentvolumeclaim/data-db-1: it did not exist then, but statefulset/db uses"]
+        ),
+        ["a set has grown, and cannot be reverted"] = new(
+            [Set(1)],
+            [Set(2), Second],
+            "ns/shop --prune",
+            ["skip statefulset/db: ✗ refused", "skip persistentvolumeclaim/data-db-1: it did not exist then, but statefulset/db uses"]
+        )
+        {
+            Refusal = new("refused", IsReplaceable: false),
+        },
+        ["a set has grown, and only claims are pruned"] = new(
+            [Set(1)],
+            [Set(2), Second],
+            "pvc --prune",
+            ["skip persistentvolumeclaim/data-db-1: it did not exist then, but statefulset/db uses"]
+        ),
+        ["a pruned owner would take the claim of a set that stays"] = new(
+            [Set(1)],
+            [Set(2), "cm/new", "pvc/data-db-1 owner=cm/new"],
+            "cm/new --prune",
+            ["delete configmap/new", "link persistentvolumeclaim/data-db-1: it is freed from an owner"]
+        ),
+        ["a later set goes with its operator's object"] = new(
+            [],
+            ["db/new", Set(1, "owner=db/new"), Claim],
+            "ns/shop --prune",
+            ["delete database/new", "delete statefulset/db", "delete persistentvolumeclaim/data-db-0"]
+        ),
+        ["a set has grown onto a claim that was kept"] = new(
+            [Set(1), Second],
+            [Set(2), Second],
+            "ns/shop --prune",
+            ["skip statefulset/db: ✗ scaling down deletes persistentvolumeclaim/data-db-1, which existed then"]
+        ),
+        ["a claim was renamed"] = new(
+            [Claim, Volume("Delete")],
+            ["pvc/d {spec: {volumeName: v}}", Volume("Retain", claim: "d")],
+            "ns/shop,pv/v --prune",
+            [
+                "create persistentvolumeclaim/data-db-0: ✗ it comes back empty: the volume v now belongs to shop/d",
+                "delete persistentvolumeclaim/d",
+                "skip persistentvolume/v: it keeps the policy Retain: its claim is going",
+            ]
+        ),
+        ["a claim was renamed, and deleted"] = new(
+            [Claim, Volume("Delete")],
+            [Volume("Retain", "Released", "d")],
+            "pvc/data-db-0",
+            ["create persistentvolumeclaim/data-db-0: with the data of persistentvolume/v, as the later claim d has left it"]
+        ),
+        ["another namespace has used the volume"] = new(
+            [Claim, Volume("Delete")],
+            [Volume("Retain", "Released", "d", "bank")],
+            "pvc/data-db-0",
+            ["create persistentvolumeclaim/data-db-0: ✗ it comes back empty: the volume v was last used by bank/d, which is gone"]
+        ),
+        ["a set has made a new claim"] = new(
+            [Set(1), Claim, Volume("Delete")],
+            [Set(1), "pvc/data-db-0 uid=new {spec: {volumeName: w}}", Volume("Retain", "Released")],
+            "sts/db",
+            [
+                "skip persistentvolumeclaim/data-db-0: ✗ a new claim has its name, so its pods run on a new, empty volume. The old data "
+                    + "is retained in persistentvolume/v: set whenScaled to Retain and scale statefulset/db to 0, delete the new claim",
+            ]
+        ),
+        ["a set's update has broken its pod"] = new(
+            ["sts/db {spec: {template: {a: old}}, status: {updateRevision: db-old}}"],
+            ["sts/db {spec: {template: {a: new}}}", "pod/db-0 owner=sts/db {metadata: {labels: {controller-revision-hash: db-new}}}"],
+            "sts/db",
+            ["revert statefulset/db: it does not replace pod/db-0, which is not ready"]
+        ),
+        ["a set was deleted, and another's pod has the name of its own"] = new(
+            ["sts/db {spec: {selector: {matchLabels: {a: old}}}}"],
+            ["pod/db-0 {metadata: {labels: {a: other}}}"],
+            "sts/db",
+            ["create statefulset/db: it does not select pod/db-0"]
+        ),
+        ["an owner was added, and a finalizer removed"] = new(
+            ["pvc/c {spec: {}}", "cm/c {metadata: {finalizers: [example.com/f]}}"],
+            ["pvc/c owner=cm/c {spec: {}}", "cm/c"],
+            "ns/shop",
+            ["skip persistentvolumeclaim/c: it keeps its new owner ConfigMap c", "skip configmap/c: it stays without the finalizer"]
+        ),
+        ["a Deployment's claim was deleted too"] = new(
+            ["pvc/c {spec: {}}", "deploy/web {spec: {template: {spec: {volumes: [{persistentVolumeClaim: {claimName: c}}]}}}}"],
+            [],
+            "deploy/web",
+            ["create deployment/web", "skip persistentvolumeclaim/c: ✗ it is gone too, and deployment/web cannot start without it"]
         ),
         ["a later owner takes its own along, and not what it has adopted"] = new(
             ["secret/old"],
@@ -333,8 +440,8 @@ public sealed class PlannerTests
             new UndoPlan(Now, 1, Plan(new(["cm/a {data: {v: old}}", "cm/b"], live, "ns/shop --prune", []))).Id;
     }
 
-    private static string Volume(string policy, string phase = "Bound") =>
-        $"pv/v {{spec: {{persistentVolumeReclaimPolicy: {policy}, claimRef: {{namespace: shop, name: data-db-0, uid: pvc/data-db-0}}}}, "
+    private static string Volume(string policy, string phase = "Bound", string claim = "data-db-0", string ns = "shop") =>
+        $"pv/v {{spec: {{persistentVolumeReclaimPolicy: {policy}, claimRef: {{namespace: {ns}, name: {claim}, uid: pvc/{claim}}}}}, "
         + $"status: {{phase: {phase}}}}}";
 
     private static string Set(int replicas, string words = "") =>
@@ -368,14 +475,17 @@ public sealed class PlannerTests
         return new UndoPlanner(Objects.State(given.Past), live, options, Now)
         {
             DeletedVolumes = new[] { given.Deleted }.OfType<string>().Select(Objects.Parse).ToDictionary(volume => volume.Id.Name),
+            UnknownVolumes = given.Unknown,
             Refusals = given.Refusal is { } refusal ? live.Objects.ToDictionary(item => item.Id, _ => refusal) : [],
-        }.Plan(ObjectSelection.Parse([words[0]], "shop"));
+        }.Plan(ObjectSelection.Parse(words[0].Split(','), "shop"));
     }
 
     private sealed record Case(string[] Past, string[] Live, string Command, string[] Plan)
     {
         /// <summary>A volume as the change log has it last.</summary>
         public string? Deleted { get; init; }
+
+        public string[] Unknown { get; init; } = [];
 
         public Refusal? Refusal { get; init; }
 

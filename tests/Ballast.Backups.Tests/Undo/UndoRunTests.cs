@@ -3,6 +3,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.Backups.History;
 using Ballast.Backups.Undo;
 using Ballast.Backups.Undo.Planning;
+using Ballast.Backups.Undo.Running;
 using Ballast.Client;
 using Ballast.Testing;
 using k8s.Models;
@@ -129,6 +130,70 @@ public sealed class UndoRunTests(UndoneCluster cluster) : IClassFixture<UndoneCl
             (past.OfKind(Kinds.Claim).Single().Uid, "StatefulSet"),
             now.OfKind(Kinds.Claim).Select(c => (c.Uid, c.Controller)).Single()
         );
+    }
+
+    [Fact]
+    public async Task A_set_is_to_be_scaled_down_and_the_user_hears_if_a_new_claim_has_come_first()
+    {
+        var ns = await cluster.CreateAsync(Set(1));
+        var past = await cluster.AtRestAsync(ns);
+        await cluster.DeleteAsync(ns, "pvc/data-db-0");
+        var (first, late) = (await PlanAsync(), await PlanAsync());
+        var steps = new NoSteps();
+
+        await new UndoRun(
+            first.Steps,
+            first.Live,
+            cluster.Api,
+            new() { Timeout = TimeSpan.FromSeconds(1) },
+            steps,
+            TimeProvider.System
+        ).RunAsync(TestContext.Current.CancellationToken);
+        Assert.Contains("scale statefulset/db to 0", Assert.Single(steps.Warnings), StringComparison.Ordinal);
+
+        await cluster.DeleteAsync(ns, "pod/db-0");
+        await cluster.AtRestAsync(ns);
+        await cluster.RunAsync(late, new());
+        Assert.Contains("empty volume. The old data is retained", Assert.Single(late.Steps).Problem, StringComparison.Ordinal);
+
+        await cluster.PatchAsync(ns, "sts/db", """{"spec": {"replicas": 0}}""");
+        await Eventually.TrueAsync(async () => await cluster.FindAsync(ns, "pvc/data-db-0") is null, "the new claim goes");
+        await cluster.UndoAsync(past, ns, name: "sts/db");
+        Assert.Equal(Own(past, ns), Own(await cluster.AtRestAsync(ns), ns));
+
+        Task<(List<UndoStep> Steps, ClusterState Live)> PlanAsync() => cluster.PlanAsync(past, ns, new(), "pvc/data-db-0");
+    }
+
+    [Fact]
+    public async Task A_set_that_is_replaced_for_its_selector_gets_its_own_pods()
+    {
+        var ns = await cluster.CreateAsync(Set(1));
+        var past = await cluster.AtRestAsync(ns);
+        await cluster.DeleteAsync(ns, "sts/db");
+        await cluster.AtRestAsync(ns);
+        await cluster.ApplyAsync(ns, Set(1).Replace("app: db", "app: other", StringComparison.Ordinal));
+        await cluster.AtRestAsync(ns);
+
+        await cluster.UndoAsync(past, ns, new(Replace: true), "sts/db");
+
+        var now = await cluster.AtRestAsync(ns);
+        Assert.Equal(["db old"], Images(now, ns));
+        Assert.Equal(past.OfKind(Kinds.Claim).Single().Uid, now.OfKind(Kinds.Claim).Single().Uid);
+    }
+
+    [Fact]
+    public async Task The_user_hears_how_to_get_a_claim_past_a_LimitRange()
+    {
+        var ns = await cluster.CreateAsync($"v1 PersistentVolumeClaim data spec: {{{Storage}}}");
+        await cluster.ApplyAsync(ns, Limit);
+        var past = await cluster.AtRestAsync(ns);
+        await cluster.DeleteAsync(ns, "pvc/data");
+        await cluster.AtRestAsync(ns);
+        var plan = await cluster.PlanAsync(past, ns, new());
+
+        await cluster.RunAsync(plan, new());
+
+        Assert.Contains("delete limitrange/small", Assert.Single(plan.Steps).Problem, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -6,12 +6,16 @@ namespace Ballast.Backups.Undo.Planning;
 /// <summary>A field of the spec that another object makes it harmful to revert.</summary>
 internal sealed record KeptField(string Name, string Note)
 {
+    /// <param name="isClaimPruned">For a volume: the plan deletes its claim.</param>
     /// <returns>Null if there is none.</returns>
-    public static KeptField? Of(ApiObject then, ApiObject now, ClusterState past, ClusterState live)
+    public static KeptField? Of(ApiObject then, ApiObject now, ClusterState past, ClusterState live, bool isClaimPruned)
     {
         if (then.Kind == Kinds.Volume)
             return
-                now.Spec(VolumeData.Policy) == "Retain" && then.Spec(VolumeData.Policy) is { } old and not "Retain" && LosesClaim(now, live)
+                now.Spec(VolumeData.Policy) == "Retain"
+                && then.Spec(VolumeData.Policy) is { } old and not "Retain"
+                && !VolumeData.IsHeld(now)
+                && (isClaimPruned || LosesClaim(now, live))
                 ? new(VolumeData.Policy, $"it keeps the policy Retain: its claim is going, so {old} would delete its data")
                 : null;
         // An autoscaler leaves a workload at 0 alone.
@@ -34,7 +38,6 @@ internal sealed record KeptField(string Name, string Note)
 
     private static bool LosesClaim(ApiObject volume, ClusterState live) =>
         volume.Phase == "Bound"
-        && !VolumeData.IsHeld(volume)
         && VolumeData.ClaimOf(volume) is { } id
         && (live.FindLasting(id) is not { } claim || claim.Owners.Any(owner => live.FindLasting(live.IdOf(owner, claim)) is null));
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.Admin;
 using Ballast.ApiMachinery.Objects;
 
@@ -15,7 +16,9 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
         foreach (var step in plan.Values.Where(step => step.Action < UndoAction.Link).ToList())
             ScaleDown(step);
         var releases = scope.Then.Where(item => past.FindLasting(item.Id) is not null).Select(ReleaseOf).OfType<string>().ToHashSet();
-        foreach (var item in scope.Later.Where(item => live.FindLasting(item.Id) is not null && !Derived.Is(item, live)))
+        var later = scope.Later.Where(item => live.FindLasting(item.Id) is not null && !Derived.Is(item, live));
+        // Claims last: they depend on which sets stay.
+        foreach (var item in later.OrderBy(item => item.Kind == Kinds.Claim))
         {
             if (plan.GetValueOrDefault(item.Id)?.Action != UndoAction.Delete)
                 plan[item.Id] = LeftOver(item, isLaterRelease: releases.Contains(ReleaseOf(item) ?? ""));
@@ -40,15 +43,24 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
                 Note = item.Kind is Kinds.Claim or Kinds.Volume ? $"{why}; {DataNote}" : why,
             };
 
+    private static JsonObject WithoutOwners(ApiObject item)
+    {
+        var document = item.Document.DeepClone().AsObject();
+        document.Metadata.Remove("ownerReferences");
+        return document;
+    }
+
     private void ScaleDown(UndoStep step)
     {
         var claims = StatefulSets.Below(step.Item, past).SelectMany(set => StatefulSets.ScaledAway(set, live)).ToList();
-        if (claims is [var first, ..] && !options.Prune)
-            plan[step.Item.Id] = new(UndoAction.Skip, step.Item)
-            {
-                Diff = step.Diff,
-                Problem = $"it needs --prune: scaling down deletes {first}" + (claims.Count > 1 ? $" and {claims.Count - 1} more" : ""),
-            };
+        var problem =
+            claims.Find(claim => past.FindLasting(claim.Id) is not null) is { } old
+                ? $"scaling down deletes {old}, which existed then: scale it down with whenScaled set to Retain, and run this again"
+            : claims is [var first, .. var more] && !options.Prune
+                ? $"it needs --prune: scaling down deletes {first}" + (more.Count > 0 ? $" and {more.Count} more" : "")
+            : null;
+        if (problem is not null)
+            plan[step.Item.Id] = new(UndoAction.Skip, step.Item) { Diff = step.Diff, Problem = problem };
         else
             claims.ForEach(claim => plan[claim.Id] = Delete(claim, $"it goes when {step.Object} is scaled down", step.Item.Id));
     }
@@ -57,6 +69,7 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
     {
         var why = past.Find(item.Id) is null ? "it did not exist then" : "it was being deleted then";
         return item.Kind == Kinds.Volume ? new(UndoAction.Skip, item) { Note = $"{why}, but its data could not come back" }
+            : UserOf(item) is { } set ? new(UndoAction.Skip, item) { Note = $"{why}, but {set} uses it" }
             : item.Controller is { } owner and not "StatefulSet" ? new(UndoAction.Skip, item) { Note = $"{why}; it is left to its {owner}" }
             : isLaterRelease && (options.Prune || !item.IsProtected)
                 ? Delete(item, "Helm would take this later revision for the deployed one")
@@ -64,7 +77,35 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
             : new(UndoAction.Skip, item) { Note = $"{why}; --prune deletes it" };
     }
 
-    /// <summary>The garbage collector takes what has no owner left. What existed then is freed from its new owners first.</summary>
+    /// <summary>The StatefulSet that uses this claim once the plan has run; null if none does, or it is no claim.</summary>
+    private ApiObject? UserOf(ApiObject claim) =>
+        claim.Kind != Kinds.Claim
+            ? null
+            : past.OfKind(Kinds.StatefulSet)
+                .Concat(live.OfKind(Kinds.StatefulSet))
+                .Where(set => set.Id.Namespace == claim.Id.Namespace)
+                .Select(set => Afterwards(set.Id))
+                .FirstOrDefault(set => set is not null && StatefulSets.Uses(set, claim.Id));
+
+    private ApiObject? Afterwards(ObjectId id) =>
+        plan.GetValueOrDefault(id) is { Action: < UndoAction.Link } written ? written.Item
+        : live.FindLasting(id) is { } present && !Goes(present, []) ? present
+        : null;
+
+    /// <summary>Whether the plan deletes it, or <see cref="Cascade"/> will.</summary>
+    private bool Goes(ApiObject item, string[] below)
+    {
+        if (plan.GetValueOrDefault(item.Id)?.Action == UndoAction.Delete)
+            return true;
+        if (past.FindLasting(item.Id) is not null || below.Contains(item.Uid))
+            return false;
+        return live.ParentsOf(item).Any(AlsoGoes)
+            || (item.Owners.Any() && item.Owners.All(owner => AlsoGoes(live.Find(live.IdOf(owner, item)))));
+
+        bool AlsoGoes(ApiObject? above) => above is not null && Goes(above, [.. below, item.Uid]);
+    }
+
+    /// <summary>The garbage collector takes what has no owner left. What must stay is freed from its new owners first.</summary>
     private void Cascade()
     {
         var going = new Queue<(ApiObject Item, ObjectId Cause)>(
@@ -78,6 +119,8 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
             {
                 if (past.FindLasting(item.Id) is { } old && !Derived.Is(old, past))
                     Disown(old, item);
+                else if (!uids.Contains(item.Uid) && UserOf(item) is not null)
+                    Disown(new(item.Resource, WithoutOwners(item)), item);
                 else if (uids.Add(item.Uid))
                 {
                     going.Enqueue((item, next.Cause));

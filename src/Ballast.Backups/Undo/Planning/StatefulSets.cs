@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Selectors;
 
 namespace Ballast.Backups.Undo.Planning;
 
@@ -27,11 +28,31 @@ internal static class StatefulSets
     /// <summary>The claims that the controller deletes once the set is as <paramref name="wanted"/>.</summary>
     public static IEnumerable<ApiObject> ScaledAway(ApiObject wanted, ClusterState live) =>
         from named in NamedAfter(wanted, live)
-        where (string?)wanted.Document["spec"]?["persistentVolumeClaimRetentionPolicy"]?["whenScaled"] == "Delete"
-        where !Wants(wanted, named.Ordinal) && live.FindLasting(named.Claim.Id) is not null
+        where DeletesWhenScaled(wanted) && !Wants(wanted, named.Ordinal) && live.FindLasting(named.Claim.Id) is not null
         let hasPod = live.Find(new("Pod", wanted.Id.Namespace, $"{wanted.Id.Name}-{named.Ordinal}")) is not null
         where hasPod || (live.Find(wanted.Id) is { } present && Wants(present, named.Ordinal))
         select named.Claim;
+
+    /// <summary>Whether one of its replicas uses that claim.</summary>
+    public static bool Uses(ApiObject set, ObjectId claim) =>
+        set.Id.Namespace == claim.Namespace
+        && PrefixesOf(set).Any(prefix => OrdinalOf(claim, prefix) is { } ordinal && Wants(set, ordinal));
+
+    /// <summary>How to stop the pod of a set's claim; null if it is no set's. A pod that is only deleted gets a new claim.</summary>
+    public static string? HowToStop(ObjectId claim, ClusterState live) =>
+        live.OfKind(Kinds.StatefulSet).FirstOrDefault(set => live.FindLasting(set.Id) is not null && Uses(set, claim)) is { } user
+            ? $"{(DeletesWhenScaled(user) ? "set whenScaled to Retain and " : "")}scale {user} to 0"
+            : null;
+
+    /// <summary>The pods that have the names of its own, and that it would not adopt.</summary>
+    public static IEnumerable<ApiObject> InTheWayOf(ApiObject set, ClusterState live) =>
+        from pod in live.In(set.Id.Namespace)
+        where pod.Kind == "Pod" && OrdinalOf(pod.Id, $"{set.Id.Name}-") is not null && !pod.Document.IsBeingDeleted
+        where set.Document["spec"]?["selector"] is JsonObject selector && !LabelSelector.From(selector).Matches(pod.Document.Labels)
+        select pod;
+
+    private static bool DeletesWhenScaled(ApiObject set) =>
+        (string?)set.Document["spec"]?["persistentVolumeClaimRetentionPolicy"]?["whenScaled"] == "Delete";
 
     private static bool Wants(ApiObject set, int ordinal)
     {
@@ -40,19 +61,21 @@ internal static class StatefulSets
         return ordinal >= first && ordinal < first + (spec.LongAt("replicas") ?? 1);
     }
 
-    private static IEnumerable<(ApiObject Claim, int Ordinal)> NamedAfter(ApiObject set, ClusterState state)
-    {
-        foreach (var template in (set.Document["spec"]?["volumeClaimTemplates"] as JsonArray ?? []).OfType<JsonObject>())
-        {
-            var prefix = $"{template.Name}-{set.Id.Name}-";
-            foreach (var claim in state.In(set.Id.Namespace).Where(item => item.Kind == Kinds.Claim))
-            {
-                if (
-                    claim.Id.Name.StartsWith(prefix, StringComparison.Ordinal)
-                    && int.TryParse(claim.Id.Name.AsSpan(prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var ordinal)
-                )
-                    yield return (claim, ordinal);
-            }
-        }
-    }
+    private static IEnumerable<(ApiObject Claim, int Ordinal)> NamedAfter(ApiObject set, ClusterState state) =>
+        from prefix in PrefixesOf(set)
+        from claim in state.In(set.Id.Namespace)
+        let ordinal = claim.Kind == Kinds.Claim ? OrdinalOf(claim.Id, prefix) : null
+        where ordinal is not null
+        select (claim, ordinal.Value);
+
+    private static IEnumerable<string> PrefixesOf(ApiObject set) =>
+        (set.Document["spec"]?["volumeClaimTemplates"] as JsonArray ?? [])
+            .OfType<JsonObject>()
+            .Select(template => $"{template.Name}-{set.Id.Name}-");
+
+    private static int? OrdinalOf(ObjectId id, string prefix) =>
+        id.Name.StartsWith(prefix, StringComparison.Ordinal)
+        && int.TryParse(id.Name.AsSpan(prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var ordinal)
+            ? ordinal
+            : null;
 }

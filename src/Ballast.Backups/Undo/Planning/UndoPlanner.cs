@@ -21,12 +21,15 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
     /// <summary>Those that were deleted since, as they were last, by name.</summary>
     public IReadOnlyDictionary<string, ApiObject> DeletedVolumes { get; init; } = new Dictionary<string, ApiObject>();
 
+    /// <inheritdoc cref="VolumeData.Unknown"/>
+    public IReadOnlyCollection<string> UnknownVolumes { get; init; } = [];
+
     public IReadOnlyDictionary<ObjectId, Refusal> Refusals { get; init; } = new Dictionary<ObjectId, Refusal>();
 
     /// <exception cref="ClusterException">A name matches nothing, or a protected object would be deleted.</exception>
     public List<UndoStep> Plan(ObjectSelection selection)
     {
-        var volumes = new VolumeData(Past, Live, DeletedVolumes);
+        var volumes = new VolumeData(Past, Live, DeletedVolumes) { Unknown = UnknownVolumes };
         var scope = new UndoScope(Past, Live, volumes, selection);
         var plan = new OrderedDictionary<ObjectId, UndoStep>();
         foreach (var item in scope.Then.Where(item => !Derived.Is(item, Past)))
@@ -34,13 +37,16 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
             if (StepFor(item, scope, volumes) is { } step)
                 plan[item.Id] = step;
         }
+        HoldBackSets(plan);
         new Pruning(Past, Live, Options, plan).Plan(scope);
+        KeepVolumesOfPruned(plan, scope);
         foreach (var revision in scope.Then.Where(item => IsNeededRevision(item, plan)).ToList())
             plan[revision.Id] = Create(revision, CreationOf(revision));
         foreach (var step in plan.Values)
             step.Needs.AddRange(NeedsOf(step));
         foreach (var step in plan.Values.Where(step => step.Action < UndoAction.Link))
             Spare(step, plan);
+        new Leftovers(Past, Live, plan).Name(scope);
         return
         [
             .. plan.Values.OrderBy(step => step.Action >= UndoAction.Delete ? (int)step.Action : 0).ThenBy(StageOf),
@@ -64,6 +70,35 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
         };
 
     private static UndoStep Skip(ApiObject item, string note) => new(UndoAction.Skip, item) { Note = note };
+
+    /// <summary>A set would make an empty claim in place of one that the plan cannot bring back.</summary>
+    private void HoldBackSets(OrderedDictionary<ObjectId, UndoStep> plan)
+    {
+        foreach (var step in plan.Values.Where(step => step.Action < UndoAction.Link).ToList())
+        {
+            var claims = StatefulSets.Below(step.Item, Past).SelectMany(set => StatefulSets.ClaimsOf(set, Past));
+            if (claims.FirstOrDefault(IsLeftOut) is { } missing)
+                plan[step.Item.Id] = new(UndoAction.Skip, step.Item) { Problem = $"it would start empty without {missing}" };
+        }
+
+        bool IsLeftOut(ApiObject claim) =>
+            plan.GetValueOrDefault(claim.Id) is { Action: UndoAction.Skip, Problem: not null } && Live.FindLasting(claim.Id) is null;
+    }
+
+    /// <summary>Their old policy would delete the data along with the claim.</summary>
+    private void KeepVolumesOfPruned(OrderedDictionary<ObjectId, UndoStep> plan, UndoScope scope)
+    {
+        foreach (var step in plan.Values.Where(step => step is { Action: UndoAction.Revert, Item.Kind: Kinds.Volume }).ToList())
+        {
+            if (VolumeData.ClaimOf(step.Live!) is not { } claim || plan.GetValueOrDefault(claim)?.Action != UndoAction.Delete)
+                continue;
+            var kept = Revert(step.Item, step.Live!, scope, volume: null, isClaimPruned: true)!;
+            if (kept.Action == UndoAction.Skip && step.Disowned.Count > 0)
+                kept = new(UndoAction.Link, step.Item) { Note = kept.Note };
+            kept.Disowned.AddRange(step.Disowned);
+            plan[step.Item.Id] = kept;
+        }
+    }
 
     private UndoStep? StepFor(ApiObject item, UndoScope scope, VolumeData volumes)
     {
@@ -118,12 +153,16 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
             return Create(claim, Creation.Copy(claim));
         if (volumes.WhyLost(volume, claim.Id) is { } lost)
         {
+            if (UnknownVolumes.Contains(volume.Id.Name))
+                return new(UndoAction.Skip, claim) { Problem = lost };
             var empty = Create(claim, Creation.Copy(claim));
             empty.Created!.ObjectAt("spec").Remove("volumeName");
             empty.Problem = $"it comes back empty: {lost}";
             return empty;
         }
         var creation = CreationOf(claim) with { Note = $"with the data of {volume}" };
+        if (VolumeData.OtherClaimOf(volume, claim.Id) is { } other)
+            creation = creation with { Note = $"{creation.Note}, as the later claim {other.Name} has left it" };
         if (Live.Find(claim.Id) is not null && volume.Spec(VolumeData.Policy) != "Retain")
             creation = creation with { Note = $"{creation.Note}, which this undo retains first: stop no pod of the claim before that" };
         creation.Document.ObjectAt("spec")["volumeName"] = volume.Id.Name;
@@ -148,23 +187,25 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
         if (volumes.Of(claim) is not { } volume)
             return Revert(claim, present, scope, volume: null);
         var lost = volumes.WhyLost(volume, claim.Id);
+        if (present.Spec("volumeName") == volume.Id.Name && VolumeData.OtherClaimOf(volume, claim.Id) is { } other)
+            lost ??= $"it has lost the volume {volume.Id.Name} to {other.Name}, which is gone: delete this claim, and run this again";
         if (lost is null && present.Spec("volumeName") == volume.Id.Name)
             return Revert(claim, present, scope, VolumeData.IsHeld(Live.FindLasting(volume.Id)) ? volume : null);
         // The binder is about to give it the volume.
         if (lost is null && present.Uid == claim.Uid)
             return Revert(claim, present, scope, volume: null);
-        return new(UndoAction.Skip, claim)
-        {
-            Problem = lost
-                ?? "a new claim has its name; to get the old data, delete the new claim with its StatefulSet or pods, and run this again",
-        };
+        var isRetained = volume.Spec(VolumeData.Policy) == "Retain" || volume.Phase is not ("Released" or "Bound");
+        return new(UndoAction.Skip, claim) { Problem = lost ?? VolumeData.NameTaken(present, volume, isRetained, Live) };
     }
 
-    private UndoStep? Revert(ApiObject item, ApiObject present, UndoScope scope, ApiObject? volume)
+    private UndoStep? Revert(ApiObject item, ApiObject present, UndoScope scope, ApiObject? volume, bool isClaimPruned = false)
     {
-        var kept = KeptField.Of(item, present, Past, Live);
+        var kept = KeptField.Of(item, present, Past, Live, isClaimPruned);
         item = kept?.Onto(item, present) ?? item;
-        var (wanted, remark) = (Content.ToRevert(item, present), Remarks.On(item, present, Live) ?? kept?.Note);
+        var (wanted, remark) = (Content.ToRevert(item, present), Remarks.On(item, present, Live));
+        // A volume does not stay with a claim that is going.
+        if (kept is not null)
+            remark = remark is null || item.Kind == Kinds.Volume ? kept.Note : $"{kept.Note}; {remark}";
         var diff = FieldChange.Between(Content.Of(present), wanted, Options.ShowSecrets);
         if (diff is [])
             return volume is not null || LacksLinks(item, present, scope) ? new(UndoAction.Link, item) { Volume = volume, Note = remark }
@@ -246,8 +287,7 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
         );
         if (step.Spared is not [var (first, _), .. var more])
             return;
-        var note = $"this undo first keeps {first}{(more.Count > 0 ? $" and {more.Count} more" : "")} from being deleted";
-        step.Note = step.Note is null ? note : $"{step.Note}; {note}";
+        step.AddNote($"this undo first keeps {first}{(more.Count > 0 ? $" and {more.Count} more" : "")} from being deleted");
     }
 
     /// <summary>Its parents, and what its controller would otherwise make anew, as an empty claim or another password.</summary>

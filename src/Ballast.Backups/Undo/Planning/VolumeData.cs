@@ -17,10 +17,22 @@ internal sealed class VolumeData(ClusterState past, ClusterState live, IReadOnly
         .Concat(deleted.Values)
         .ToLookup(volume => $"{volume.Document["spec"]?["claimRef"]?["uid"]}");
 
+    /// <summary>The names of deleted volumes whose last state the change log does not tell.</summary>
+    public IReadOnlyCollection<string> Unknown { get; init; } = [];
+
     public static bool IsHeld(ApiObject? volume) => volume?.Document.Annotations?[Held] is not null;
 
     public static ObjectId? ClaimOf(ApiObject volume) =>
         volume.Document["spec"]?["claimRef"] is { } claim ? new(Kinds.Claim, $"{claim["namespace"]}", $"{claim["name"]}") : null;
+
+    /// <summary>The claim that has or last had the volume, unless that is this one.</summary>
+    public static ObjectId? OtherClaimOf(ApiObject volume, ObjectId claim) => ClaimOf(volume) is { } other && other != claim ? other : null;
+
+    /// <summary>Says that another claim has taken the name, and how to get the volume's data.</summary>
+    public static string NameTaken(ApiObject successor, ApiObject volume, bool isRetained, ClusterState live) =>
+        $"a new claim has its name, so its pods {(successor.Spec("volumeName") is null ? "may get" : "run on")} a new, empty volume. "
+        + $"The old data is {(isRetained ? "retained" : "kept for a while")} in {volume}: "
+        + $"{StatefulSets.HowToStop(successor.Id, live) ?? "stop its pods"}, delete the new claim, and run this again";
 
     /// <summary>Whether its old policy would delete its data at once.</summary>
     public static bool WouldBeReclaimed(ApiObject past, ApiObject live) =>
@@ -32,8 +44,15 @@ internal sealed class VolumeData(ClusterState past, ClusterState live, IReadOnly
     public static string? WhyLost(ApiObject last, bool exists, ObjectId? claim)
     {
         var name = last.Id.Name;
-        if (claim is not null && ClaimOf(last) is { } other && other != claim)
-            return $"the volume {name} {(exists ? "now belongs" : "was given")} to {other.Namespace}/{other.Name}";
+        if (claim is { } own && OtherClaimOf(last, own) is { } other)
+        {
+            if (!exists || last.Phase is not ("Released" or "Failed"))
+                return $"the volume {name} {(exists ? "now belongs" : "was given")} to {other.Namespace}/{other.Name}";
+            // A claim that is gone owns nothing. But what it has written must not reach another namespace unasked.
+            if (other.Namespace != own.Namespace)
+                return $"the volume {name} was last used by {other.Namespace}/{other.Name}, which is gone; "
+                    + "if this claim is to have that data, remove the volume's claimRef first";
+        }
         var isKept = last.Document.Annotations?[LocalPath.KeepDeletedAnnotation] is not null && !last.Document.IsBeingDeleted;
         return (last.Spec(Policy), last.Phase) switch
         {
@@ -56,7 +75,17 @@ internal sealed class VolumeData(ClusterState past, ClusterState live, IReadOnly
     public ApiObject? Of(ApiObject claim) =>
         (claim.Spec("volumeName") ?? _byClaimUid[claim.Uid].FirstOrDefault()?.Id.Name) is { } name ? Last(name) : null;
 
-    public string? WhyLost(ApiObject last, ObjectId? claim) => WhyLost(last, exists: live.Find(last.Id) is not null, claim);
+    /// <summary>Also if that cannot be known.</summary>
+    public string? WhyLost(ApiObject last, ObjectId? claim)
+    {
+        if (Unknown.Contains(last.Id.Name))
+            return $"the change log does not tell whether the volume {last.Id.Name} was deleted with its data: look in the storage system, "
+                + "create the volume again or else an empty claim, and run this again";
+        // That one may come back too.
+        if (claim is { } own && OtherClaimOf(last, own) is { } other && past.Find(other) is { } rival && Of(rival)?.Id == last.Id)
+            return $"the volume {last.Id.Name} was given to {other.Namespace}/{other.Name}";
+        return WhyLost(last, exists: live.Find(last.Id) is not null, claim);
+    }
 
     /// <summary>The claim that has this volume now, and stays; null if there is none.</summary>
     public ApiObject? UserOf(ApiObject volume) =>

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.Admin;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Backups.ChangeLogs;
@@ -10,6 +11,10 @@ namespace Ballast.Backups.Undo.Reading;
 internal sealed class LaterChanges(BackupStore store, PointInTime point, TimeProvider time)
 {
     private const string Volumes = "persistentvolumes/";
+
+    /// <summary>Reads a value that is encrypted at rest, given its key in the log. Its result is null if it cannot.</summary>
+    public Func<string, ReadOnlyMemory<byte>, CancellationToken, Task<JsonObject?>> Decrypt { get; init; } =
+        (_, _, _) => Task.FromResult<JsonObject?>(null);
 
     /// <summary>Each PersistentVolume that was deleted since, as it was last. Only that tells whether its data went too.</summary>
     /// <param name="missing">The names of those that are known to be gone. The log is waited for until it has their deletions.</param>
@@ -30,8 +35,14 @@ internal sealed class LaterChanges(BackupStore store, PointInTime point, TimePro
                 var change in After(log, reached, cancel).Where(c => c.IsDelete && c.Key.StartsWith(Volumes, StringComparison.Ordinal))
             )
             {
-                seen.Add(change.Key[Volumes.Length..]);
-                if (StoredValue.Parse(change.Values().Previous) is not { } document)
+                var (name, value) = (change.Key[Volumes.Length..], change.Values().Previous);
+                seen.Add(name);
+                // An earlier deletion of that name says nothing of this one.
+                last.Remove(name);
+                var document = StoredValue.KeyNameOf(value.Span) is null
+                    ? StoredValue.Parse(value)
+                    : await Decrypt(change.Key, value, cancel);
+                if (document is null)
                     continue;
                 document.ResourceVersion = $"{change.PreviousRevision}";
                 last[document.Name] = volumes.Of(document);

@@ -76,6 +76,8 @@ internal sealed class UndoRun(
     {
         // A controller may have given them their owner back, or deleted them.
         await Dependents.FreeAsync(step, cancel);
+        foreach (var pod in _deleted.Contains(step) ? step.Displaced : [])
+            await pod.Resource.On(api).TryDeleteAsync(pod.Id.Namespace, pod.Id.Name, pod.Uid, cancel);
         var found = await step.Item.FindAsync(api, cancel);
         if (step.Action != UndoAction.Revert && found is { Document.IsBeingDeleted: true })
             return await AwaitDeletionAsync(step, found, cancel);
@@ -92,8 +94,8 @@ internal sealed class UndoRun(
         }
         if (found is not null || step.Action == UndoAction.Revert)
             await RevertAsync(step, found, cancel);
-        else
-            await CreateAsync(step, cancel);
+        else if (await CreateWithinLimitsAsync(step, cancel) is { } refused)
+            return refused;
         if (step is { Action: UndoAction.Create, Item.Kind: Kinds.Claim, Volume: not null } && found?.Phase != "Bound" && GetsLimits(step))
             return new("it is not bound yet");
         _written.Add(step);
@@ -129,7 +131,7 @@ internal sealed class UndoRun(
     private async Task<Wait> AwaitDeletionAsync(UndoStep step, ApiObject old, CancellationToken cancel)
     {
         if (old.Kind == Kinds.Claim && live.FindLasting(new(Kinds.Namespace, null, step.Namespace)) is not null)
-            return _rounds.Ask(step, "the old one terminates until no pod uses it: scale its workload to 0, or delete the pod");
+            return _rounds.Ask(step, $"the old one terminates until no pod uses it: {HowToStop(old)}");
         // Those keep a volume from being pulled from under a pod.
         var byProtection = old.Document.Finalizers.ToLookup(finalizer => finalizer.Contains("kubernetes.io/", StringComparison.Ordinal));
         var others = byProtection[false].Except(["orphan", "foregroundDeletion"]).ToList();
@@ -141,6 +143,29 @@ internal sealed class UndoRun(
             await old.PatchAsync(api, new() { ["metadata"] = new JsonObject { ["finalizers"] = kept } }, cancel);
         }
         return new($"the old one waits for {string.Join(", ", others)}; --remove-finalizers skips that clean-up");
+    }
+
+    private string HowToStop(ApiObject claim) =>
+        StatefulSets.HowToStop(claim.Id, live) is { } how
+            ? $"{how}. If you only delete the pod, it gets a new, empty claim"
+            : "scale its workload to 0, or delete the pod";
+
+    /// <summary>What is older than a LimitRange may be beyond it, and no second run would help.</summary>
+    private async Task<Wait?> CreateWithinLimitsAsync(UndoStep step, CancellationToken cancel)
+    {
+        try
+        {
+            await CreateAsync(step, cancel);
+            return null;
+        }
+        catch (HttpOperationException refused)
+            when (refused.IsForbidden
+                && refused.Words.Contains(" usage per ", StringComparison.Ordinal)
+                && live.In(step.Namespace).Where(item => item.Kind == "LimitRange").ToList() is [_, ..] limits
+            )
+        {
+            return new($"{refused.Words}; delete {string.Join(" or ", limits)}, run this again, and then undo that too", WaitKind.Refused);
+        }
     }
 
     private async Task CreateAsync(UndoStep step, CancellationToken cancel)
@@ -172,8 +197,10 @@ internal sealed class UndoRun(
 
     private async Task RevertAsync(UndoStep step, ApiObject? found, CancellationToken cancel)
     {
-        if (found is null || (step is { Item.Kind: Kinds.Claim, Volume: { } volume } && found.Spec("volumeName") != volume.Id.Name))
-            throw new ClusterException("it was deleted or made anew since the plan: run the command again");
+        if (found is null)
+            throw new ClusterException("it was deleted since the plan: run the command again");
+        if (step is { Item.Kind: Kinds.Claim, Volume: { } volume } && found.Spec("volumeName") != volume.Id.Name)
+            throw new ClusterException(VolumeData.NameTaken(found, volume, isRetained: true, live));
         // An earlier attempt may have got through without its answer.
         var wanted = Content.ToRevert(step.Item, found);
         var isRestored = step.Action != UndoAction.Revert && (found.Uid == step.Created!.Uid || Kinds.IsRevision(found.Kind));
