@@ -69,7 +69,7 @@ internal sealed class HealthMonitor(
         await Task.WhenAll(loops.Values.Select(l => l.Loop));
     }
 
-    /// <summary>Whether it has passed several checks in a row, up to now.</summary>
+    /// <summary>Whether it has passed several checks in a row with time to spare, up to now.</summary>
     public bool IsPrompt(Backend backend) => backend.Health.State == BackendState.Ready && StreakOf(backend).IsPrompt;
 
     /// <summary>A connection to it failed: it is out at once, whatever the last check said.</summary>
@@ -153,6 +153,7 @@ internal sealed class HealthMonitor(
     {
         using var deadline = new CancellationTokenSource(options.Timeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
+        var started = time.GetTimestamp();
         bool changed;
         backend.IsShuttingDown = false;
         try
@@ -172,15 +173,16 @@ internal sealed class HealthMonitor(
             changed = backend.Failed((e.InnerException ?? e).Message, time.GetUtcNow());
         }
         metrics.Checked(backend);
-        Remember(backend);
+        Remember(backend, time.GetElapsedTime(started));
         if (changed)
             ReportChange(backend);
     }
 
-    private void Remember(Backend checkedNow)
+    private void Remember(Backend checkedNow, TimeSpan took)
     {
         var isReady = checkedNow.Health.State == BackendState.Ready;
-        StreakOf(checkedNow).Answered(isReady);
+        // On a slow network, a server beside this balancer and etcd's leader needs one round trip, and the others need three.
+        StreakOf(checkedNow).Answered(isReady && (took <= SlowCheck || took <= options.Timeout / 4));
         if (isReady && checkedNow.GivenUpAt is { } verdict)
         {
             checkedNow.GivenUpAt = null;
@@ -191,19 +193,24 @@ internal sealed class HealthMonitor(
     private PromptStreak StreakOf(Backend backend) => _streaks.GetValue(backend, _ => new(PromptChecks, 2 * options.Interval, time));
 
     /// <summary>
-    /// A host that loses power closes no connection, and its clients would wait for their own timeouts. Another host must be within reach:
-    /// otherwise the fault may be on this side. A paused machine looks the same, so after a wrong verdict the slower ones decide.
+    /// A host that loses power closes no connection, and its clients would wait for their own timeouts. Other hosts must accept much
+    /// sooner: otherwise the fault may be on this side, or the whole network slow. It takes two where there are two, because one may be
+    /// this host. A paused machine looks the same, so after a wrong verdict the slower ones decide.
     /// </summary>
     internal async Task EvictIfHostIsGoneAsync(Backend backend, long since, CancellationToken cancel)
     {
         if (!backend.MayHaveClients || backend.LastHeard > since || _silence.Times > 1)
             return;
-        var others = pool.Backends.Where(b => b != backend && b.Listed);
-        var accepts = await Task.WhenAll(others.Prepend(backend).Select(b => probe.AcceptsAsync(b.Address, cancel)));
-        if (accepts[0] != false || !accepts.Contains(true) || backend.LastHeard > since)
+        var (asked, others) = (time.GetTimestamp(), pool.Backends.Where(b => b != backend && b.Listed && !b.IsEjected).ToList());
+        var answers = await Task.WhenAll(others.Prepend(backend).Select(ConnectAsync));
+        var prompt = answers.Count(other => other.Accepts == true && other.Took <= answers[0].Took / 2);
+        if (answers[0].Accepts != false || prompt < Math.Clamp(others.Count, 1, 2) || backend.LastHeard > since)
             return;
         ReportFailure(backend, "its host accepts no connections");
         Evict(backend);
+
+        async Task<(bool? Accepts, TimeSpan Took)> ConnectAsync(Backend server) =>
+            (await probe.AcceptsAsync(server.Address, cancel), time.GetElapsedTime(asked));
     }
 
     /// <summary>Closes the connections of a server that hangs or is cut off from etcd, as soon as that is certain.</summary>
