@@ -17,14 +17,14 @@ namespace Ballast.Client;
 /// </remarks>
 public static class ClientFactory
 {
-    private static readonly KeepAlive KeepAlive = new(
+    internal static readonly KeepAlive KeepAlive = new(
         PingAfter: TimeSpan.FromSeconds(2),
         AcknowledgeWithin: TimeSpan.FromSeconds(4),
         AnswerWithin: TimeSpan.FromSeconds(15)
     );
 
     /// <summary>With TLS. A handshake that is given up costs a busy server another.</summary>
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(15);
+    internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(5);
 
     /// <summary>A client for the current context of a kubeconfig file.</summary>

@@ -10,7 +10,11 @@ public static class Retry
     /// <summary>
     /// Runs <paramref name="attempt"/> until it ends without a conflict, at most five times. Each run must read the object again.
     /// </summary>
-    public static async Task<T> OnConflictAsync<T>(Func<CancellationToken, Task<T>> attempt, CancellationToken cancel)
+    public static async Task<T> OnConflictAsync<T>(
+        Func<CancellationToken, Task<T>> attempt,
+        CancellationToken cancel,
+        TimeProvider? time = null
+    )
     {
         for (var n = 1; ; n++)
         {
@@ -20,7 +24,7 @@ public static class Retry
             }
             catch (HttpOperationException e) when (e.IsConflict && n < Attempts)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(10), cancel);
+                await Task.Delay(TimeSpan.FromMilliseconds(10), time ?? TimeProvider.System, cancel);
             }
         }
     }

@@ -12,7 +12,7 @@ internal sealed class Endpoint : IDisposable
     /// <summary>
     /// As patient as upstream's. etcd drops clients that ping more often than every 5 s, or without a call on the connection.
     /// </summary>
-    private static readonly KeepAlive KeepAlive = new(
+    internal static readonly KeepAlive KeepAlive = new(
         PingAfter: TimeSpan.FromSeconds(6),
         AcknowledgeWithin: TimeSpan.FromSeconds(10),
         AnswerWithin: TimeSpan.FromSeconds(34)
@@ -49,9 +49,8 @@ internal sealed class Endpoint : IDisposable
                 MaxSendMessageSize = 2 * 1024 * 1024,
             }
         );
-        Invoker = options.StartSpan is { } start
-            ? _channel.Intercept(new TracingInterceptor(address, start))
-            : _channel.CreateCallInvoker();
+        var invoker = options.Invoker?.Invoke(address) ?? _channel.CreateCallInvoker();
+        Invoker = options.StartSpan is { } start ? invoker.Intercept(new TracingInterceptor(address, start)) : invoker;
     }
 
     public Uri Address { get; }

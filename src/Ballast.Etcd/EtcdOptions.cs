@@ -15,6 +15,9 @@ public sealed record EtcdOptions(IReadOnlyList<Uri> Endpoints)
     /// <summary>Opens the connection to a member. Null for TCP from this machine.</summary>
     public Func<Uri, CancellationToken, Task<Stream>>? Dial { get; init; }
 
+    /// <summary>Makes the calls to a member in place of gRPC, for the simulation.</summary>
+    internal Func<Uri, Grpc.Core.CallInvoker>? Invoker { get; init; }
+
     /// <summary>Longest wait for a connection, TLS included.</summary>
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(2);
 

@@ -80,14 +80,14 @@ public sealed class LayerTests
     public void Each_project_has_tests_and_each_test_project_a_project()
     {
         var tests = Repository.Projects("tests").Select(p => p.Name).Where(n => n.EndsWith(".Tests", StringComparison.Ordinal)).ToHashSet();
-        // The executable is what the integration tests run; the architecture is everybody's.
+        // The executable is what the integration tests run; the architecture and the simulation are everybody's.
         Assert.Equal(
             Components
                 .Concat(Shared)
                 .Concat(Operations)
                 .Concat(Packages)
                 .Select(name => name + ".Tests")
-                .Concat(["Ballast.Integration.Tests", "Ballast.Architecture.Tests", "Ballast.Bench.Load.Tests"])
+                .Concat(["Ballast.Integration.Tests", "Ballast.Architecture.Tests", "Ballast.Simulation.Tests", "Ballast.Bench.Load.Tests"])
                 .Order(StringComparer.Ordinal),
             tests.Order(StringComparer.Ordinal)
         );

@@ -176,7 +176,7 @@ internal sealed class PromiseWriter(
             if (fenced.AreStopped(pods))
                 fence.Stopped(pods);
             else
-                await Retry.OnConflictAsync(WithdrawUnlessFencedAsync, limit.Token);
+                await Retry.OnConflictAsync(WithdrawUnlessFencedAsync, limit.Token, time);
         }
         catch (Exception e)
         {

@@ -15,10 +15,6 @@ internal sealed class VirtualFront : IDisposable
 {
     private readonly ProxyListener _listener;
     private readonly AddressCandidate _candidate;
-    private readonly Func<bool> _reachesServer;
-    private readonly TimeProvider _time;
-    private long? _lastReached;
-    private bool _hasFaltered;
 
     /// <param name="listener">Bound to the address, whether or not this host has it.</param>
     /// <param name="beside">This host's own address.</param>
@@ -33,15 +29,13 @@ internal sealed class VirtualFront : IDisposable
         ILogger log
     )
     {
-        (_listener, _time) = (listener, time);
-        _reachesServer = () => servers.Any(server => server.Health.State == BackendState.Ready);
-        var address = listener.Endpoint.Address;
-        _candidate = new(address, () => LinuxInterface.For(address, beside), IsFit, time, log)
+        _listener = listener;
+        var (address, fitness) = (listener.Endpoint.Address, new FrontFitness(servers, health, time));
+        _candidate = new(address, () => LinuxInterface.For(address, beside), fitness.IsFit, time, log)
         {
             Silence = VirtualAddressHolder.ShortSilence,
-            Serves = _reachesServer,
-            // One that has just restarted must be able to take over from the next that does.
-            IsPrompt = () => !_hasFaltered || servers.Any(health.IsPrompt),
+            Serves = fitness.ReachesServer,
+            IsPrompt = fitness.IsPrompt,
         };
     }
 
@@ -60,13 +54,4 @@ internal sealed class VirtualFront : IDisposable
     }
 
     public void Dispose() => _listener.Dispose();
-
-    private bool IsFit()
-    {
-        if (_reachesServer())
-            _lastReached = _time.GetTimestamp();
-        else if (_lastReached is not null)
-            _hasFaltered = true;
-        return _lastReached is { } reached && _time.GetElapsedTime(reached) < LocalBalancerProbe.Grace;
-    }
 }

@@ -139,7 +139,7 @@ public sealed class ElectedProcessTests : IDisposable
     [Fact]
     public async Task A_leader_that_stands_still_is_not_healthy()
     {
-        var clock = new LeaderElectorTests.Clock(new FakeTimeProvider(DateTimeOffset.UnixEpoch));
+        var clock = new Clock(new FakeTimeProvider(DateTimeOffset.UnixEpoch));
         await using var process = new ElectedProcess(Elected, _client, Context(clock));
         Assert.Equal("leaderElection", process.Health.Name);
         var run = process.RunAsync(Server(process), LeadAsync, _stop.Token);
@@ -225,4 +225,19 @@ public sealed class ElectedProcessTests : IDisposable
             [process.Health],
             _ => Task.CompletedTask
         );
+
+    /// <summary>A clock that has gone on while the process stood still: no timer has fired for the time it missed.</summary>
+    private sealed class Clock(FakeTimeProvider inner) : TimeProvider
+    {
+        public TimeSpan Missed { get; set; }
+
+        public override long TimestampFrequency => inner.TimestampFrequency;
+
+        public override DateTimeOffset GetUtcNow() => inner.GetUtcNow() + Missed;
+
+        public override long GetTimestamp() => inner.GetTimestamp() + (long)(Missed.TotalSeconds * TimestampFrequency);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            inner.CreateTimer(callback, state, dueTime, period);
+    }
 }

@@ -62,9 +62,6 @@ internal enum Fate
 
     /// <summary>Is carried out, but the answer never comes.</summary>
     AnswerLost,
-
-    /// <summary>Hangs until the caller gives up, and is carried out then.</summary>
-    Late,
 }
 
 /// <summary>One candidate's way to the record, over a network that does to each request what <paramref name="fate"/> says.</summary>
@@ -115,16 +112,6 @@ internal sealed class FakeLock(SharedRecord shared, string identity, Func<Fate> 
             case Fate.AnswerLost:
                 request();
                 throw new HttpRequestException("the answer was lost");
-            case Fate.Late:
-                await Task.Delay(Timeout.Infinite, cancel)
-                    .ContinueWith(
-                        static _ => { },
-                        CancellationToken.None,
-                        TaskContinuationOptions.ExecuteSynchronously,
-                        TaskScheduler.Default
-                    );
-                request();
-                throw new OperationCanceledException(cancel);
             default:
                 return request();
         }

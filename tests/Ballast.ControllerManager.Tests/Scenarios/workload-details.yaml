@@ -87,7 +87,7 @@ A budget that asks for nothing allows nothing:
   outcome: [until poddisruptionbudgets/web: {status: {currentHealthy: 1, expectedPods: 0, disruptionsAllowed: 0}}]
 
 Finished pods are expected by a number, and do not break a budget that needs the size of their Job:
-  onlyHere: upstream refuses every eviction then, see limits.md
+  onlyHere: upstream refuses every eviction then, see differences.md
   once: true
   controllers: [disruption]
   given:

@@ -13,6 +13,9 @@ internal sealed class ApiWatch(GroupResource resource, Func<JsonObject, bool> ma
 
     public Stream Body => _pipe.Reader.AsStream();
 
+    /// <summary>The last event found its reader gone.</summary>
+    public bool IsAbandoned { get; private set; }
+
     public void Offer(ApiChange change)
     {
         if (change.Resource != resource)
@@ -39,7 +42,7 @@ internal sealed class ApiWatch(GroupResource resource, Func<JsonObject, bool> ma
                 ["object"] = metadataOnly ? InMemoryApiServer.MetadataOf(item) : item.DeepClone(),
             }.ToJsonString() + "\n";
         _pipe.Writer.Write(Encoding.UTF8.GetBytes(line));
-        _ = _pipe.Writer.FlushAsync().AsTask();
+        IsAbandoned = _pipe.Writer.FlushAsync().AsTask() is { IsCompletedSuccessfully: true, Result.IsCompleted: true };
     }
 
     /// <summary>Ends the body: cleanly, or as a connection that broke.</summary>

@@ -24,8 +24,16 @@ public sealed class InMemoryApiServer : HttpMessageHandler
     public InMemoryApiServer(TimeProvider? time = null)
     {
         _store = new ApiStore(time ?? TimeProvider.System);
-        _store.Changed += change => _watches.ForEach(w => w.Offer(change));
+        _store.Changed += change =>
+        {
+            _watches.ForEach(w => w.Offer(change));
+            _watches.RemoveAll(w => w.IsAbandoned);
+            Written?.Invoke(change.After, change.IsDeletion);
+        };
     }
+
+    /// <summary>An object as a write has left it, and whether it is deleted. Handlers must change neither it nor the store.</summary>
+    public event Action<JsonObject, bool>? Written;
 
     /// <summary>
     /// Called before every request, if set: may throw (a dead server), wait (a slow one) or answer in the server's place.

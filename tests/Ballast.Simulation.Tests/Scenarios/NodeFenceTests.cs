@@ -5,40 +5,31 @@ using Ballast.Client.Fencing;
 using Ballast.Client.Nodes;
 using Ballast.Kubelet.Fencing;
 using Ballast.Kubelet.Volumes;
+using Ballast.Simulation.Tests.Worlds;
 using Ballast.Testing.Api;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
-namespace Ballast.Kubelet.Tests.Fencing;
+namespace Ballast.Simulation.Tests.Scenarios;
 
-/// <summary>The kubelet's side, on fake time, against a host that only pretends to have a watchdog, pods and a peer.</summary>
-public sealed class NodeFenceTests : IAsyncDisposable
+/// <summary>The kubelet's side, against a host that only pretends to have a watchdog, pods and a peer.</summary>
+public sealed class NodeFenceTests : Scenario
 {
     private const string Pod = "uid-1";
 
-    private readonly FakeTimeProvider _time = new();
+    private readonly Process _time;
     private readonly InMemoryApiServer _server = new();
     private readonly ApiClient _api;
-    private readonly Host _host;
+    private readonly Machine _host;
     private CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
     private NodeFence _fence = null!;
 
-    public NodeFenceTests() => (_api, _host) = (_server.CreateClient(), new(_time));
-
-    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
-
-    [Theory]
-    [InlineData(null, "pid:[4026531836]", null)]
-    [InlineData("/", "pid:[4026532300]", null)]
-    [InlineData("/", null, null)]
-    [InlineData("/nonexistent/hosts/worker-1", "pid:[4026531836]", typeof(LabWatchdog))]
-    [InlineData("/", "pid:[4026531836]", typeof(DeviceWatchdog))]
-    public void Only_a_host_that_is_the_whole_machine_gets_the_kernels_watchdog(string? root, string? pidNamespace, Type? kind)
+    public NodeFenceTests()
     {
-        using var watchdog = Watchdogs.Of(root, pidNamespace, _time); // Choosing one opens nothing.
-        Assert.Equal(kind, watchdog?.GetType());
+        (_api, _time) = (_server.CreateClient(), NewProcess());
+        _host = new(_time);
+        World.Every(0.1, () => _host.WasReset |= _time.GetUtcNow() >= _host.Deadline);
     }
 
     [Fact]
@@ -106,7 +97,7 @@ public sealed class NodeFenceTests : IAsyncDisposable
 
         await StopAsync();
 
-        Assert.Equal((null, null, true), (await StoredAsync(), _host.Deadline, _host.Runs));
+        Assert.Equal((null, null, true), (Stored, _host.Deadline, _host.Runs));
     }
 
     [Theory]
@@ -132,10 +123,10 @@ public sealed class NodeFenceTests : IAsyncDisposable
         await _fence.PassAsync("another", Cancel);
         await PassAsync(5);
         Assert.False(start.IsCompleted);
-        Assert.NotNull(await StoredAsync());
+        Assert.NotNull(Stored);
 
         _host.RuntimeHangs = false;
-        await PassUntilAsync(async () => await StoredAsync() is null);
+        await UntilAsync(() => Stored is null, seconds: 5);
         Assert.False(_host.Runs);
     }
 
@@ -145,19 +136,10 @@ public sealed class NodeFenceTests : IAsyncDisposable
         await _api.Resources<V1Node>().CreateAsync(NewNode(), Cancel);
         _host.Grants = false;
         Start();
-        await PassUntilAsync(() => Task.FromResult(!_host.Events.IsEmpty));
+        await UntilAsync(() => !_host.Events.IsEmpty, seconds: 5);
         Assert.Contains("too few of its peers answer", _host.Events.First(), StringComparison.Ordinal);
-        Assert.Equal((null, null), (await StoredAsync(), _host.Deadline));
+        Assert.Equal((null, null), (Stored, _host.Deadline));
         await _fence.PassAsync(Pod, Cancel);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await StopAsync();
-        _stop.Dispose();
-        _api.Dispose();
-        _server.Dispose();
-        _host.Dispose();
     }
 
     private static V1Node NewNode() =>
@@ -175,7 +157,7 @@ public sealed class NodeFenceTests : IAsyncDisposable
     {
         await _api.Resources<V1Node>().CreateAsync(NewNode(), Cancel);
         Start();
-        await PassUntilAsync(async () => await StoredAsync() is { Pods: [Pod] });
+        await UntilAsync(() => Stored is { Pods: [Pod] }, seconds: 5);
         await PassAsync(1);
     }
 
@@ -199,36 +181,17 @@ public sealed class NodeFenceTests : IAsyncDisposable
     private async Task StopAsync()
     {
         await _stop.CancelAsync();
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await UntilAsync(() => _running.IsCompleted, seconds: 5);
     }
 
     private void LoseApi() => _server.Intercept = (_, _) => throw new HttpRequestException("no route to host");
 
-    private async Task<FencingPromise?> StoredAsync() => FencingPromise.Of(await _api.Resources<V1Node>().GetAsync(null, "node", Cancel));
+    /// <summary>The in-memory API answers at once.</summary>
+    private FencingPromise? Stored => FencingPromise.Of(_api.Resources<V1Node>().GetAsync(null, "node", Cancel).Result);
 
-    private async Task PassAsync(double seconds)
+    private sealed class Machine(Process time) : IWatchdog, IFencedPods, IKubelets, IEventRecorder
     {
-        for (var tick = 0; tick < seconds * 4; tick++)
-        {
-            await Task.Delay(3, Cancel); // lets the loops catch up; what the test waits for is fake time
-            _time.Advance(TimeSpan.FromMilliseconds(250));
-            _host.WasReset |= _time.GetUtcNow() >= _host.Deadline;
-        }
-    }
-
-    private Task PassUntilAsync(Func<Task<bool>> holds) =>
-        Testing.Eventually.TrueAsync(
-            async () =>
-            {
-                await PassAsync(0.25);
-                return await holds();
-            },
-            "the kubelet to act"
-        );
-
-    private sealed class Host(TimeProvider time) : IWatchdog, IFencedPods, IKubelets, IEventRecorder
-    {
-        public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-fencing-").FullName;
+        public string Folder => time.World.Folder;
 
         public IReadOnlyList<string>? OptedIn => [Pod];
 
@@ -273,6 +236,6 @@ public sealed class NodeFenceTests : IAsyncDisposable
         public void Event(V1ObjectReference about, string type, string reason, string message, string? action = null) =>
             Events.Enqueue(message);
 
-        public void Dispose() => Directory.Delete(Folder, recursive: true);
+        public void Dispose() { }
     }
 }

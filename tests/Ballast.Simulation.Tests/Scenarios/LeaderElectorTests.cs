@@ -1,19 +1,20 @@
 using System.Net;
 using Ballast.Client.LeaderElection;
 using Ballast.Client.Remediation;
-using Ballast.Testing;
+using Ballast.Client.Tests.LeaderElection;
+using Ballast.Simulation.Tests.Worlds;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
-namespace Ballast.Client.Tests.LeaderElection;
+namespace Ballast.Simulation.Tests.Scenarios;
 
-public sealed class LeaderElectorTests : IAsyncDisposable
+public sealed class LeaderElectorTests : Scenario
 {
-    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero));
+    private readonly Process _time;
     private readonly SharedRecord _record = new();
     private readonly CancellationTokenSource _stop = new();
-    private readonly List<Task> _running = [];
     private Fate _fate = Fate.Answered;
+
+    public LeaderElectorTests() => _time = NewProcess();
 
     [Fact]
     public async Task Takes_a_free_lock_and_renews_it()
@@ -21,7 +22,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         var elector = Elector("a");
         var work = new Work();
         _ = Run(elector, work);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
         var first = _record.Read().Record!;
         Assert.Equal(("a", 15, 0), (first.HolderIdentity, first.LeaseDurationSeconds, first.LeaderTransitions));
         await PassAsync(60);
@@ -36,7 +37,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
     {
         var work = new Work { EndsOnlyWhen = new() };
         var run = Run(Elector("a"), work);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
         await _stop.CancelAsync();
         Assert.Equal("a", _record.Read().Record!.HolderIdentity);
         work.EndsOnlyWhen.SetResult();
@@ -55,7 +56,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         Assert.False(work.IsRunning);
         _record.Write(new("", 1, _time.GetUtcNow(), _time.GetUtcNow(), 4), 1);
         await PassAsync(5);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
         Assert.Equal(5, _record.Read().Record!.LeaderTransitions);
     }
 
@@ -72,7 +73,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         await PassAsync(14);
         Assert.False(work.IsRunning);
         await PassAsync(2);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
     }
 
     [Fact]
@@ -99,27 +100,20 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         await PassAsync(14);
         Assert.False(work.IsRunning);
         await PassAsync(1);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
     }
 
     [Fact]
     public async Task A_process_that_was_stopped_for_too_long_may_not_act_when_it_goes_on()
     {
-        var clock = new Clock(_time);
-        var elector = new LeaderElector(
-            new FakeLock(_record, "a", () => _fate),
-            LeaderElectionOptions.Default,
-            "test",
-            clock,
-            new Random(1),
-            NullLogger.Instance
-        );
+        var elector = Elector("a");
         var work = new Work();
         _ = Run(elector, work);
-        await Eventually.TrueAsync(() => work.IsRunning);
-        clock.Missed = TimeSpan.FromSeconds(9);
+        await UntilAsync(() => work.IsRunning);
+        _time.FrozenUntil = double.MaxValue;
+        await PassAsync(9);
         Assert.True(elector.MayAct);
-        clock.Missed = TimeSpan.FromSeconds(10);
+        await PassAsync(1);
         Assert.True(work.IsRunning); // nothing of it has run yet that could have noticed: the clock alone forbids
         Assert.False(elector.MayAct);
     }
@@ -130,7 +124,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         var elector = Elector("a");
         var work = new Work();
         var run = Run(elector, work);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
         _fate = Fate.Lost;
         await PassAsync(9);
         Assert.True(elector.MayAct);
@@ -147,7 +141,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
     {
         var work = new Work { EndsOnlyWhen = new() };
         var run = Run(Elector("a"), work);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
         _fate = Fate.Lost;
         await PassAsync(20);
         Assert.Equal(LeadershipEnd.StillActing, await run);
@@ -160,7 +154,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         var elector = Elector("a");
         var work = new Work();
         _ = Run(elector, work);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
         _fate = Fate.AnswerLost;
         await PassAsync(4);
         _fate = Fate.Answered;
@@ -172,34 +166,15 @@ public sealed class LeaderElectorTests : IAsyncDisposable
     [Fact]
     public async Task Answers_that_take_almost_half_the_renew_deadline_do_not_cost_the_leadership()
     {
-        // So long that the steps of PassAsync do not count.
-        var options = new LeaderElectionOptions(TimeSpan.FromHours(15), TimeSpan.FromHours(10), TimeSpan.FromHours(2));
-        var (sent, work) = (0, new Work());
-        var slowLock = new FakeLock(_record, "a", () => _fate) { Latency = LatencyAsync };
-        var elector = new LeaderElector(slowLock, options, "test", _time, new Random(1), NullLogger.Instance);
-        var run = Run(elector, work);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        var slowLock = new FakeLock(_record, "a", () => _fate) { Latency = cancel => _time.DelayAsync(4.9, cancel) };
+        var (elector, work) = (
+            new LeaderElector(slowLock, LeaderElectionOptions.Default, "test", _time, new Random(1), NullLogger.Instance),
+            new Work()
+        );
+        _ = Run(elector, work);
+        await UntilAsync(() => work.IsRunning, seconds: 10);
 
-        _time.Advance(options.RetryPeriod);
-        for (var renewal = 0; renewal < 4; renewal++)
-        {
-            await Eventually.TrueAsync(
-                () => run.IsCompleted || Interlocked.Exchange(ref sent, 0) == 1,
-                "the next renewal, without a pause"
-            );
-            _time.Advance(TimeSpan.FromHours(4.9));
-            Assert.False(run.IsCompleted);
-        }
-        await Eventually.TrueAsync(() => elector.MayAct);
-
-        Task LatencyAsync(CancellationToken cancel)
-        {
-            if (!work.IsRunning || _stop.IsCancellationRequested)
-                return Task.CompletedTask;
-            var latency = Task.Delay(TimeSpan.FromHours(4.9), _time, cancel);
-            Volatile.Write(ref sent, 1);
-            return latency;
-        }
+        Assert.False(await World.RunUntilAsync(() => !elector.MayAct, seconds: 60));
     }
 
     [Theory]
@@ -216,7 +191,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         };
         var work = new Work();
         var run = Run(elector, work);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
         _fate = Fate.Lost;
         await PassAsync(60);
         Assert.Equal((false, false, false), (work.IsRunning, elector.MayAct, run.IsCompleted));
@@ -228,8 +203,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         else
             _record.Write(record! with { HolderIdentity = holder }, version);
         _fate = Fate.Answered;
-        while (!work.IsRunning && !run.IsCompleted)
-            await PassAsync(1);
+        await UntilAsync(() => work.IsRunning || run.IsCompleted, seconds: 2);
 
         Assert.Equal((holder == "a", holder), (elector.MayAct, _record.Read().Record?.HolderIdentity));
         if (holder != "a")
@@ -250,21 +224,19 @@ public sealed class LeaderElectorTests : IAsyncDisposable
             {
                 Interlocked.Increment(ref terms);
                 await Task.Delay(Timeout.Infinite, term).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                await Task.Delay(50, CancellationToken.None);
+                await _time.DelayAsync(0.05, CancellationToken.None);
                 Interlocked.Increment(ref stopped);
             },
             _stop.Token
         );
-        _running.Add(run);
-        await Eventually.TrueAsync(() => terms == 1);
+        await UntilAsync(() => terms == 1);
         await PassAsync(1);
 
         _fate = Fate.Lost;
-        _time.Advance(TimeSpan.FromSeconds(17));
-        await Eventually.TrueAsync(() => stopped == 1, "the work's end");
+        _time.FrozenUntil = World.Now + 17;
+        await UntilAsync(() => stopped == 1, seconds: 18);
         _fate = Fate.Answered;
-        while (terms == 1 && !run.IsCompleted)
-            await PassAsync(1);
+        await UntilAsync(() => terms > 1 || run.IsCompleted, seconds: 2);
 
         Assert.Equal(2, terms);
     }
@@ -275,7 +247,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         var elector = Elector("a");
         var work = new Work();
         var run = Run(elector, work);
-        await Eventually.TrueAsync(() => work.IsRunning);
+        await UntilAsync(() => work.IsRunning);
         var (record, version) = _record.Read();
         _record.Write(record! with { HolderIdentity = "b", LeaderTransitions = 1 }, version);
         await PassAsync(3);
@@ -340,7 +312,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
             if (renews)
                 version = _record.Write(_record.Read().Record! with { RenewTime = _time.GetUtcNow() }, version);
         }
-        await Eventually.TrueAsync(() => work.IsRunning == replaced);
+        await UntilAsync(() => work.IsRunning == replaced);
     }
 
     [Theory]
@@ -368,53 +340,15 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         };
         _ = Run(standby, work);
         await PassAsync(14);
-        await Eventually.TrueAsync(() => work.IsRunning != gateFails);
+        await UntilAsync(() => work.IsRunning != gateFails);
         await PassAsync(10);
-        await Eventually.TrueAsync(() => work.IsRunning);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await Task.WhenAll(_running).ContinueWith(_ => { }, TaskScheduler.Default);
-        _stop.Dispose();
+        await UntilAsync(() => work.IsRunning);
     }
 
     private LeaderElector Elector(string identity) =>
         new(new FakeLock(_record, identity, () => _fate), LeaderElectionOptions.Default, "test", _time, new Random(1), NullLogger.Instance);
 
-    private Task<LeadershipEnd> Run(LeaderElector elector, Work work)
-    {
-        var run = elector.RunAsync(work.RunAsync, _stop.Token);
-        _running.Add(run);
-        return run;
-    }
-
-    /// <summary>Lets fake time pass, with real moments between the steps in which continuations run.</summary>
-    private async Task PassAsync(int seconds)
-    {
-        for (var step = 0; step < seconds * 4; step++)
-        {
-            await Task.Delay(4, TestContext.Current.CancellationToken);
-            _time.Advance(TimeSpan.FromMilliseconds(250));
-        }
-        await Task.Delay(20, TestContext.Current.CancellationToken);
-    }
-
-    /// <summary>A clock that has gone on while the process stood still: no timer has fired for the time it missed.</summary>
-    internal sealed class Clock(FakeTimeProvider inner) : TimeProvider
-    {
-        public TimeSpan Missed { get; set; }
-
-        public override long TimestampFrequency => inner.TimestampFrequency;
-
-        public override DateTimeOffset GetUtcNow() => inner.GetUtcNow() + Missed;
-
-        public override long GetTimestamp() => inner.GetTimestamp() + (long)(Missed.TotalSeconds * TimestampFrequency);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            inner.CreateTimer(callback, state, dueTime, period);
-    }
+    private Task<LeadershipEnd> Run(LeaderElector elector, Work work) => elector.RunAsync(work.RunAsync, _stop.Token);
 
     private sealed class Work
     {

@@ -1,0 +1,25 @@
+using Ballast.LoadBalancer.Backends;
+using Ballast.LoadBalancer.Health;
+
+namespace Ballast.LoadBalancer.VirtualAddresses;
+
+/// <summary>Whether a balancer should hold the virtual address, by the health of its servers. For the holder's loop alone.</summary>
+internal sealed class FrontFitness(IEnumerable<Backend> servers, HealthMonitor health, TimeProvider time)
+{
+    private long? _lastReached;
+    private bool _hasFaltered;
+
+    public bool ReachesServer() => servers.Any(server => server.Health.State == BackendState.Ready);
+
+    /// <summary>One that has just restarted must be able to take over from the next that does.</summary>
+    public bool IsPrompt() => !_hasFaltered || servers.Any(health.IsPrompt);
+
+    public bool IsFit()
+    {
+        if (ReachesServer())
+            _lastReached = time.GetTimestamp();
+        else if (_lastReached is not null)
+            _hasFaltered = true;
+        return _lastReached is { } reached && time.GetElapsedTime(reached) < LocalBalancerProbe.Grace;
+    }
+}

@@ -1,0 +1,152 @@
+using Ballast.Client;
+using Ballast.LoadBalancer.Backends;
+using Ballast.LoadBalancer.Balancing;
+using Ballast.LoadBalancer.Health;
+using Ballast.Simulation.Tests.Networking;
+using Ballast.Simulation.Tests.Worlds;
+using Microsoft.Extensions.Logging;
+using Prometheus;
+
+namespace Ballast.Simulation.Tests.Models;
+
+/// <summary>A host's load balancer, with the real health checks, ejection and choice of a server. Its sockets are modelled.</summary>
+internal sealed class BalancerModel : IHealthProbe
+{
+    public const string Service = "balancer";
+
+    private readonly Process _process;
+    private readonly BackendPool _pool;
+    private readonly BackendSelector _selector;
+    private readonly Dictionary<string, (Host Host, Channel Checks)> _servers;
+    private readonly HashSet<Backend> _ejected = [];
+
+    /// <param name="interval">Between two health checks, in seconds.</param>
+    public BalancerModel(Process process, IReadOnlyList<Host> servers, double interval)
+    {
+        (_process, _pool) = (process, new(process));
+        _servers = servers.ToDictionary(
+            host => host.Name,
+            host => (host, Channel.To(process, host, ApiServerModel.Service, 10, keepAlive: null))
+        );
+        _pool.Start([.. servers.Select(host => new BackendAddress(host.Name, 6443))], []);
+        _selector = new(_pool, new LeastConnectionsPolicy());
+        var options = new HealthMonitorOptions(TimeSpan.FromSeconds(interval), DrainTimeout: TimeSpan.FromSeconds(15));
+        Health = new(_pool, this, options, new(Metrics.NewCustomRegistry(), _pool), process, process.Logs.CreateLogger<HealthMonitor>());
+        Health.Changed += NoteEjections;
+        process.Listener = this;
+        process.RunMain(Health.RunAsync(CancellationToken.None));
+    }
+
+    public HealthMonitor Health { get; }
+
+    public IReadOnlyList<Backend> Servers => _pool.Backends;
+
+    /// <summary>The sabotage: a server that accepts connections counts as ready.</summary>
+    public bool ChecksOnlyTcp { get; init; }
+
+    /// <summary>Null if the host's balancer runs, and has all servers as ready.</summary>
+    public static string? ProblemOn(Host host) =>
+        host.Find(Service)?.Listener is not BalancerModel balancer ? $"{host} has no balancer"
+        : balancer.Servers.FirstOrDefault(server => server.Health.State != BackendState.Ready) is { } server
+            ? $"{host} has {server} as {server.Health.State}"
+        : null;
+
+    /// <summary>Through the balancer of the client's own host.</summary>
+    public static Channel Through(Process client) => new(client, ClientFactory.ConnectTimeout.TotalSeconds, async cancel =>
+        {
+            if (await Connection.ConnectAsync(client, client.Host, Service, cancel) is not { Listener: BalancerModel balancer } process)
+                return null;
+            var hello = new Connection(client, process);
+            try
+            {
+                return await hello.CallAsync(token => balancer.AcceptAsync(client, token), cancel);
+            }
+            finally
+            {
+                hello.Close();
+            }
+        });
+
+    public async ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel)
+    {
+        if (ChecksOnlyTcp)
+            return await AcceptsAsync(address, cancel) == true ? null : throw new HttpRequestException("refused");
+        var failure = await _servers[address.Host]
+            .Checks.CallAsync((ApiServerModel server, CancellationToken token) => server.Storage.ProbeAsync(token), cancel);
+        return failure is null ? null : IHealthProbe.WithoutEtcd;
+    }
+
+    public async Task PingAsync(BackendAddress address, CancellationToken cancel) =>
+        await (await _servers[address.Host].Checks.OpenAsync(cancel)).PingAsync(cancel);
+
+    public Task ReportEjectionAsync(BackendAddress address, CancellationToken cancel) => PingAsync(address, cancel);
+
+    public async Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel) =>
+        await Probes.AcceptsAsync(_process, _servers[address.Host].Host, ApiServerModel.Service, cancel);
+
+    private void NoteEjections()
+    {
+        _ejected.RemoveWhere(server => !server.IsEjected);
+        foreach (var server in Servers.Where(server => server.IsEjected && _ejected.Add(server)))
+            _process.World.Moved($"{_process} ejects {server}");
+    }
+
+    /// <summary>As <c>FirstFlight</c>: server after server gets the client's hello, until one answers.</summary>
+    private async Task<Connection?> AcceptAsync(Process client, CancellationToken cancel)
+    {
+        for (var end = _process.World.Now + 10; _process.World.Now < end; await _process.DelayAsync(0.5, cancel))
+        {
+            for (HashSet<Backend> tried = []; _selector.Next(tried) is { } backend; )
+            {
+                tried.Add(backend);
+                var evicted = backend.Evicted;
+                if (await ConnectAsync(backend, cancel) is { } server && await IsAnsweredAsync(backend, server, tried, cancel))
+                    return Relay(client, backend, server, evicted);
+            }
+        }
+        return null;
+    }
+
+    private async Task<Process?> ConnectAsync(Backend backend, CancellationToken cancel)
+    {
+        var connecting = Connection.ConnectAsync(_process, _servers[backend.Address.Host].Host, ApiServerModel.Service, cancel);
+        var unanswered = backend.Unanswered;
+        await Task.WhenAny(connecting, _process.DelayAsync(1, unanswered));
+        if (connecting is { IsCompletedSuccessfully: true, Result: { } server })
+            return server;
+        cancel.ThrowIfCancellationRequested();
+        if (!unanswered.IsCancellationRequested)
+            Health.ReportFailure(backend, "connect: refused, or no answer within 1 s");
+        return null;
+    }
+
+    private async Task<bool> IsAnsweredAsync(Backend backend, Process server, HashSet<Backend> tried, CancellationToken cancel)
+    {
+        var connection = new Connection(_process, server);
+        var hello = connection.PingAsync(cancel);
+        // A slow server is left only for one that is known to be ready.
+        do await hello.WaitAsync(backend.Unanswered).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (!hello.IsCompleted && _selector.Next(tried) is not { Health.State: BackendState.Ready });
+        connection.Close();
+        if (!hello.IsCompletedSuccessfully)
+            Health.RequestCheck(backend);
+        return hello.IsCompletedSuccessfully;
+    }
+
+    private Connection Relay(Process client, Backend backend, Process server, CancellationToken evicted)
+    {
+        var connection = new Connection(client, _process, server) { KeepAlive = ClientFactory.KeepAlive, Relayed = Relayed };
+        backend.Enter();
+        connection.Closed += backend.Leave;
+        evicted.Register(connection.Close);
+        return connection;
+
+        void Relayed(bool toServer)
+        {
+            if (toServer)
+                Health.ExpectAnswer(backend);
+            else
+                backend.Heard(_process.GetTimestamp());
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using Ballast.Simulation.Tests.Simulations;
+
+namespace Ballast.Simulation.Tests;
+
+/// <summary>Fixed seeds, so that a failure here comes from a change, and never from luck.</summary>
+public sealed class SimulationTests
+{
+    [Theory]
+    [InlineData("address", 30)]
+    [InlineData("election", 3)]
+    [InlineData("api", 2)]
+    [InlineData("nodes", 3)]
+    public async Task It_is_safe_calm_and_quick(string simulation, int seeds)
+    {
+        for (var seed = 1; seed <= seeds; seed++)
+            (await new History(simulation, seed).PlayAsync()).AssertPassed();
+    }
+
+    /// <summary>A change of a model gives a seed another history. <see cref="MonthTests"/> finds such a fault again.</summary>
+    [Theory]
+    [InlineData("api/12")] // On a slow network, five lucky checks of one server ejected another.
+    [InlineData("api/16")] // There, one lucky connection made another host count as gone.
+    public async Task What_a_seed_has_found_stays_mended(string history) => (await History.Parse(history).PlayAsync()).AssertPassed();
+
+    /// <summary>Each sabotage is a switch of a model, and is described there.</summary>
+    [Theory]
+    [InlineData("address/1", "no convergence: the address is on")]
+    [InlineData("election/4", "a write of the deposed leader")]
+    [InlineData("api/1", "is applied twice")]
+    [InlineData("nodes/1", "the pod runs on two nodes")]
+    [InlineData("cluster/3", "not quick: API server frozen")]
+    public async Task Its_sabotage_is_caught(string history, string violation) =>
+        Assert.Contains(
+            violation,
+            (await (History.Parse(history) with { IsSabotaged = true }).PlayAsync()).Violation,
+            StringComparison.Ordinal
+        );
+}

@@ -1,0 +1,44 @@
+using Ballast.Simulation.Tests.Models;
+using Ballast.Simulation.Tests.Worlds;
+
+namespace Ballast.Simulation.Tests.Simulations;
+
+/// <summary>Three holders of a virtual address, each beside a load balancer, and a client on their link.</summary>
+internal sealed class AddressSimulation : Simulation
+{
+    private const string Holder = "vip";
+
+    private readonly VirtualAddressLink _link;
+
+    public AddressSimulation(World world, bool isSabotaged)
+        : base(world)
+    {
+        var hosts = AddHosts("cp", 3);
+        _link = new(hosts, world.AddHost("client")) { HoldersAreDeaf = isSabotaged };
+        foreach (var host in hosts)
+        {
+            host.AddService(BalancerModel.Service, _ => { });
+            host.AddService(Holder, process =>
+                process.RunMain(
+                    _link.HolderIn(process, () => Serves(host), () => Serves(host), () => true).RunAsync(CancellationToken.None)
+                )
+            );
+        }
+    }
+
+    protected override string? Problem =>
+        _link.Problem ?? (Serves(_link.Target!) ? null : $"{_link.Target} has the address, and does not serve");
+
+    protected override double Recovery => 5;
+
+    protected override double CalmUpTo(Resource resource) => resource == Resource.Disk ? 10 : 0.4;
+
+    protected override Task FailOnceAsync()
+    {
+        var old = _link.Target!;
+        var failure = Inject([.. FailuresOf("holder", old.Find(Holder)!), FailuresOf("balancer", old.Find(BalancerModel.Service)!)[0]]);
+        return WithinAsync(failure, ("new holder", 2, () => _link.Target != old && _link.IsReachable));
+    }
+
+    private static bool Serves(Host host) => host.Find(BalancerModel.Service)?.Runs == true;
+}
