@@ -4,15 +4,12 @@ namespace Ballast.Simulation.Tests;
 
 public sealed class ReplayTests
 {
-    /// <summary>In it, a balancer on a slow network once ejected the other hosts' servers for the sake of its own.</summary>
-    private const string Default = "cluster/2";
-
     /// <summary><c>REPLAY=SIMULATION/SEED</c> names another history. Its whole trace is left in <c>out/tests/replay.trace</c>.</summary>
     [Fact]
     public async Task A_seed_gives_the_same_trace_twice()
     {
         var named = Environment.GetEnvironmentVariable("REPLAY");
-        var history = History.Parse(string.IsNullOrEmpty(named) ? Default : named);
+        var history = History.Parse(string.IsNullOrEmpty(named) ? "cluster/2" : named);
         await using var log = string.IsNullOrEmpty(named) ? TextWriter.Null : File.CreateText("out/tests/replay.trace");
 
         var (first, second) = (await history.PlayAsync(log: log), await history.PlayAsync());

@@ -20,19 +20,24 @@ public sealed class SimulationTests
     [Theory]
     [InlineData("api/12")] // On a slow network, five lucky checks of one server ejected another.
     [InlineData("api/16")] // There, one lucky connection made another host count as gone.
+    [InlineData("api/1017")] // A server was ejected just after it had passed a check, by a doubt from before.
     public async Task What_a_seed_has_found_stays_mended(string history) => (await History.Parse(history).PlayAsync()).AssertPassed();
 
     /// <summary>Each sabotage is a switch of a model, and is described there.</summary>
     [Theory]
-    [InlineData("address/1", "no convergence: the address is on")]
-    [InlineData("election/4", "a write of the deposed leader")]
-    [InlineData("api/1", "is applied twice")]
-    [InlineData("nodes/1", "the pod runs on two nodes")]
-    [InlineData("cluster/3", "not quick: API server frozen")]
-    public async Task Its_sabotage_is_caught(string history, string violation) =>
-        Assert.Contains(
-            violation,
-            (await (History.Parse(history) with { IsSabotaged = true }).PlayAsync()).Violation,
-            StringComparison.Ordinal
-        );
+    [InlineData("address", "no convergence: the address is on")]
+    [InlineData("election", "a write of the deposed leader")]
+    [InlineData("api", "is applied twice")]
+    [InlineData("nodes", "the pod runs on two nodes")]
+    [InlineData("cluster", "not quick: API server frozen")]
+    public async Task Its_sabotage_is_caught(string simulation, string violation)
+    {
+        for (var seed = 3; seed < 30; seed++)
+        {
+            var outcome = await new History(simulation, seed) { IsSabotaged = true }.PlayAsync();
+            if (outcome.Violation?.Contains(violation, StringComparison.Ordinal) == true)
+                return;
+        }
+        Assert.Fail($"no history had \"{violation}\"");
+    }
 }

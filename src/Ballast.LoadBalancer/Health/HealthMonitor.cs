@@ -115,7 +115,7 @@ internal sealed class HealthMonitor(
         await Task.Yield();
         using var wakeup = new SemaphoreSlim(0);
         _wakeups[backend] = wakeup;
-        Task? doubt = null; // One for each time that it stops being ready.
+        (Task Verdict, CancellationTokenSource Stop)? doubt = null; // One for each time that it stops being ready.
         try
         {
             while (!cancel.IsCancellationRequested)
@@ -125,15 +125,12 @@ internal sealed class HealthMonitor(
                 var check = CheckAsync(backend, cancel);
                 await check.WaitAsync(SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (backend.MayHaveClients && (!check.IsCompleted || backend.Health.Reason == IHealthProbe.WithoutEtcd))
-                    doubt ??= EjectIfOutlierAsync(backend, started, cancel);
+                    doubt ??= Doubt(started);
                 if (!check.IsCompleted)
                     await EvictIfHostIsGoneAsync(backend, started, cancel);
                 await check;
-                if (doubt is not null && backend.Health.State == BackendState.Ready)
-                {
-                    await doubt;
-                    doubt = null;
-                }
+                if (backend.Health.State == BackendState.Ready)
+                    await EndDoubtAsync();
                 if (MustEvict(backend))
                     await EjectAsync(backend, cancel);
                 if (MayForget(backend))
@@ -145,7 +142,26 @@ internal sealed class HealthMonitor(
         finally
         {
             _wakeups.TryRemove(backend, out _);
-            await (doubt ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await EndDoubtAsync();
+        }
+
+        (Task, CancellationTokenSource) Doubt(long since)
+        {
+            var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            return (EjectIfOutlierAsync(backend, since, stop.Token), stop);
+        }
+
+        // Its own question may still wait for a read from before the server was ready again.
+        async Task EndDoubtAsync()
+        {
+            if (doubt is not var (verdict, stop))
+                return;
+            doubt = null;
+            using (stop)
+            {
+                await stop.CancelAsync();
+                await verdict.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
 

@@ -172,6 +172,19 @@ public class EvictionTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task One_other_host_that_accepts_is_enough_only_if_the_third_is_out(bool thirdIsEjected)
+    {
+        _pool.Follow([_first.Address, _second.Address, new("10.0.0.3", 6443)]);
+        if (thirdIsEjected)
+            _pool.Backends[2].Evict();
+        _probe.Accepts = address => address == _second.Address; // It may be this very host.
+        await _monitor.EvictIfHostIsGoneAsync(_first, _time.GetTimestamp(), TestContext.Current.CancellationToken);
+        Assert.Equal(thirdIsEjected, _first.IsEjected);
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void A_server_without_connections_is_ejected_once_if_pods_may_use_it(bool isListed)

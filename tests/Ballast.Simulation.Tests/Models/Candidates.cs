@@ -77,12 +77,13 @@ internal sealed class Candidates
         };
         var fenced = ApiTransport.ClientOf(process, _connect(process), ObjectStore.LeaderAgent + identity, elector.Fence);
         (process.Listener, _running[process.Host]) = (elector, (process, identity, elector));
-        process.RunMain(
-            elector.RunAsync(
-                term => Task.WhenAll(WriteAsync(process, fenced, term), Work?.Invoke(process, fenced, term) ?? Task.CompletedTask),
-                CancellationToken.None
-            )
-        );
+        process.RunMain(elector.RunAsync(LeadAsync, CancellationToken.None));
+
+        Task LeadAsync(CancellationToken term)
+        {
+            _store.HaveWorked.Add(identity);
+            return Task.WhenAll(WriteAsync(process, fenced, term), Work?.Invoke(process, fenced, term) ?? Task.CompletedTask);
+        }
     }
 
     private EarlyTakeover EarlyTakeoverIn(Process process) =>

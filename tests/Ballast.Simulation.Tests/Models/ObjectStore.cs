@@ -41,6 +41,9 @@ internal sealed class ObjectStore
     /// <summary>The identity and the time of the last write that a leader's work has made.</summary>
     public (string Identity, double At) LastLeaderWrite { get; private set; } = ("", double.MinValue);
 
+    /// <summary>The identities whose work has begun.</summary>
+    public HashSet<string> HaveWorked { get; } = [];
+
     /// <summary>The sabotage: it confirms the fence, and does not check it.</summary>
     public bool IgnoresFence { get; init; }
 
@@ -90,7 +93,9 @@ internal sealed class ObjectStore
         if (item is { Kind: "Lease", Name: LeaderLease } && $"{item["spec"]!["holderIdentity"]}" is var holder && holder != Holder)
         {
             _world.Moved($"the lease goes from \"{Holder}\" to \"{holder}\"");
-            _deposed.Add(Holder);
+            // One that never heard that it had won has sent nothing, and may win again.
+            if (HaveWorked.Contains(Holder))
+                _deposed.Add(Holder);
             Holder = holder;
         }
         Written?.Invoke(item, isDeleted);

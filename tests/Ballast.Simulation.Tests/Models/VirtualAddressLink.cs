@@ -56,12 +56,7 @@ internal sealed class VirtualAddressLink
 
     private void Follow(Host host)
     {
-        if (Target == host)
-            return;
-        // On a slow network, only the host of etcd's leader may pass its checks.
-        if (Target is not null && _world.Now - _interfaces[Target].FitAt >= 10)
-            _world.Trace.Add("link", $"the address goes from {Target}, which has long reached no server, to {host}");
-        else
+        if (Target != host)
             _world.Moved($"the address goes from {Target} to {host}");
         Target = host;
     }
@@ -72,9 +67,6 @@ internal sealed class VirtualAddressLink
 
         public double HasUntil { get; set; }
 
-        /// <summary>When its holder last found itself fit.</summary>
-        public double FitAt { get; private set; }
-
         public int Announcements { get; private set; }
 
         /// <summary>Those that neighbours follow.</summary>
@@ -84,11 +76,7 @@ internal sealed class VirtualAddressLink
 
         public bool WasAnswered => false;
 
-        public Claim Claim(bool isFit)
-        {
-            FitAt = isFit ? host.World.Now : FitAt;
-            return new(isFit, host.Index);
-        }
+        public Claim Claim(bool isFit) => new(isFit, host.Index);
 
         public Task KeepAsync(TimeSpan lifetime, CancellationToken cancel) => Expire(host.World.Now + lifetime.TotalSeconds);
 

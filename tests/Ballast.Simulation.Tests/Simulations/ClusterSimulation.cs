@@ -42,8 +42,14 @@ internal sealed class ClusterSimulation : Simulation
 
     protected override double Recovery => 90;
 
-    /// <summary>The least of its parts'. A write of the Lease waits for two syncs.</summary>
-    protected override double CalmUpTo(Resource resource) => resource == Resource.Disk ? 4 : 0.4;
+    /// <summary>docs/internals/simulation.md says why they are less than its parts'.</summary>
+    protected override double CalmUpTo(Resource resource) =>
+        resource switch
+        {
+            Resource.Processor => 0.4,
+            Resource.Disk => 4,
+            _ => 0.1,
+        };
 
     protected override void InjectAny()
     {
