@@ -4,12 +4,12 @@ namespace Ballast.LoadBalancer.Backends;
 
 /// <summary>One API server: its health, its place in the list, and the signals its connections listen to. Thread-safe.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The sources have no timer and no parent: nothing is held.")]
-public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset now)
+public sealed class Backend(BackendAddress address, bool seed, TimeProvider time)
 {
     private const long Never = long.MinValue;
 
     private readonly Lock _gate = new();
-    private volatile BackendHealth _health = new(BackendState.Unknown, null, now, 0);
+    private volatile BackendHealth _health = new(BackendState.Unknown, null, time.GetUtcNow(), 0) { SinceTimestamp = time.GetTimestamp() };
     private CancellationTokenSource _unanswered = new();
     private CancellationTokenSource _evicted = new();
     private volatile object? _unlistedSince;
@@ -28,8 +28,8 @@ public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset no
 
     public BackendHealth Health => _health;
 
-    /// <summary>When the cluster took it off its list; null while it is on it.</summary>
-    public DateTimeOffset? UnlistedSince => (DateTimeOffset?)_unlistedSince;
+    /// <summary>For how long the cluster has had it off its list; null while it is on it.</summary>
+    public TimeSpan? UnlistedFor => _unlistedSince is long since ? time.GetElapsedTime(since) : null;
 
     public bool Listed => _unlistedSince is null;
 
@@ -98,16 +98,15 @@ public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset no
 
     public void List() => (_unlistedSince, _wasInService) = (null, true);
 
-    public void Unlist(DateTimeOffset now) => _unlistedSince ??= now;
+    public void Unlist() => _unlistedSince ??= time.GetTimestamp();
 
     /// <summary>Records that it answered. True when the state changed.</summary>
-    public bool Answered(bool ready, string? reason, DateTimeOffset now) =>
-        Become(ready ? BackendState.Ready : BackendState.NotReady, reason, failures: 0, now);
+    public bool Answered(bool ready, string? reason) => Become(ready ? BackendState.Ready : BackendState.NotReady, reason, failures: 0);
 
     /// <summary>Records that it did not answer, and redirects waiting clients. True when the state changed.</summary>
-    public bool Failed(string reason, DateTimeOffset now)
+    public bool Failed(string reason)
     {
-        var changed = Become(BackendState.Down, reason, _health.Failures + 1, now);
+        var changed = Become(BackendState.Down, reason, _health.Failures + 1);
         Fire(ref _unanswered);
         return changed;
     }
@@ -120,7 +119,7 @@ public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset no
         Fire(ref _evicted);
     }
 
-    private bool Become(BackendState state, string? reason, int failures, DateTimeOffset now)
+    private bool Become(BackendState state, string? reason, int failures)
     {
         lock (_gate)
         {
@@ -128,7 +127,8 @@ public sealed class Backend(BackendAddress address, bool seed, DateTimeOffset no
             var stillOut = state != BackendState.Ready && _health.State is BackendState.NotReady or BackendState.Down;
             if (state == BackendState.Ready)
                 _isEjected = false;
-            _health = new(state, reason, changed && !stillOut ? now : _health.Since, failures);
+            var before = changed && !stillOut ? _health with { Since = time.GetUtcNow(), SinceTimestamp = time.GetTimestamp() } : _health;
+            _health = before with { State = state, Reason = reason, Failures = failures };
             return changed;
         }
     }

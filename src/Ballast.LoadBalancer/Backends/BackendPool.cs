@@ -20,7 +20,7 @@ public sealed class BackendPool(TimeProvider time)
     public void Start(IReadOnlyCollection<BackendAddress> seeds, IReadOnlyCollection<BackendAddress> remembered)
     {
         foreach (var address in seeds.Concat(remembered).Distinct())
-            Add(new Backend(address, seeds.Contains(address), time.GetUtcNow()));
+            Add(new Backend(address, seeds.Contains(address), time));
         if (remembered.Count > 0)
             _ = Follow(remembered);
     }
@@ -43,11 +43,11 @@ public sealed class BackendPool(TimeProvider time)
                 if (stays)
                     backend.List();
                 else
-                    backend.Unlist(time.GetUtcNow());
+                    backend.Unlist();
             }
             foreach (var address in listed.Where(a => !Backends.Any(b => b.Address == a)).Distinct().ToArray())
             {
-                Add(new Backend(address, seed: false, time.GetUtcNow()));
+                Add(new Backend(address, seed: false, time));
                 changed = true;
             }
             return changed;

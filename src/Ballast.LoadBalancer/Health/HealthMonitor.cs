@@ -76,7 +76,7 @@ internal sealed class HealthMonitor(
     public void ReportFailure(Backend backend, string reason)
     {
         // If it is already marked down, leave recovery to the periodic check: waiting clients report failures over and over.
-        if (!backend.Failed(reason, time.GetUtcNow()))
+        if (!backend.Failed(reason))
             return;
         ReportChange(backend);
         RequestCheck(backend);
@@ -176,17 +176,17 @@ internal sealed class HealthMonitor(
         {
             var reason = await probe.ProbeAsync(backend.Address, both.Token);
             backend.IsShuttingDown = reason == IHealthProbe.ShuttingDown;
-            changed = backend.Answered(reason is null, reason, time.GetUtcNow());
+            changed = backend.Answered(reason is null, reason);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            changed = backend.Failed($"no answer to /readyz within {options.Timeout.TotalMilliseconds:0} ms", time.GetUtcNow());
+            changed = backend.Failed($"no answer to /readyz within {options.Timeout.TotalMilliseconds:0} ms");
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
             // Of any kind: a check that threw would be this server's last.
             backend.IsShuttingDown = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
-            changed = backend.Failed((e.InnerException ?? e).Message, time.GetUtcNow());
+            changed = backend.Failed((e.InnerException ?? e).Message);
         }
         metrics.Checked(backend);
         Remember(backend, time.GetElapsedTime(started));
@@ -245,7 +245,7 @@ internal sealed class HealthMonitor(
             _evictedEarlyAt = time.GetTimestamp();
         }
         // After an election the reference's own check may be behind, and the clients must not come back here.
-        if (reference.Answered(ready: true, null, time.GetUtcNow()))
+        if (reference.Answered(ready: true, null))
             ReportChange(reference);
         ReportFailure(backend, reason);
         await EjectAsync(backend, cancel);
@@ -258,14 +258,15 @@ internal sealed class HealthMonitor(
             return false;
         if (!pool.Backends.Any(b => b != backend && b.Listed && IsPrompt(b)))
             return false;
-        var now = time.GetUtcNow();
-        return backend.Health switch
+        var health = backend.Health;
+        var lasted = time.GetElapsedTime(health.SinceTimestamp);
+        return health.State switch
         {
-            var health when backend.IsShuttingDown => now - health.Since >= LongestShutdown,
-            { State: BackendState.Down } health when health.Failures >= FailuresToEvict * _silence.Times && !IsBusy(backend) => true,
+            _ when backend.IsShuttingDown => lasted >= LongestShutdown,
+            BackendState.Down when health.Failures >= FailuresToEvict * _silence.Times && !IsBusy(backend) => true,
             // A server that has lost etcd looks busy forever: its /readyz is late, and it keeps sending errors.
-            { State: BackendState.NotReady or BackendState.Down } health when now - health.Since >= options.DrainTimeout => true,
-            _ => now - backend.UnlistedSince >= options.DrainTimeout,
+            BackendState.NotReady or BackendState.Down when lasted >= options.DrainTimeout => true,
+            _ => backend.UnlistedFor >= options.DrainTimeout,
         };
     }
 

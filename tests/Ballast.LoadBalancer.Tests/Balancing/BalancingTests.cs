@@ -31,15 +31,14 @@ public class BalancingTests
     [Fact]
     public void The_fittest_come_first_and_every_server_comes_once()
     {
-        var now = DateTimeOffset.UnixEpoch;
         var pool = new BackendPool(TimeProvider.System);
         pool.Start([.. Enumerable.Range(1, 5).Select(i => new BackendAddress("10.0.0." + i, 6443))], []);
         var servers = pool.Backends;
-        servers[0].Failed("gone", now);
-        servers[1].Answered(false, "starting", now);
-        servers[3].Answered(true, null, now);
-        servers[3].Unlist(now);
-        servers[4].Answered(true, null, now);
+        servers[0].Failed("gone");
+        servers[1].Answered(false, "starting");
+        servers[3].Answered(true, null);
+        servers[3].Unlist();
+        servers[4].Answered(true, null);
         var selector = new BackendSelector(pool, new LeastConnectionsPolicy());
         var tried = new HashSet<Backend>();
         var order = new List<Backend>();
@@ -51,5 +50,5 @@ public class BalancingTests
         Assert.Equal([servers[4], servers[3], servers[2], servers[1], servers[0]], order);
     }
 
-    private static Backend Server(int i) => new(new("10.0.0." + i, 6443), seed: true, DateTimeOffset.UnixEpoch);
+    private static Backend Server(int i) => new(new("10.0.0." + i, 6443), seed: true, TimeProvider.System);
 }

@@ -8,7 +8,7 @@ namespace Ballast.LoadBalancer.Tests.Health;
 
 public class EvictionTests
 {
-    private readonly FakeTimeProvider _time = new();
+    private readonly Clock _time = new();
     private readonly BackendPool _pool;
     private readonly HealthMonitor _monitor;
     private readonly ScriptedProbe _probe = new();
@@ -29,7 +29,7 @@ public class EvictionTests
             NullLogger<HealthMonitor>.Instance
         );
         _first.Enter();
-        _second.Answered(true, null, _time.GetUtcNow());
+        _second.Answered(true, null);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public class EvictionTests
     public void A_silent_server_that_still_sends_to_its_clients_is_busy_and_keeps_them()
     {
         for (var i = 0; i < 5; i++)
-            _first.Failed("no answer to /readyz within 800 ms", _time.GetUtcNow());
+            _first.Failed("no answer to /readyz within 800 ms");
         _first.Heard(_time.GetTimestamp());
         Assert.False(MustEvict());
         _time.Advance(TimeSpan.FromSeconds(5));
@@ -69,9 +69,9 @@ public class EvictionTests
         for (var second = 0; second <= 15; second++)
         {
             if (second == 8)
-                _first.Answered(false, "/readyz answers 500", _time.GetUtcNow());
+                _first.Answered(false, "/readyz answers 500");
             else
-                _first.Failed("no answer to /readyz within 800 ms", _time.GetUtcNow());
+                _first.Failed("no answer to /readyz within 800 ms");
             _first.Heard(_time.GetTimestamp());
             Assert.Equal(second == 15, MustEvict());
             _time.Advance(TimeSpan.FromSeconds(1));
@@ -81,21 +81,30 @@ public class EvictionTests
     [Fact]
     public void A_server_not_ready_is_evicted_after_the_drain_time_only_while_another_is_ready()
     {
-        _first.Answered(false, "/readyz answers 500", _time.GetUtcNow());
+        _first.Answered(false, "/readyz answers 500");
         _time.Advance(TimeSpan.FromSeconds(14));
-        _first.Answered(false, "/readyz answers 500", _time.GetUtcNow());
+        _first.Answered(false, "/readyz answers 500");
         Assert.False(MustEvict());
         _time.Advance(TimeSpan.FromSeconds(1));
         Assert.True(MustEvict());
-        _second.Answered(false, "/readyz answers 500", _time.GetUtcNow());
+        _second.Answered(false, "/readyz answers 500");
         Assert.False(_monitor.MustEvict(_first));
+    }
+
+    [Fact]
+    public void A_step_of_the_wall_clock_cuts_no_drain_short()
+    {
+        _first.Answered(false, "/readyz answers 500");
+        _first.Unlist();
+        _time.Step = TimeSpan.FromHours(1);
+        Assert.False(MustEvict());
     }
 
     [Fact]
     public void A_server_off_the_list_is_evicted_after_the_drain_time()
     {
-        _first.Answered(true, null, _time.GetUtcNow());
-        _first.Unlist(_time.GetUtcNow());
+        _first.Answered(true, null);
+        _first.Unlist();
         Assert.False(MustEvict());
         _time.Advance(TimeSpan.FromSeconds(15));
         Assert.True(MustEvict());
@@ -112,7 +121,7 @@ public class EvictionTests
         if (wasListed)
             _pool.Follow([_first.Address, _second.Address]);
         for (var i = 0; i < 5; i++)
-            _first.Failed("no answer to /readyz within 800 ms", _time.GetUtcNow());
+            _first.Failed("no answer to /readyz within 800 ms");
         _pool.Follow([_second.Address]);
         Assert.Equal(wasListed, MustEvict());
         _first.Evict();
@@ -128,7 +137,7 @@ public class EvictionTests
             hasClosedItsPort
                 ? throw new HttpRequestException(null, new SocketException((int)SocketError.ConnectionRefused))
                 : Task.FromResult<string?>(IHealthProbe.ShuttingDown);
-        _first.Unlist(_time.GetUtcNow());
+        _first.Unlist();
         for (var second = 0; second <= 90; second += 10)
         {
             await _monitor.CheckAsync(_first, TestContext.Current.CancellationToken);
@@ -190,14 +199,14 @@ public class EvictionTests
     public void A_server_without_connections_is_ejected_once_if_pods_may_use_it(bool isListed)
     {
         _first.Leave();
-        _first.Answered(false, "/readyz answers 500", _time.GetUtcNow());
+        _first.Answered(false, "/readyz answers 500");
         if (!isListed)
-            _first.Unlist(_time.GetUtcNow());
+            _first.Unlist();
         _time.Advance(TimeSpan.FromSeconds(15));
         Assert.Equal(isListed, MustEvict());
         _first.Evict();
         Assert.Equal((true, false), (_first.IsEjected, MustEvict()));
-        _first.Answered(true, null, _time.GetUtcNow());
+        _first.Answered(true, null);
         Assert.False(_first.IsEjected);
     }
 
@@ -206,10 +215,10 @@ public class EvictionTests
     {
         _pool.Follow([_second.Address, new("10.0.0.3", 6443)]);
         var third = _pool.Backends[2];
-        third.Answered(true, null, _time.GetUtcNow());
+        third.Answered(true, null);
         _pool.Follow([_second.Address]);
         Assert.True(_monitor.MayForget(third));
-        third.Failed("no answer to /readyz within 800 ms", _time.GetUtcNow());
+        third.Failed("no answer to /readyz within 800 ms");
         Assert.False(_monitor.MayForget(third));
         third.EvictedAt = _time.GetTimestamp();
         third.Evict();
@@ -221,7 +230,7 @@ public class EvictionTests
     [Fact]
     public void A_few_lucky_checks_of_another_server_evict_nobody()
     {
-        _first.Answered(false, "/readyz answers 500", _time.GetUtcNow());
+        _first.Answered(false, "/readyz answers 500");
         _time.Advance(TimeSpan.FromSeconds(15));
         Assert.False(MustEvict(checksOfSecond: 4));
         Assert.True(MustEvict(checksOfSecond: 1));
@@ -233,6 +242,16 @@ public class EvictionTests
         for (var i = 0; i < checksOfSecond; i++)
             Assert.True(_monitor.CheckAsync(_second, CancellationToken.None).IsCompletedSuccessfully);
         return _monitor.MustEvict(_first);
+    }
+
+    private sealed class Clock : FakeTimeProvider
+    {
+        /// <summary>Of the wall clock alone.</summary>
+        public TimeSpan Step { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Step;
+
+        public override long GetTimestamp() => base.GetUtcNow().UtcTicks;
     }
 
     private sealed class ScriptedProbe : IHealthProbe
