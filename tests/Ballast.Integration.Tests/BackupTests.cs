@@ -45,7 +45,7 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
     {
         // Once a year: the last time is made up, and no other comes meanwhile.
         var scheduled = await Cluster.BallastAsync("etcd", "snapshot", "schedule", "30 2 1 1 *", "--target", Target, "--key", Key);
-        Assert.Contains("The first one starts now.", scheduled.MustSucceed().Output, StringComparison.Ordinal);
+        Assert.Contains("The first one starts now", scheduled.MustSucceed().Output, StringComparison.Ordinal);
         await TestCluster.EventuallyAsync(
             () => Task.FromResult(Directory.Exists(Target) && Directory.EnumerateFiles(Target, "*snapshot-*").Any()),
             Timeout,

@@ -89,7 +89,7 @@ internal static class SnapshotScheduleCommand
             Console.WriteLine(
                 hosts.Count > 0
                     ? $"Backups are taken at \"{settings.Schedule}\" (UTC) into {settings.Target}; {settings.Keep} are kept. The first one "
-                        + "starts now."
+                        + "starts now, unless the target has a backup that is newer than the last of those times."
                     : "Nothing changed: the schedule is the same."
             );
             Output.WriteLines(
