@@ -35,8 +35,7 @@ public sealed class AdmissionObjects(IResourceCatalog catalog)
     {
         var objects = Store(resource).Objects;
         var key = ns.Length == 0 ? name : $"{ns}/{name}";
-        return await objects.GetAsync(key, ReadConsistency.Any, cancel)
-            ?? await objects.GetAsync(key, ReadConsistency.Linearizable, cancel);
+        return await objects.FindAsync(key, cancel);
     }
 
     /// <summary>A consistent read; null if there is none.</summary>

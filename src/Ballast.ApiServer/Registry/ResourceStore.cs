@@ -336,8 +336,7 @@ public sealed class ResourceStore(
         if (!definition.Namespaced)
             return [];
         var name = request.Namespace;
-        var found = await Namespaces.GetAsync(name, ReadConsistency.Any, cancel)
-            ?? await Namespaces.GetAsync(name, ReadConsistency.Linearizable, cancel);
+        var found = await Namespaces.FindAsync(name, cancel);
         return found is null ? [] : [new($"namespaces/{name}", found.Version)];
     }
 

@@ -82,8 +82,7 @@ public sealed class KubeletConnection : IDisposable
     internal async Task<Uri> LocateAsync(string node, string path, QueryString query, CancellationToken cancel)
     {
         var store = _catalog.Find(new GroupResource("", "nodes")) ?? throw StatusException.PathNotFound();
-        var stored = await store.Objects.GetAsync(node, ReadConsistency.Any, cancel)
-            ?? throw StatusException.NotFound(store.Definition.GroupResource, node);
+        var stored = await store.Objects.FindAsync(node, cancel) ?? throw StatusException.NotFound(store.Definition.GroupResource, node);
         return TargetOf(stored.ToDocument()).Uri(path, query);
     }
 

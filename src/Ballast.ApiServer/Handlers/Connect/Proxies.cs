@@ -55,7 +55,7 @@ internal sealed class PodProxy(IResourceCatalog catalog, HttpMessageInvoker http
     {
         var target = ProxyTarget.Parse(request.Name);
         var store = catalog.Find(new GroupResource("", "pods")) ?? throw StatusException.PathNotFound();
-        var stored = await store.Objects.GetAsync($"{request.Namespace}/{target.Name}", ReadConsistency.Any, cancel)
+        var stored = await store.Objects.FindAsync($"{request.Namespace}/{target.Name}", cancel)
             ?? throw StatusException.NotFound(store.Definition.GroupResource, target.Name);
         var pod = stored.ToDocument();
         var address = (pod["status"] as JsonObject)?.StringAt("podIP") is { Length: > 0 } ip
@@ -88,7 +88,7 @@ internal sealed class ServiceProxy(IResourceCatalog catalog, HttpMessageInvoker 
         var target = ProxyTarget.Parse(request.Name);
         var services = catalog.Find(new GroupResource("", "services")) ?? throw StatusException.PathNotFound();
         var service = (
-            await services.Objects.GetAsync($"{request.Namespace}/{target.Name}", ReadConsistency.Any, cancel)
+            await services.Objects.FindAsync($"{request.Namespace}/{target.Name}", cancel)
             ?? throw StatusException.NotFound(services.Definition.GroupResource, target.Name)
         ).ToDocument();
         var portName = PortNameOf(service, target.Port);
