@@ -294,8 +294,9 @@ internal sealed class HealthMonitor(
         {
             await probe.ReportEjectionAsync(backend.Address, both.Token);
         }
-        catch (Exception e) when (!cancel.IsCancellationRequested)
+        catch (Exception e)
         {
+            cancel.ThrowIfCancellationRequested();
             // One that hangs cannot answer. One that can gets the same from the other balancers.
             log.LogDebug("Server {Backend} was not told of its ejection: {Reason}", backend, e.Message);
         }
