@@ -112,15 +112,26 @@ public sealed class ServiceAllocationTests
         Assert.Equal(2, (await new NodePortAllocator(_raw, BuiltInOptions.Default.NodePorts, new Random(1)).TakenAsync(Cancel)).Count);
     }
 
-    [Theory]
-    [InlineData("externalTrafficPolicy: Local, healthCheckNodePort: 30011, ports: [{port: 80, nodePort: 30011}]", "healthCheckNodePort")]
-    [InlineData("ports: [{name: t, port: 80, nodePort: 30011}, {name: u, port: 81, protocol: UDP, nodePort: 30011}]", "ports[1].nodePort")]
-    public async Task A_new_service_cannot_use_a_node_port_for_two_things(string spec, string field)
+    /// <summary>Upstream refuses that in a new service, but earlier releases took it, and undo must create such a one again.</summary>
+    [Fact]
+    public async Task Two_ports_of_different_protocols_may_ask_for_the_same_node_port()
     {
         await RangeAsync("10.96.0.0/24");
-        var refused = await Assert.ThrowsAsync<StatusException>(() => WriteAsync(Service("s", $"type: LoadBalancer, {spec}")));
+        const string Ports = "[{name: t, port: 80, nodePort: 30011}, {name: u, port: 81, protocol: UDP, nodePort: 30011}]";
+
+        await WriteAsync(Service("s", $"type: NodePort, ports: {Ports}"));
+
+        Assert.Equal([30011], await new NodePortAllocator(_raw, BuiltInOptions.Default.NodePorts, new Random(1)).TakenAsync(Cancel));
+    }
+
+    [Fact]
+    public async Task The_health_check_needs_a_node_port_of_its_own()
+    {
+        await RangeAsync("10.96.0.0/24");
+        const string Spec = "externalTrafficPolicy: Local, healthCheckNodePort: 30011, ports: [{port: 80, nodePort: 30011}]";
+        var refused = await Assert.ThrowsAsync<StatusException>(() => WriteAsync(Service("s", $"type: LoadBalancer, {Spec}")));
         Assert.EndsWith(
-            $"spec.{field}: Invalid value: 30011: provided port is already allocated",
+            "spec.healthCheckNodePort: Invalid value: 30011: provided port is already allocated",
             refused.Message,
             StringComparison.Ordinal
         );

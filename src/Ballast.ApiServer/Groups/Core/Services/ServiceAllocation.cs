@@ -82,8 +82,7 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
         // As upstream: only in a new service does a node port go with the port's number, whatever the protocol.
         var isNew = old.Count == 0;
         var groups = document.Ports.Index().GroupBy(port => isNew ? port.Item.Long("port") : port.Index, port => port.Item).ToList();
-        var asked = groups.SelectMany(group => group.Select(NodePortOf).Where(number => number != 0).Distinct());
-        var wanted = (isNew ? asked : asked.Except(old.Ports.Select(NodePortOf))).ToList();
+        var wanted = document.Ports.Select(NodePortOf).Where(number => number != 0).Except(old.Ports.Select(NodePortOf)).ToList();
         if (HealthPortOf(document) is not 0 and var health && health != HealthPortOf(old))
             wanted.Add(health);
         var released = old.NodePorts.Except(document.NodePorts).ToList();
@@ -96,7 +95,7 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
             .PrepareAsync(wanted, without.Count + (forHealth ? 1 : 0), released, cancel)
             .ConfigureAwait(false);
         if (failed is { } port)
-            throw Refused(document, old, port, isTwice: wanted.Count(number => number == port) > 1);
+            throw Refused(document, old, port);
         foreach (var (group, number) in without.Zip(chosen))
             group.First()["nodePort"] = number;
         foreach (var group in document.NeedsNodePorts ? groups : [])
@@ -113,15 +112,12 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
 
     private static int HealthPortOf(JsonObject service) => (int)(service.Long("spec", "healthCheckNodePort") ?? 0);
 
-    private StatusException Refused(JsonObject document, JsonObject old, int port, bool isTwice)
+    private StatusException Refused(JsonObject document, JsonObject old, int port)
     {
         if (port == 0)
             return StatusException.Internal("failed to allocate a nodePort: range is full");
-        var numbers = document.Ports.Select(NodePortOf).ToList();
-        var index =
-            port == HealthPortOf(document) && port != HealthPortOf(old) ? -1
-            : isTwice ? numbers.LastIndexOf(port)
-            : numbers.IndexOf(port);
+        var isForHealth = port == HealthPortOf(document) && port != HealthPortOf(old);
+        var index = isForHealth ? -1 : document.Ports.Select(NodePortOf).ToList().IndexOf(port);
         var path =
             index < 0
                 ? FieldPath.Of("spec").Child("healthCheckNodePort")
