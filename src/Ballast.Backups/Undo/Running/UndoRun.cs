@@ -160,11 +160,13 @@ internal sealed class UndoRun(
         }
         catch (HttpOperationException refused)
             when (refused.IsForbidden
-                && refused.Words.Contains(" usage per ", StringComparison.Ordinal)
+                && step.Item.Kind is Kinds.Claim or "Pod"
                 && live.In(step.Namespace).Where(item => item.Kind == "LimitRange").ToList() is [_, ..] limits
             )
         {
-            return new($"{refused.Words}; delete {string.Join(" or ", limits)}, run this again, and then undo that too", WaitKind.Refused);
+            // The Status has no cause that says who has refused.
+            var remedy = $"delete {string.Join(" or ", limits)}, run this again, and then undo that too";
+            return new($"{refused.Words}; if that is a LimitRange's limit, {remedy}", WaitKind.Refused);
         }
     }
 
