@@ -161,6 +161,8 @@ internal sealed class HealthMonitor(
             {
                 await stop.CancelAsync();
                 await verdict.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (verdict.IsFaulted)
+                    await verdict;
             }
         }
     }
