@@ -14,6 +14,7 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
     private CancellationTokenSource _evicted = new();
     private volatile object? _unlistedSince;
     private volatile bool _isEjected;
+    private volatile bool _wasReady;
     private volatile bool _wasInService = !seed;
     private int _connections;
     private long _heard = Never;
@@ -42,6 +43,9 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
         get => Volatile.Read(ref _givenUp) is var at && at == Never ? null : at;
         set => Volatile.Write(ref _givenUp, value ?? Never);
     }
+
+    /// <summary>Whether it has ever been ready. If not, it may still be starting.</summary>
+    internal bool WasReady => _wasReady;
 
     /// <summary>Its connections were closed, and it has not been ready since.</summary>
     public bool IsEjected => _isEjected;
@@ -126,7 +130,7 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
             var changed = _health.State != state;
             var stillOut = state != BackendState.Ready && _health.State is BackendState.NotReady or BackendState.Down;
             if (state == BackendState.Ready)
-                _isEjected = false;
+                (_isEjected, _wasReady) = (false, true);
             var before = changed && !stillOut ? _health with { Since = time.GetUtcNow(), SinceTimestamp = time.GetTimestamp() } : _health;
             _health = before with { State = state, Reason = reason, Failures = failures };
             return changed;

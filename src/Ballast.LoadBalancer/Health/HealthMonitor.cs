@@ -314,7 +314,8 @@ internal sealed class HealthMonitor(
         }
         else
             log.LogInformation("Ejecting {Backend}: {Reason}", backend, reason);
-        if (backend.Listed && !backend.IsShuttingDown)
+        // A server that only finishes starting or restarts does not prove the verdict wrong.
+        if (backend is { Listed: true, WasReady: true, IsShuttingDown: false })
             backend.GivenUpAt = time.GetTimestamp();
         backend.EvictedAt = time.GetTimestamp();
         backend.Evict();

@@ -183,6 +183,21 @@ public class EvictionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task A_server_that_comes_back_makes_verdicts_slower_unless_it_was_only_starting(bool wasReady)
+    {
+        _first.Answered(wasReady, null);
+        _probe.Accepts = address => address != _first.Address;
+        await _monitor.EvictIfHostIsGoneAsync(_first, _time.GetTimestamp(), TestContext.Current.CancellationToken);
+        await _monitor.CheckAsync(_first, TestContext.Current.CancellationToken);
+        Assert.Equal(BackendState.Ready, _first.Health.State);
+
+        await _monitor.EvictIfHostIsGoneAsync(_first, _time.GetTimestamp(), TestContext.Current.CancellationToken);
+        Assert.Equal(!wasReady, _first.IsEjected);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task One_other_host_that_accepts_is_enough_only_if_the_third_is_out(bool thirdIsEjected)
     {
         _pool.Follow([_first.Address, _second.Address, new("10.0.0.3", 6443)]);

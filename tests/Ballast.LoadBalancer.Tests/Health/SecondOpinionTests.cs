@@ -117,6 +117,7 @@ public sealed class SecondOpinionTests : IHealthProbe
     [InlineData(2, 1.5)]
     public async Task A_server_that_is_back_at_once_makes_the_next_verdict_slower(int backAfter, double nextVerdict)
     {
+        _suspect.Answered(true, null);
         Assert.NotNull(await EvictedAtAsync());
         _time.Advance(TimeSpan.FromSeconds(backAfter));
         var check = _monitor.CheckAsync(_suspect, TestContext.Current.CancellationToken);
