@@ -84,8 +84,9 @@ public sealed class CompactionTests : IAsyncLifetime
     public async Task A_watch_from_before_what_is_known_is_told_so()
     {
         await CreateAsync("a");
-        // A server that starts now knows nothing of before.
-        await using var young = await TestApiServer.StartAsync(_etcd!);
+        using (var etcd = _etcd!.CreateClient())
+            await etcd.KeyValues.CompactAsync(await NewestAsync(), TestContext.Current.CancellationToken);
+        await using var young = await TestApiServer.StartAsync(_etcd);
         using var watch = await WatchStream.OpenAsync(young, Path + "?watch=1&resourceVersion=1");
         var change = await watch.NextEventAsync();
         Assert.Equal("ERROR", change.StringAt("type"));

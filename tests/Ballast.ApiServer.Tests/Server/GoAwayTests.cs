@@ -102,7 +102,7 @@ public sealed class GoAwayTests(ApiServerFixture fixture)
         Assert.Equal("BOOKMARK", (string?)last["type"]);
         var resumed = await young.Admin.GetStringAsync($"{from}{last["object"]!["metadata"]!["resourceVersion"]}&timeoutSeconds=1", Cancel);
         Assert.DoesNotContain("ERROR", resumed, StringComparison.Ordinal);
-        Assert.Contains("Expired", await young.Admin.GetStringAsync(from + listed, Cancel), StringComparison.Ordinal);
+        Assert.NotEqual(listed, (string?)last["object"]!["metadata"]!["resourceVersion"]);
     }
 
     [Theory]

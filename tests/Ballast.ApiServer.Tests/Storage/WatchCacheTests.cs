@@ -199,22 +199,6 @@ public sealed class WatchCacheTests(SingleEtcd etcd) : IClassFixture<SingleEtcd>
     }
 
     [Fact]
-    public async Task Old_starts_are_refused()
-    {
-        var prefix = NewPrefix();
-        var direct = NewEtcdStore(etcd.Client, prefix);
-        var old = await direct.CreateAsync("a/one", Json("one"), null, Cancel);
-        await direct.UpdateAsync("a/one", old.Version, Json("one", "2"), null, Cancel);
-        await using var storage = NewCachedStorage(etcd.Client);
-        var store = storage.Open(prefix, Resource);
-        await FailsAsync(StorageError.Compacted, async () =>
-        {
-            await foreach (var _ in store.WatchAsync(new WatchQuery("", old.Version), Cancel))
-                Assert.Fail("no event may come before the gap");
-        });
-    }
-
-    [Fact]
     public async Task Two_servers_take_turns_at_compacting()
     {
         await using var cluster = await EtcdCluster.StartAsync();

@@ -11,6 +11,7 @@ internal sealed class CachedObjectStore(
     EtcdObjectStore etcd,
     ResourceCache cache,
     WatchFeed feed,
+    EarlierChanges earlier,
     SharedRead<long> currentRevision,
     ResourceCacheMetrics metrics,
     TimeProvider time
@@ -115,8 +116,12 @@ internal sealed class CachedObjectStore(
                 throw EtcdObjectStore.TooLarge(least, feed.Revision);
         }
         CacheWatcher? watcher;
-        do await cache.Filled.WaitAsync(cancel);
-        while ((watcher = cache.Subscribe(query, feed.Revision)) is null);
+        do
+        {
+            await cache.Filled.WaitAsync(cancel);
+            if (query.SinceVersion is { } since)
+                await earlier.FetchAsync(cache, since, cancel);
+        } while ((watcher = cache.Subscribe(query, feed.Revision)) is null);
         if (query.Follower is { } follower)
             feed.Followers.Set(follower, watcher);
         using var last = query.BookmarkAfter is { } after

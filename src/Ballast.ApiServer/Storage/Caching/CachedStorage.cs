@@ -22,6 +22,7 @@ public sealed partial class CachedStorage : IStorage
     private readonly SharedLeases _leases;
     private readonly WriteEpoch _epoch;
     private readonly WatchFeed _feed;
+    private readonly EarlierChanges _earlier;
     private readonly SharedRead<long> _currentRevision;
     private readonly EtcdProbe _probe;
     private readonly Supervisor _background;
@@ -71,6 +72,7 @@ public sealed partial class CachedStorage : IStorage
         );
         var compactor = new Compactor(etcd.KeyValues, compactionInterval, time, logs.CreateLogger<Compactor>());
         _background = new(logs.CreateLogger<CachedStorage>());
+        _earlier = new(etcd.Watches, _feed, time, logs.CreateLogger<EarlierChanges>(), _background.Stopping);
         _ = _background.Start("etcd watch", _feed.RunAsync);
         _ = _background.Start("compaction", compactor.RunAsync);
         _ = _background.Start("bookmarks", BookmarkAsync);
@@ -119,7 +121,7 @@ public sealed partial class CachedStorage : IStorage
             var cache = new ResourceCache(codec, metrics, _time);
             var writer = new EtcdWriter(_etcd.KeyValues, _epoch, _root, codec, resource, _metrics, new CachedHistory(cache, _feed));
             var etcd = new EtcdObjectStore(_etcd, writer, _leases, codec, resource, _metrics, _time);
-            open = new Resource(etcd, writer, cache, new CachedObjectStore(etcd, cache, _feed, _currentRevision, metrics, _time));
+            open = new Resource(etcd, writer, cache, new CachedObjectStore(etcd, cache, _feed, _earlier, _currentRevision, metrics, _time));
             _resources.Add(prefix, open);
             _feed.Add(cache);
             return open.Store;

@@ -11,8 +11,9 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
     /// <summary>Guards all below but <see cref="_state"/>, which is only written under it.</summary>
     private readonly Lock _gate = new();
     private readonly Dictionary<Scope, List<CacheWatcher>> _watchers = [];
-    private readonly EventWindow _window = new(time);
     private readonly List<EtcdEvent> _early = [];
+    private EventWindow _window = new(time);
+    private Listing? _withoutHistory;
     private TaskCompletionSource _filled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private object? _epoch;
     private NodeIndex? _index;
@@ -34,6 +35,16 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             return _state;
         lock (_gate)
             return _state with { Objects = _index?.Of(node) ?? _state.Objects };
+    }
+
+    /// <summary>The list that filled it, if <see cref="Prepend"/> could still add the changes before that.</summary>
+    public Listing? WithoutHistory
+    {
+        get
+        {
+            lock (_gate)
+                return _state.IsFilled && _window.Floor == _withoutHistory?.Version ? _withoutHistory : null;
+        }
     }
 
     /// <summary>Why the last list has not filled it; null if none has failed since one did.</summary>
@@ -85,11 +96,29 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
                 return false;
             _index = index;
             _window.Restart(list.Version);
+            _withoutHistory = new(list.Version, index is not null);
             metrics.Initialized(list.Objects.Count);
             Apply(_early, new State(Snapshot.From(list.Objects), list.Version, IsFilled: true));
             _early.Clear();
             _filled.TrySetResult();
             return true;
+        }
+    }
+
+    /// <summary>Lets watches begin before a list, unless the cache has been filled again or has forgotten changes meanwhile.</summary>
+    /// <param name="earlier">The changes up to that list; null if they cannot be had.</param>
+    public void Prepend(Listing list, EventWindow? earlier)
+    {
+        lock (_gate)
+        {
+            if (WithoutHistory != list)
+                return;
+            _withoutHistory = null;
+            if (earlier is null || earlier.Floor >= list.Version)
+                return;
+            foreach (var change in _window.After(list.Version))
+                earlier.Add(change, list.IsByNode);
+            _window = earlier;
         }
     }
 
@@ -266,6 +295,14 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         foreach (var watcher in _watchers.Values.SelectMany(w => w))
             watcher.End(reason);
         _watchers.Clear();
+    }
+
+    /// <summary>One filling of the cache.</summary>
+    internal sealed class Listing(long version, bool isByNode)
+    {
+        public long Version => version;
+
+        public bool IsByNode => isByNode;
     }
 
     /// <summary>Which changes wake a watcher.</summary>

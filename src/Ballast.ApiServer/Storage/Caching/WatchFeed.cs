@@ -28,6 +28,8 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
 
     public long Revision => _clock.Revision;
 
+    public IEnumerable<ResourceCache> Caches => _caches.Values;
+
     public Followers Followers { get; } = new(time);
 
     /// <summary>Why the watch is down; null while it is running.</summary>
@@ -35,6 +37,8 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
 
     public ValueTask<bool> WaitAsync(long revision, TimeSpan timeout, CancellationToken cancel) =>
         _clock.WaitAsync(revision, timeout, cancel);
+
+    public ResourceCache? CacheOf(EtcdEvent e) => CacheOf(e, _caches);
 
     public void Add(ResourceCache cache)
     {

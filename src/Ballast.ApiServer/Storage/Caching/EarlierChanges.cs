@@ -1,0 +1,141 @@
+using Ballast.Etcd;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.ApiServer.Storage.Caching;
+
+/// <summary>
+/// A cache knows the changes since its list. After a restart, every client's watch begins before that, and all of them would list again.
+/// So the first such watch has etcd replay its last revisions, once for all caches. Safe for concurrent use.
+/// </summary>
+internal sealed partial class EarlierChanges(
+    IWatches watches,
+    WatchFeed feed,
+    TimeProvider time,
+    ILogger<EarlierChanges> log,
+    CancellationToken stop
+)
+{
+    /// <summary>
+    /// Over a minute at 300 writes a second. etcd sends 1,000 revisions at a time and reads all that remain for each such batch, so its
+    /// work grows with the square of this.
+    /// </summary>
+    public const int MostRevisions = 20_000;
+
+    // In the life of a server. The caches of custom resources may be filled only after the first.
+    private const int MostReplays = 3;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+
+    private readonly Lock _gate = new(); // Guards the fields below.
+    private Task _replay = Task.CompletedTask;
+    private int _replays;
+
+    /// <summary>Completes when the cache has all changes after <paramref name="since"/>, or will not get them.</summary>
+    public async Task FetchAsync(ResourceCache cache, long since, CancellationToken cancel)
+    {
+        while (cache.WithoutHistory is { } list && since < list.Version && since >= list.Version - MostRevisions && Replay() is { } replay)
+            await replay.WaitAsync(cancel);
+    }
+
+    private Task? Replay()
+    {
+        lock (_gate)
+        {
+            if (!_replay.IsCompleted)
+                return _replay;
+            return _replays++ < MostReplays ? _replay = Task.Run(ReplayAsync, CancellationToken.None) : null;
+        }
+    }
+
+    private async Task ReplayAsync()
+    {
+        Dictionary<ResourceCache, History> histories = [];
+        foreach (var cache in feed.Caches)
+        {
+            if (cache.WithoutHistory is { } list)
+                histories[cache] = new(list, new(time));
+        }
+        var isComplete = histories.Count > 0 && await TryReadAsync(histories);
+        foreach (var (cache, (list, changes)) in histories)
+            cache.Prepend(list, isComplete ? changes : null);
+    }
+
+    private async Task<bool> TryReadAsync(Dictionary<ResourceCache, History> histories)
+    {
+        using var deadline = new CancellationTokenSource(Timeout, time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
+        var until = histories.Values.Max(history => history.List.Version);
+        try
+        {
+            for (var after = Math.Max(1, until - MostRevisions); after < until; )
+            {
+                try
+                {
+                    await ReadAsync(histories, after, until, both.Token);
+                    LogReplayed(until - after);
+                    return true;
+                }
+                catch (EtcdException e) when (e.Error == EtcdError.Compacted && e.CompactRevision > after)
+                {
+                    after = e.CompactRevision;
+                }
+            }
+        }
+        catch (Exception e) when (e is EtcdException or OperationCanceledException)
+        {
+            LogFailed(deadline.IsCancellationRequested ? $"etcd has not sent them within {Timeout.TotalSeconds} s" : e.Message);
+        }
+        return false;
+    }
+
+    /// <remarks>It watches all keys, so that the revision <paramref name="until"/> is certain to come.</remarks>
+    private async Task ReadAsync(Dictionary<ResourceCache, History> histories, long after, long until, CancellationToken cancel)
+    {
+        foreach (var history in histories.Values)
+            history.Changes.Restart(after);
+        await foreach (var batch in watches.WatchAsync(KeyRange.All, after + 1, withPrevious: true, cancel))
+        {
+            foreach (var e in batch.Events)
+            {
+                var revision = e.KeyValue.ModRevision;
+                if (feed.CacheOf(e) is not { } cache || !histories.TryGetValue(cache, out var history) || revision > history.List.Version)
+                    continue;
+                if (!await TryAddAsync(history, cache.Codec, e, cancel))
+                    history.Changes.Restart(revision);
+            }
+            if (batch.Revision >= until)
+                return;
+        }
+    }
+
+    /// <summary>False for a gap: etcd has just compacted the value before, or one of the two cannot be read.</summary>
+    private async ValueTask<bool> TryAddAsync(History history, ValueCodec codec, EtcdEvent e, CancellationToken cancel)
+    {
+        if (e.Previous is null && (e.IsDelete || e.KeyValue.CreateRevision != e.KeyValue.ModRevision))
+            return false;
+        try
+        {
+            var previous = e.Previous is null ? null : await codec.DecodeAsync(e.Previous, cancel);
+            var now = e.IsDelete ? previous!.AtVersion(e.KeyValue.ModRevision) : await codec.DecodeAsync(e.KeyValue, cancel);
+            history.Changes.Add(new(now, previous, e.IsDelete), history.List.IsByNode);
+            return true;
+        }
+        catch (StorageException failure) when (failure.Error == StorageError.Corrupt)
+        {
+            LogUnreadable(failure.Message);
+            return false;
+        }
+    }
+
+    private sealed record History(ResourceCache.Listing List, EventWindow Changes);
+
+    [LoggerMessage(LogLevel.Information, "Watches can begin {Revisions} revisions before the caches were filled")]
+    private partial void LogReplayed(long revisions);
+
+    [LoggerMessage(LogLevel.Warning, "Clients must list again, because the changes before the caches were filled are unknown: {Reason}")]
+    private partial void LogFailed(string reason);
+
+    // As after the rotation of an encryption key, for every object.
+    [LoggerMessage(LogLevel.Debug, "Watches cannot begin before a change: {Reason}")]
+    private partial void LogUnreadable(string reason);
+}
