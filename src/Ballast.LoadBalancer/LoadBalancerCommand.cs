@@ -71,6 +71,8 @@ public static class LoadBalancerCommand
                     DrainTimeout = drainTimeout.Value,
                     TracingEndpoint = tracing.Value.Length == 0 ? null : Collector(tracing.Name, tracing.Value),
                 };
+                // Or .NET would answer every other heartbeat with a ping, to size a window that no answer here fills.
+                AppContext.SetSwitch("System.Net.SocketsHttpHandler.Http2FlowControl.DisableDynamicWindowSizing", true);
                 using var balancer = new ApiLoadBalancer(options, Prometheus.Metrics.DefaultRegistry, context.Time, context.Logs);
                 context
                     .Logs.CreateLogger<ApiLoadBalancer>()

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Serving;
 using Microsoft.AspNetCore.Http;
 
@@ -43,7 +44,10 @@ public sealed record RequestInfo
     public bool IsLongRunning =>
         IsResourceRequest
             ? Verb is "watch" || Subresource is "log" or "exec" or "attach" or "portforward" or "proxy"
-            : Path.StartsWith("/debug/pprof/", StringComparison.Ordinal);
+            : AsksForHeartbeats || Path.StartsWith("/debug/pprof/", StringComparison.Ordinal);
+
+    /// <summary>See <see cref="HeartbeatApi"/>.</summary>
+    public bool AsksForHeartbeats { get; init; }
 
     public bool IsReadOnly => Verb is "get" or "list" or "watch" or "head" or "options";
 
@@ -61,7 +65,12 @@ public sealed record RequestInfo
         };
         // A group or a version alone is discovery, which is a path, not a resource.
         if (first == int.MaxValue || parts.Length < first + 2)
-            return new() { Verb = method.ToLowerInvariant(), Path = path };
+            return new()
+            {
+                Verb = method.ToLowerInvariant(),
+                Path = path,
+                AsksForHeartbeats = path == "/readyz" && request.Query.ContainsKey(HeartbeatApi.Parameter),
+            };
 
         var group = first == 2 ? parts[1] : "";
         var version = parts[first];

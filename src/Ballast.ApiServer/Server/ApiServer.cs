@@ -356,7 +356,17 @@ public sealed class ApiServer : IAsyncDisposable
     private IEnumerable<PathRoute> Routes(DiscoveryEndpoints discovery, IssuerDiscovery issuer)
     {
         foreach (var health in HealthRoutes())
-            yield return new(health.Path, request => health.HandleAsync(request.Http), IsPrefix: true);
+        {
+            var heartbeats = new ReadyzHeartbeats(() => health.PassesAsync(_background.Stopping), _context.Time);
+            yield return new(
+                health.Path,
+                request =>
+                    ReadyzHeartbeats.PeriodOf(request) is { } period
+                        ? heartbeats.ServeAsync(request, period, _lifecycle.ShuttingDown)
+                        : health.HandleAsync(request.Http),
+                IsPrefix: true
+            );
+        }
         yield return new("/metrics", async request =>
         {
             await _storage.MeasureSizeAsync(request.Http.RequestAborted);

@@ -47,13 +47,10 @@ public sealed class HealthEndpoints(string path, IReadOnlyList<HealthCheck> chec
                 text.Append("[+]").Append(check.Name).Append(" excluded: ok\n");
                 continue;
             }
-            var reason = await RunAsync(check, context.RequestAborted);
-            HealthMetrics.Record(check.Name, Path[1..], passed: reason is null);
-            text.Append(reason is null ? "[+]" : "[-]").Append(check.Name).Append(reason is null ? " ok\n" : " failed: reason withheld\n");
-            if (reason is null)
-                continue;
-            bad++;
-            failed($"{Path[1..]} check failed: {check.Name}", reason);
+            var passes = await PassesAsync(check, context.RequestAborted);
+            text.Append(passes ? "[+]" : "[-]").Append(check.Name).Append(passes ? " ok\n" : " failed: reason withheld\n");
+            if (!passes)
+                bad++;
         }
         if (excluded.Count > 0)
             text.Append("warn: some health checks cannot be excluded: no matches for ")
@@ -68,6 +65,24 @@ public sealed class HealthEndpoints(string path, IReadOnlyList<HealthCheck> chec
             await response.WriteAsync($"{text}{name} check passed\n");
         else
             await response.WriteAsync("ok");
+    }
+
+    /// <summary>Whether a request would get <c>ok</c> now.</summary>
+    public async Task<bool> PassesAsync(CancellationToken cancel)
+    {
+        var passes = true;
+        foreach (var check in checks)
+            passes &= await PassesAsync(check, cancel);
+        return passes;
+    }
+
+    private async ValueTask<bool> PassesAsync(HealthCheck check, CancellationToken cancel)
+    {
+        var reason = await RunAsync(check, cancel);
+        HealthMetrics.Record(check.Name, Path[1..], passed: reason is null);
+        if (reason is not null)
+            failed($"{Path[1..]} check failed: {check.Name}", reason);
+        return reason is null;
     }
 
     private async Task AnswerOneAsync(HttpContext context, string name)

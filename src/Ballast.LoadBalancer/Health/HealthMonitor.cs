@@ -24,6 +24,9 @@ internal sealed class HealthMonitor(
     // While etcd is slow, checks pass and fail by chance. So many in a row do not.
     private const int PromptChecks = 5;
 
+    // A timer that fired before a heartbeat's validity had quite ended would cost another round.
+    private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(10);
+
     private static readonly TimeSpan SlowCheck = TimeSpan.FromMilliseconds(250);
 
     // A server that shuts down sends its clients away itself, and gives open streams its --request-timeout. This is for one that hangs.
@@ -116,26 +119,22 @@ internal sealed class HealthMonitor(
         using var wakeup = new SemaphoreSlim(0);
         _wakeups[backend] = wakeup;
         (Task Verdict, CancellationTokenSource Stop)? doubt = null; // One for each time that it stops being ready.
+        var heartbeats = new Heartbeats(backend, probe, StreakOf(backend), options.Interval, () => RequestCheck(backend), time, log);
         try
         {
-            while (!cancel.IsCancellationRequested)
+            for (var isRequested = false; !cancel.IsCancellationRequested; )
             {
-                var started = time.GetTimestamp();
-                var next = Beat.NextAsync(options.Interval, time, cancel);
-                var check = CheckAsync(backend, cancel);
-                await check.WaitAsync(SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (backend.MayHaveClients && (!check.IsCompleted || backend.Health.Reason == IHealthProbe.WithoutEtcd))
-                    doubt ??= Doubt(started);
-                if (!check.IsCompleted)
-                    await EvictIfHostIsGoneAsync(backend, started, cancel);
-                await check;
-                if (backend.Health.State == BackendState.Ready)
-                    await EndDoubtAsync();
+                var spared = SparedFor(backend, heartbeats, isRequested);
+                var next = spared is { } pause ? Task.Delay(pause, time, cancel) : Beat.NextAsync(options.Interval, time, cancel);
+                if (spared is null)
+                    await CheckAndJudgeAsync();
+                else
+                    TakeHeartbeat(backend, heartbeats);
                 if (MustEvict(backend))
                     await EjectAsync(backend, cancel);
                 if (MayForget(backend))
                     pool.Forget(backend);
-                await PauseAsync(wakeup, next, cancel);
+                isRequested = await PauseAsync(wakeup, next, hasChecked: spared is null, cancel);
             }
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested) { }
@@ -143,6 +142,24 @@ internal sealed class HealthMonitor(
         {
             _wakeups.TryRemove(backend, out _);
             await EndDoubtAsync();
+        }
+        await heartbeats.Listening;
+
+        async Task CheckAndJudgeAsync()
+        {
+            var started = time.GetTimestamp();
+            var check = CheckAsync(backend, cancel);
+            await check.WaitAsync(SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var isSlow = !check.IsCompleted;
+            var isSilent = isSlow && !heartbeats.CameAfter(started);
+            if (backend.MayHaveClients && (isSilent || backend.Health.Reason == IHealthProbe.WithoutEtcd))
+                doubt ??= Doubt(started);
+            if (isSilent)
+                await EvictIfHostIsGoneAsync(backend, started, cancel);
+            await check;
+            if (backend.Health.State == BackendState.Ready)
+                await EndDoubtAsync();
+            heartbeats.Listen(isSlow, cancel);
         }
 
         (Task, CancellationTokenSource) Doubt(long since)
@@ -166,6 +183,28 @@ internal sealed class HealthMonitor(
             }
         }
     }
+
+    /// <summary>For how long its heartbeats stand in for a check; null if one is due.</summary>
+    private TimeSpan? SparedFor(Backend backend, Heartbeats heartbeats, bool isRequested)
+    {
+        // When all servers are overloaded, there is none to move clients to, and the checks of a thousand nodes would keep it so.
+        if (heartbeats.ShowOverload && !HasPromptPeer(backend))
+            return options.Interval;
+        return !isRequested && heartbeats.Validity is { Ticks: > 0 } validity ? validity + TimerResolution : null;
+    }
+
+    private void TakeHeartbeat(Backend backend, Heartbeats heartbeats)
+    {
+        if (
+            backend.Health is { State: BackendState.Down } down
+            && heartbeats.CameAfter(down.SinceTimestamp)
+            && backend.Answered(true, null)
+        )
+            ReportChange(backend);
+        metrics.Checked(backend);
+    }
+
+    private bool HasPromptPeer(Backend backend) => pool.Backends.Any(b => b != backend && b.Listed && IsPrompt(b));
 
     internal async Task CheckAsync(Backend backend, CancellationToken cancel)
     {
@@ -258,7 +297,7 @@ internal sealed class HealthMonitor(
     {
         if (!backend.MayHaveClients && !backend.AwaitsVerdict)
             return false;
-        if (!pool.Backends.Any(b => b != backend && b.Listed && IsPrompt(b)))
+        if (!HasPromptPeer(backend))
             return false;
         var health = backend.Health;
         var lasted = time.GetElapsedTime(health.SinceTimestamp);
@@ -322,18 +361,21 @@ internal sealed class HealthMonitor(
         Changed?.Invoke();
     }
 
-    // A report of trouble cuts the wait short, but a broken server is not asked in a tight loop.
-    private async Task PauseAsync(SemaphoreSlim wakeup, Task next, CancellationToken cancel)
+    /// <summary>A report of trouble cuts the wait short, but a broken server is not asked in a tight loop.</summary>
+    /// <returns>Whether there was such a report.</returns>
+    private async Task<bool> PauseAsync(SemaphoreSlim wakeup, Task next, bool hasChecked, CancellationToken cancel)
     {
         var ended = time.GetTimestamp();
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        _ = await Task.WhenAny(next, wakeup.WaitAsync(enough.Token));
+        var woken = wakeup.WaitAsync(enough.Token);
+        _ = await Task.WhenAny(next, woken);
         enough.Cancel();
-        if (options.Interval / 10 - time.GetElapsedTime(ended) is { Ticks: > 0 } rest)
+        await woken.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (hasChecked && options.Interval / 10 - time.GetElapsedTime(ended) is { Ticks: > 0 } rest)
             await Task.Delay(rest, time, cancel);
         cancel.ThrowIfCancellationRequested();
         // What was asked for meanwhile is answered by the check that begins now.
-        _ = wakeup.Wait(0, CancellationToken.None);
+        return wakeup.Wait(0, CancellationToken.None) || woken.IsCompletedSuccessfully;
     }
 
     private void ReportChange(Backend backend)

@@ -17,6 +17,12 @@ internal interface IHealthProbe
     /// </summary>
     ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel);
 
+    /// <summary>
+    /// Has the server say once in each period that it is ready, until it is not. False if it does not offer that. Throws like
+    /// <see cref="ProbeAsync"/>.
+    /// </summary>
+    Task<bool> ListenAsync(BackendAddress address, TimeSpan period, Action<byte> heartbeat, CancellationToken cancel);
+
     /// <summary>Completes when the server answers a request that needs no etcd. Throws like <see cref="ProbeAsync"/>.</summary>
     Task PingAsync(BackendAddress address, CancellationToken cancel);
 

@@ -277,6 +277,9 @@ public class EvictionTests
 
         public Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel) => Task.FromResult(Accepts(address));
 
+        public Task<bool> ListenAsync(BackendAddress address, TimeSpan period, Action<byte> heartbeat, CancellationToken cancel) =>
+            Task.FromResult(false);
+
         public Task PingAsync(BackendAddress address, CancellationToken cancel) => Task.CompletedTask;
 
         public Task ReportEjectionAsync(BackendAddress address, CancellationToken cancel) => Task.CompletedTask;

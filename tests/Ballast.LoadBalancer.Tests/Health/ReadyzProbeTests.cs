@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Serving;
 using Ballast.LoadBalancer.Backends;
 using Ballast.LoadBalancer.Health;
@@ -19,6 +20,7 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
     private readonly TaskCompletionSource _mayAnswer = new();
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromSeconds(60));
     private readonly WebApplication _server;
+    private RequestDelegate? _answer;
 
     public ReadyzProbeTests() =>
         _server = new SecureServing(IPAddress.Loopback, 0, () => _authority.Server).Build(NullLoggerFactory.Instance, AnswerAsync);
@@ -83,6 +85,24 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
         Assert.Equal("HTTP/1.1", (await NextRequestAsync()).Protocol);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_a_server_that_says_so_sends_heartbeats(bool saysSo)
+    {
+        using var probe = Probe(_authority.WriteKubeconfig());
+        _answer = http =>
+        {
+            http.Response.ContentType = saysSo && http.Request.Query["heartbeat"] == "1800ms" ? HeartbeatApi.MediaType : "text/plain";
+            return http.Response.WriteAsync("+");
+        };
+        var heard = 0;
+
+        var isOffered = await probe.ListenAsync(Address, TimeSpan.FromSeconds(1.8), _ => heard++, _limit.Token);
+
+        Assert.Equal((saysSo, saysSo ? 1 : 0), (isOffered, heard));
+    }
+
     private ReadyzProbe Probe(string kubeconfig) => new(new(_authority.CaFile, kubeconfig, TimeProvider.System), TimeProvider.System);
 
     private ValueTask<(string Connection, string Protocol)> NextRequestAsync() => _requests.Reader.ReadAsync(_limit.Token);
@@ -90,6 +110,6 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
     private Task AnswerAsync(HttpContext http)
     {
         _requests.Writer.TryWrite((http.Connection.Id, http.Request.Protocol));
-        return _mayAnswer.Task;
+        return _answer?.Invoke(http) ?? _mayAnswer.Task;
     }
 }

@@ -143,6 +143,9 @@ public sealed class SecondOpinionTests : IHealthProbe
         return address == _suspect.Address ? _suspectSays : null;
     }
 
+    public Task<bool> ListenAsync(BackendAddress address, TimeSpan period, Action<byte> heartbeat, CancellationToken cancel) =>
+        Task.FromResult(false);
+
     Task IHealthProbe.PingAsync(BackendAddress address, CancellationToken cancel) => AnswerAsync(_suspectLives);
 
     Task IHealthProbe.ReportEjectionAsync(BackendAddress address, CancellationToken cancel)

@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.ApiServer.Server;
 using Ballast.ApiServer.Storage;
 using Ballast.Etcd;
 using Ballast.Simulation.Tests.Worlds;
@@ -22,15 +23,17 @@ internal interface IStorageModel
 }
 
 /// <summary>An API server without its handlers: it takes as long as its storage does, and fails as that does.</summary>
-internal sealed class ApiServerModel(ObjectStore store, IStorageModel storage)
+internal sealed class ApiServerModel(Process process, ObjectStore store, IStorageModel storage)
 {
     public const string Service = "apiserver";
 
     public IStorageModel Storage => storage;
 
+    public ReadyzHeartbeats Heartbeats { get; } = new(async () => await storage.ProbeAsync(CancellationToken.None) is null, process);
+
     /// <summary>One that has the store on its own disk, for simulations that are not about etcd.</summary>
     public static void AddAlone(Host host, ObjectStore store) =>
-        host.AddService(Service, process => process.Listener = new ApiServerModel(store, new OwnDisk(process)));
+        host.AddService(Service, process => process.Listener = new ApiServerModel(process, store, new OwnDisk(process)));
 
     public async Task<HttpResponseMessage> ServeAsync(Request request, CancellationToken cancel)
     {

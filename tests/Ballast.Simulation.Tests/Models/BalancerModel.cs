@@ -44,6 +44,12 @@ internal sealed class BalancerModel : IHealthProbe
     /// <summary>The sabotage: a server that accepts connections counts as ready.</summary>
     public bool ChecksOnlyTcp { get; init; }
 
+    /// <summary>The servers are upstream's, or older ones of ours.</summary>
+    public bool GetsNoHeartbeats { get; init; }
+
+    /// <summary>Checks, and requests for heartbeats.</summary>
+    public int Requests { get; private set; }
+
     /// <summary>Null if the host's balancer runs, and has all servers as ready.</summary>
     public static string? ProblemOn(Host host) =>
         host.Find(Service)?.Listener is not BalancerModel balancer ? $"{host} has no balancer"
@@ -69,11 +75,27 @@ internal sealed class BalancerModel : IHealthProbe
 
     public async ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel)
     {
+        Requests++;
         if (ChecksOnlyTcp)
             return await AcceptsAsync(address, cancel) == true ? null : throw new HttpRequestException("refused");
         var failure = await _servers[address.Host]
             .Checks.CallAsync((ApiServerModel server, CancellationToken token) => server.Storage.ProbeAsync(token), cancel);
         return failure is null ? null : IHealthProbe.WithoutEtcd;
+    }
+
+    /// <summary>The network has no streams, so each heartbeat is the answer to a call that waits for it.</summary>
+    public async Task<bool> ListenAsync(BackendAddress address, TimeSpan period, Action<byte> heartbeat, CancellationToken cancel)
+    {
+        Requests++;
+        if (ChecksOnlyTcp || GetsNoHeartbeats)
+            return false;
+        var checks = _servers[address.Host].Checks;
+        while (
+            await checks.CallAsync((ApiServerModel server, CancellationToken token) => server.Heartbeats.NextAsync(period, token), cancel)
+                is { } sent
+        )
+            heartbeat(sent);
+        return true;
     }
 
     public async Task PingAsync(BackendAddress address, CancellationToken cancel) =>

@@ -30,7 +30,9 @@ internal sealed class EtcdStorage
         _etcd = etcd;
         etcd.Keys.Put += stored => Committed(stored.Value.Span, hosts[0].World);
         foreach (var host in hosts)
-            host.AddService(ApiServerModel.Service, process => process.Listener = new ApiServerModel(store, new Server(this, process)));
+            host.AddService(ApiServerModel.Service, process =>
+                process.Listener = new ApiServerModel(process, store, new Server(this, process))
+            );
     }
 
     /// <inheritdoc cref="EtcdTransport"/>

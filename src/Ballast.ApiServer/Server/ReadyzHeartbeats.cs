@@ -1,0 +1,70 @@
+using System.Buffers;
+using Ballast.ApiServer.Handlers;
+using Ballast.ComponentBase.Flags;
+using Ballast.ComponentBase.Health;
+using Ballast.ComponentBase.Waiting;
+
+namespace Ballast.ApiServer.Server;
+
+/// <summary>
+/// Serves <see cref="HeartbeatApi"/>, so that the load balancers of a thousand nodes need not ask. All whose heartbeats are due together
+/// share one run of the checks. Safe for concurrent use.
+/// </summary>
+/// <param name="isReady">Runs the checks of <c>/readyz</c>.</param>
+internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider time)
+{
+    private static readonly TimeSpan ShortestPeriod = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LongestPeriod = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Prompt = TimeSpan.FromMilliseconds(250);
+
+    private readonly Lock _gate = new(); // Guards the field below.
+    private (long AskedAt, Task<bool> IsReady)? _last;
+
+    /// <summary>Null if the request is to get the usual answer. Anonymous clients may not hold a request open.</summary>
+    public static TimeSpan? PeriodOf(ApiRequest request) =>
+        request.Info.AsksForHeartbeats
+        && request.User.Groups.Contains("system:authenticated")
+        && GoDuration.TryParse(request.Http.Request.Query[HeartbeatApi.Parameter].ToString(), out var period)
+        && period >= ShortestPeriod
+        && period <= LongestPeriod
+            ? period
+            : null;
+
+    /// <summary>Ends the answer when the server is no longer ready.</summary>
+    public async Task ServeAsync(ApiRequest request, TimeSpan period, CancellationToken shuttingDown)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, shuttingDown);
+        var output = request.Http.Response.BodyWriter;
+        Answer.Begin(request, 200, HeartbeatApi.MediaType);
+        try
+        {
+            await output.FlushAsync(end.Token);
+            while (await NextAsync(period, end.Token) is { } heartbeat)
+            {
+                output.Write([heartbeat]);
+                await output.FlushAsync(end.Token);
+            }
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested) { }
+    }
+
+    /// <summary>The next heartbeat, once it is due; null if the server is not ready then.</summary>
+    public async Task<byte?> NextAsync(TimeSpan period, CancellationToken cancel)
+    {
+        await Beat.NextAsync(period, time, cancel);
+        var (askedAt, answer) = Ask();
+        if (!await answer.WaitAsync(cancel))
+            return null;
+        return time.GetElapsedTime(askedAt) <= Prompt ? HeartbeatApi.Prompt : HeartbeatApi.Slow;
+    }
+
+    private (long AskedAt, Task<bool> IsReady) Ask()
+    {
+        lock (_gate)
+        {
+            if (_last is not { } last || time.GetElapsedTime(last.AskedAt) > Prompt)
+                _last = last = (time.GetTimestamp(), isReady());
+            return last;
+        }
+    }
+}

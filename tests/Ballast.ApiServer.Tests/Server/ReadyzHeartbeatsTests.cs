@@ -1,0 +1,65 @@
+using Ballast.ApiServer.Server;
+using Ballast.ComponentBase.Health;
+using Ballast.Testing;
+using Ballast.Testing.ApiServer;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Ballast.ApiServer.Tests.Server;
+
+public sealed class ReadyzHeartbeatsTests(ApiServerFixture fixture)
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_node_gets_them_past_the_request_timeout_until_the_shutdown_begins()
+    {
+        await using var server = await TestApiServer.StartAsync(fixture.Etcd, o =>
+            o with
+            {
+                ShutdownDelayDuration = TimeSpan.FromSeconds(3),
+            }
+        );
+        using var node = server.ClientFor("system:node:worker", "system:nodes");
+        using var answer = await node.GetAsync("/readyz?heartbeat=500ms&timeout=100ms", HttpCompletionOption.ResponseHeadersRead, Cancel);
+        Assert.Equal(HeartbeatApi.MediaType, answer.Content.Headers.ContentType?.MediaType);
+        await using var body = await answer.Content.ReadAsStreamAsync(Cancel);
+        var first = new byte[2];
+        await body.ReadExactlyAsync(first, Cancel).AsTask().WaitAsync(Patience.Seconds(60), Cancel);
+        Assert.All(first, heartbeat => Assert.Contains(heartbeat, (byte[])[HeartbeatApi.Prompt, HeartbeatApi.Slow]));
+
+        var stopped = server.Server.StopAsync();
+
+        await body.CopyToAsync(Stream.Null, Cancel).WaitAsync(Patience.Seconds(60), Cancel);
+        await stopped;
+    }
+
+    [Theory]
+    [InlineData(null, "/readyz?heartbeat=1s")]
+    [InlineData("someone", "/readyz?heartbeat=1ms")]
+    [InlineData("someone", "/readyz?heartbeat=1000h")]
+    [InlineData("someone", "/readyz?heartbeat=often")]
+    [InlineData("someone", "/livez?heartbeat=1s")]
+    public async Task Others_get_the_usual_answer(string? user, string path)
+    {
+        using var client = fixture.Server.ClientFor(user);
+        await Eventually.TrueAsync(async () => (await client.GetAsync(path, Cancel)).IsSuccessStatusCode, path);
+        Assert.Equal("ok", await client.GetStringAsync(path, Cancel));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task All_that_are_due_share_one_run_of_the_checks(bool isReady)
+    {
+        var (time, runs) = (new FakeTimeProvider(), 0);
+        var heartbeats = new ReadyzHeartbeats(() => Task.FromResult(++runs > 0 && isReady), time);
+        var due = Enumerable.Range(0, 100).Select(_ => heartbeats.NextAsync(Period, Cancel)).ToList();
+
+        time.Advance(Period);
+
+        Assert.All(await Task.WhenAll(due), heartbeat => Assert.Equal(isReady ? HeartbeatApi.Prompt : null, heartbeat));
+        Assert.Equal(1, runs);
+    }
+}

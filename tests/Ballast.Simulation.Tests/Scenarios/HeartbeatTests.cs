@@ -1,0 +1,105 @@
+using Ballast.LoadBalancer.Backends;
+using Ballast.Simulation.Tests.Models;
+using Ballast.Simulation.Tests.Worlds;
+
+namespace Ballast.Simulation.Tests.Scenarios;
+
+/// <summary>A worker's load balancer without clients, so that only checks and heartbeats tell it anything.</summary>
+public sealed class HeartbeatTests : Scenario
+{
+    private const double Interval = 2;
+
+    private readonly List<Host> _servers;
+    private BalancerModel _balancer = null!;
+
+    public HeartbeatTests()
+    {
+        _servers = [World.AddHost("one"), World.AddHost("two"), World.AddHost("three")];
+        var store = new ObjectStore(World);
+        _servers.ForEach(host => ApiServerModel.AddAlone(host, store));
+    }
+
+    private Backend First => _balancer.Servers[0];
+
+    private Process FirstProcess => _servers[0].Find(ApiServerModel.Service)!;
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 3 * 300 / Interval)]
+    public async Task Servers_that_send_them_are_not_asked(bool areSent, int requests)
+    {
+        await StartAsync(areSent);
+        var before = _balancer.Requests;
+
+        await PassAsync(300);
+
+        Assert.Equal(requests, _balancer.Requests - before);
+        Assert.All(_balancer.Servers, server => Assert.True(_balancer.Health.IsPrompt(server)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_server_that_hangs_at_any_moment_is_ejected_as_soon_with_them_as_without(bool areSent)
+    {
+        await StartAsync(areSent);
+        for (var i = 0; i < 20; i++)
+        {
+            await PassAsync(60 + World.Between(0, Interval));
+            FirstProcess.FrozenUntil = World.Now + 30;
+            await UntilAsync(() => First.IsEjected, Interval + 1.75);
+        }
+    }
+
+    [Fact]
+    public async Task A_server_that_dies_is_down_at_once_and_is_not_asked_after_its_return()
+    {
+        await StartAsync(areSent: true);
+
+        FirstProcess.End(downtime: 5);
+
+        await UntilAsync(() => First.Health.State == BackendState.Down);
+        await PassAsync(20);
+        var before = _balancer.Requests;
+        await PassAsync(60);
+        Assert.Equal((BackendState.Ready, before), (First.Health.State, _balancer.Requests));
+    }
+
+    [Fact]
+    public async Task They_do_not_make_a_server_ready_to_which_a_connection_has_failed()
+    {
+        await StartAsync(areSent: true);
+        var before = _balancer.Requests;
+
+        First.Failed("connect: refused");
+
+        await UntilAsync(() => First.Health.State == BackendState.Ready, Interval + 0.1);
+        Assert.Equal(before + 1, _balancer.Requests);
+    }
+
+    [Fact]
+    public async Task Servers_that_are_all_overloaded_are_left_alone_and_judged_as_before_afterwards()
+    {
+        await StartAsync(areSent: true);
+        _servers.ForEach(host => host.Processor = new(Most: 1, Until: World.Now + 330));
+        await PassAsync(30);
+        var before = _balancer.Requests;
+
+        await PassAsync(300);
+
+        // Less than checks alone would be. Each slow one would also have all servers probed and compared.
+        Assert.InRange(_balancer.Requests - before, 0, 3 * 300 / Interval / 2);
+        Assert.All(_balancer.Servers, server => Assert.False(server.IsEjected));
+        await PassAsync(10);
+        FirstProcess.FrozenUntil = World.Now + 30;
+        await UntilAsync(() => First.IsEjected, Interval + 1.75);
+    }
+
+    private async Task StartAsync(bool areSent)
+    {
+        World
+            .AddHost("worker")
+            .AddService(BalancerModel.Service, process => _balancer = new(process, _servers, Interval) { GetsNoHeartbeats = !areSent });
+        await PassAsync(20);
+    }
+}
