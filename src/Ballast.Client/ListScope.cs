@@ -8,6 +8,9 @@ public sealed record ListScope(string? Namespace = null, string? LabelSelector =
 {
     public static readonly ListScope All = new();
 
+    /// <summary>Asks for only the labels, addresses and pod ranges of Nodes, and their changes. Other servers send whole Nodes.</summary>
+    public bool Outline { get; init; }
+
     /// <summary>One object, by name: a watch on it costs the server a field match.</summary>
     public static ListScope One(string? ns, string name) => new(ns, FieldSelector: $"metadata.name={name}");
 }

@@ -427,6 +427,8 @@ public sealed class ResourceClient<T>
             parts.Add("labelSelector=" + Uri.EscapeDataString(labels));
         if (scope.FieldSelector is { Length: > 0 } fields)
             parts.Add("fieldSelector=" + Uri.EscapeDataString(fields));
+        if (scope.Outline)
+            parts.Add("outline=true");
         if (more is not null)
             parts.Add(more);
         return parts.Count == 0 ? "" : "?" + string.Join('&', parts);

@@ -33,7 +33,7 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
     {
         var informers = new SharedInformerFactory(client, context.Time, context.Logs);
         var catalog = new ServiceCatalog(informers);
-        var nodes = new ClusterNodes(informers.For<V1Node>(), options.NodeName);
+        var nodes = new ClusterNodes(informers, options.NodeName);
         var prober = new NodeProber(options, nodes, catalog.HasEndpointsOn, probes, context);
         var log = context.Logs.CreateLogger<KubeProxy>();
         await using var events = new EventRecorder(client, "kube-proxy", options.NodeName, context.Time, log);

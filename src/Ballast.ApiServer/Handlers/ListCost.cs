@@ -62,11 +62,8 @@ internal static class ListCost
     /// <summary>Flushes, and lets other requests have the thread. A list that compresses well never has to wait for its client.</summary>
     public static async ValueTask FlushAndYieldAsync(this PipeWriter output, CancellationToken cancel)
     {
-        var flush = output.FlushAsync(cancel);
-        var hasWaited = !flush.IsCompleted;
-        await flush;
-        if (!hasWaited)
-            await Task.Yield();
+        await output.FlushAsync(cancel);
+        await ListTurn.NextAsync();
     }
 
     /// <summary>Stored bytes stay alive while they are sent. Other forms are built beside them, indented ones from a tree.</summary>

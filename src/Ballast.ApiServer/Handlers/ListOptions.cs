@@ -30,6 +30,9 @@ public sealed record ListOptions
 
     public bool? SendInitialEvents { get; private init; }
 
+    /// <summary>Not upstream's: asks for <see cref="Handlers.Outline"/>s of Nodes.</summary>
+    public bool Outline { get; private init; }
+
     public int? TimeoutSeconds { get; private init; }
 
     /// <summary>In seconds: some three weeks, which is what a timer can count.</summary>
@@ -54,6 +57,7 @@ public sealed record ListOptions
             Watch = watch,
             AllowWatchBookmarks = query.Flag("allowWatchBookmarks") ?? false,
             SendInitialEvents = query.Flag("sendInitialEvents"),
+            Outline = query.Flag("outline") ?? false,
             TimeoutSeconds = Number(query, "timeoutSeconds") is { } seconds ? (int)Math.Clamp(seconds, int.MinValue, LongestTimeout) : null,
         };
         var errors = (watch ? WatchErrors(options) : ListErrors(options)).ToArray();

@@ -96,7 +96,7 @@ internal sealed class ObjectResponder(TimeProvider time)
             if ((done += objects[i].Json.Length) < BytesBetweenYields)
                 continue;
             done = 0;
-            await Task.Yield();
+            await ListTurn.NextAsync();
         }
         view.WriteListEnd(body, meta);
         return body.WrittenMemory;

@@ -23,11 +23,18 @@ internal sealed class ReadHandlers(ObjectResponder responder)
         var options = ListOptions.Parse(request.Http.Request.Query, watch: false);
         var prefix = PrefixOf(scope, request.Info);
         var query = QueryOf(scope, options, prefix);
-        var list = await ListCost.ReadWithinBudgetAsync(request, scope, media, () => ListAsync(scope, options, query, request.Cancel));
+        var outline = Outline.For(request, scope, options);
+        await ListTurn.NextAsync();
+        var list = await ListCost.ReadWithinBudgetAsync(request, scope, media, ReadAsync);
         var next = list.NextKey is { } key ? new ContinueToken(list.Version, key[prefix.Length..]).ToString() : "";
         var remaining = query.Predicate is null && next.Length > 0 ? list.Remaining : null;
-        var objects = PodOutlines.AreFor(request, scope, options) ? [.. list.Objects.Select(PodOutlines.Of)] : list.Objects;
-        await responder.ListAsync(request, scope, media, objects, new ListMeta(list.Version, next, remaining));
+        await responder.ListAsync(request, scope, media, list.Objects, new ListMeta(list.Version, next, remaining));
+
+        async Task<ObjectList> ReadAsync()
+        {
+            var whole = await ListAsync(scope, options, query, request.Cancel);
+            return outline is null ? whole : whole with { Objects = [.. whole.Objects.Select(outline.Of)] };
+        }
     }
 
     /// <summary>All namespaces, or one.</summary>

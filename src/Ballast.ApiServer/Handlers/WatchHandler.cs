@@ -36,14 +36,16 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         request.Http.Features.Get<IWatchedConnection>()?.Watches(options.AllowWatchBookmarks);
         var lasts = TimeoutOf(options);
         var newest = await NewestAsync(scope, options, request.Cancel);
+        var outline = Outline.For(request, scope, options);
         var query = QueryOf(scope, options, request.Info, newest) with
         {
             BookmarkAfter = options.AllowWatchBookmarks ? BookmarkTime(lasts) : null,
             Finish = request.Draining,
+            Differs = outline is null ? null : outline.Differs,
         };
         var encoder = responder.WatchEncoderOf(request, scope, media);
-        if (PodOutlines.AreFor(request, scope, options))
-            encoder = new PodOutlineEncoder(encoder);
+        if (outline is not null)
+            encoder = new OutlineEncoder(outline, encoder);
 
         await ListCost.ReserveInitialEventsAsync(request, scope.Store.Objects, query);
         using var timeout = new CancellationTokenSource(lasts, time);

@@ -122,6 +122,12 @@ public sealed record WatchQuery(string Prefix, long? SinceVersion)
     /// </summary>
     public Func<StoredObject, bool>? Predicate { get; init; }
 
+    /// <summary>
+    /// Whether two versions of an object are worth an event <see cref="WatchEventType.Modified"/>; null if all are. Only the watch cache
+    /// heeds it, and asks once for all watches, so those of one resource must agree.
+    /// </summary>
+    public Func<StoredObject, StoredObject, bool>? Differs { get; init; }
+
     /// <inheritdoc cref="ListQuery.NodeName"/>
     public string? NodeName { get; init; }
 

@@ -6,24 +6,33 @@ using k8s.Models;
 
 namespace Ballast.Proxy.Nodes;
 
-/// <summary>The cluster's nodes as last seen, and which of them is this one.</summary>
-internal sealed class ClusterNodes(Informer<V1Node> informer, string ownName)
+/// <summary>The cluster's nodes as last seen, and which of them is this one. Of the others it has only outlines.</summary>
+internal sealed class ClusterNodes(SharedInformerFactory informers, string ownName)
 {
     public const string TunnelLabel = "ballast.dev/pod-traffic";
 
+    private readonly Informer<V1Node> _own = informers.For<V1Node>(ListScope.One(null, ownName));
+    private readonly Informer<V1Node> _all = informers.For<V1Node>(new() { Outline = true });
+
     /// <summary>Null until its kubelet has registered it.</summary>
-    public V1Node? Own => informer.Store.Get("", ownName);
+    public V1Node? Own => _own.Store.Get("", ownName);
 
-    public IEnumerable<V1Node> Others => informer.Store.List().Where(node => node.Name() != ownName);
+    public IEnumerable<V1Node> Others => _all.Store.List().Where(node => node.Name() != ownName);
 
-    public HashSet<IPAddress> AllAddresses() => [.. informer.Store.List().SelectMany(AddressesOf)];
+    public HashSet<IPAddress> AllAddresses() => [.. _all.Store.List().SelectMany(AddressesOf)];
 
-    public bool HasSynced => informer.HasSynced;
+    public bool HasSynced => _own.HasSynced && _all.HasSynced;
 
-    public Task WaitForSyncAsync(CancellationToken cancel) => informer.WaitForSyncAsync(cancel);
+    public Task WaitForSyncAsync(CancellationToken cancel) => Task.WhenAll(_own.WaitForSyncAsync(cancel), _all.WaitForSyncAsync(cancel));
 
     /// <summary>Calls back when a node comes or goes, or when its addresses, pod ranges or the labels below change.</summary>
-    public void OnChange(Action changed) =>
+    public void OnChange(Action changed)
+    {
+        OnChange(_own, changed);
+        OnChange(_all, changed);
+    }
+
+    private static void OnChange(Informer<V1Node> informer, Action changed) =>
         informer.AddHandler(
             _ => changed(),
             (was, now) =>
@@ -40,7 +49,7 @@ internal sealed class ClusterNodes(Informer<V1Node> informer, string ownName)
             _ => changed()
         );
 
-    /// <summary>For those who poll: how often <see cref="OnChange"/> has called back.</summary>
+    /// <summary>For those who poll: how often <see cref="OnChange(Action)"/> has called back.</summary>
     public Func<int> CountChanges()
     {
         var changes = 0;

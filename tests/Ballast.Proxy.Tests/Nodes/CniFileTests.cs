@@ -21,7 +21,7 @@ public sealed class CniFileTests : IDisposable
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         await _api.PutAsync<V1Node>("node", "spec: {podCIDRs: [10.244.1.0/24, 'fd01:1::/64']}", ns: null);
         var informers = new SharedInformerFactory(_api.Client, TimeProvider.System, NullLoggerFactory.Instance);
-        var nodes = new ClusterNodes(informers.For<V1Node>(), "node");
+        var nodes = new ClusterNodes(informers, "node");
         var (state, asked, isReady) = (Path.Combine(_root.FullName, "run"), 0, false);
         var file = new CniFile(
             new(Path.GetDirectoryName(Link)!, state),

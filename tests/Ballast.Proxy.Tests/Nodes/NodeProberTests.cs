@@ -101,7 +101,7 @@ public sealed class NodeProberTests : IDisposable
         var informers = new SharedInformerFactory(_api.Client, TimeProvider.System, NullLoggerFactory.Instance);
         var prober = new NodeProber(
             new("here") { ProbeNodes = true, ProbeStateFile = _file },
-            new(informers.For<V1Node>(), "here"),
+            new(informers, "here"),
             _ => true,
             new(
                 (_, _) => Count(ref pings, ping),

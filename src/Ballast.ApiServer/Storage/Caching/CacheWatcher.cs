@@ -55,7 +55,7 @@ internal sealed class CacheWatcher(WatchQuery query, long version, Snapshot.Rang
         }
         foreach (var change in backlog)
         {
-            if (IsWatched(change.Object.Key) && change.TryProject(query.Predicate, out var seen))
+            if (IsWatched(change.Object.Key) && change.TryProject(query, out var seen))
                 yield return seen;
         }
         var reached = backlog.Count > 0 ? backlog[^1].Version : version;
@@ -69,11 +69,7 @@ internal sealed class CacheWatcher(WatchQuery query, long version, Snapshot.Rang
                 // Skip events at or before the start revision, which may have been ahead of the cache.
                 if (delivery.Change is null && delivery.Version >= version)
                     yield return new WatchEvent(WatchEventType.Bookmark, null, delivery.Version);
-                else if (
-                    delivery.Change is not null
-                    && delivery.Version > version
-                    && delivery.Change.TryProject(query.Predicate, out var seen)
-                )
+                else if (delivery.Change is not null && delivery.Version > version && delivery.Change.TryProject(query, out var seen))
                     yield return seen;
             }
             _isWaiting = true;
