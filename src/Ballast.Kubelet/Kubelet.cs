@@ -166,7 +166,10 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             recorder,
             _time,
             _logs.CreateLogger<NodeReporter>()
-        );
+        )
+        {
+            Watch = environment.Node,
+        };
         var mirrors = new MirrorPods(workers, statuses, source.Informer, client, () => node.Node, _time, _logs.CreateLogger<MirrorPods>());
         var lease = new NodeLease(
             client,

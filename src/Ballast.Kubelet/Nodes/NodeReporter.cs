@@ -5,6 +5,7 @@ using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Volumes;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;
@@ -26,6 +27,9 @@ internal sealed class NodeReporter(
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
+    // In case the watch is silently behind.
+    private static readonly TimeSpan ReadInterval = TimeSpan.FromMinutes(1);
+
     private readonly ResourceClient<V1Node> _nodes = api.Resources<V1Node>();
     private readonly Dictionary<string, string> _told = []; // Condition type to the reason last reported as an event.
     private readonly ServerVersion _version = new(api, time);
@@ -33,10 +37,16 @@ internal sealed class NodeReporter(
     private readonly NodeImages _images = new(runtime, options.Node.MaxImages, time, logger);
     private volatile V1Node? _node;
     private long _reported;
+    private long _read;
     private IList<string> _podCidrs = []; // As last sent to the runtime.
 
     /// <summary>The Node as last seen; null until it is registered.</summary>
     public V1Node? Node => _node;
+
+    /// <summary>Tells when others have changed the Node. Without it, the Node is read in every round.</summary>
+    public OwnNode? Watch { get; init; }
+
+    private bool IsAsWatched => _node is { } known && Watch?.Current?.ResourceVersion() == known.ResourceVersion();
 
     public bool HasReportedShutdown =>
         _node?.Status?.Conditions?.Any(c => c is { Type: "Ready", Message: NodeStatusBuilder.ShuttingDown }) == true;
@@ -52,18 +62,15 @@ internal sealed class NodeReporter(
         Emit("Starting", "Starting kubelet.");
         while (true)
         {
-            var changed = builder.Changed;
+            var (changed, watched) = (builder.Changed, Watch?.Changed);
             var wait = options.Node.StatusUpdateFrequency;
             try
             {
                 builder.Version = await _version.GetAsync(cancel);
                 if (_version.IsPending)
                     wait = RetryInterval;
-                // The controller manager may have marked it Unknown while it was cut off.
-                if (_node is not null && await _nodes.FindAsync(null, options.NodeName, cancel) is { } current)
-                    _node = current;
-                else
-                    await RegisterAsync(cancel);
+                if (!IsAsWatched || time.GetElapsedTime(_read) >= ReadInterval)
+                    await ReadOrRegisterAsync(cancel);
                 _last.Remember(_node!);
                 if (options.DefaultPodNetwork && !await TryUpdatePodCidrAsync(cancel))
                     wait = RetryInterval;
@@ -78,8 +85,29 @@ internal sealed class NodeReporter(
                 logger.LogInformation("Error updating node status, will retry {Node}: {Error}", options.NodeName, e.ApiMessage);
                 wait = RetryInterval;
             }
-            await await Task.WhenAny(Task.Delay(wait, time, cancel), changed);
+            await UntilChangedByOthersAsync(watched, orUntil: Task.WhenAny(Task.Delay(wait, time, cancel), changed).Unwrap());
         }
+    }
+
+    private async Task UntilChangedByOthersAsync(Task? watched, Task orUntil)
+    {
+        while (watched is not null && await Task.WhenAny(orUntil, watched) != orUntil)
+        {
+            watched = Watch!.Changed;
+            if (!IsAsWatched)
+                return;
+        }
+        await orUntil;
+    }
+
+    /// <summary>The controller manager may have marked it Unknown while it was cut off.</summary>
+    private async Task ReadOrRegisterAsync(CancellationToken cancel)
+    {
+        if (_node is not null && await _nodes.FindAsync(null, options.NodeName, cancel) is { } current)
+            _node = current;
+        else
+            await RegisterAsync(cancel);
+        _read = time.GetTimestamp();
     }
 
     private async Task RegisterAsync(CancellationToken cancel)

@@ -35,6 +35,44 @@ public sealed class RegistrationTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task A_node_that_others_mark_as_Unknown_reports_its_status_at_once()
+    {
+        await RunMarkedAsync();
+        await UntilNodeAsync(IsReadyNode);
+
+        const string Unknown = """{"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}""";
+        Assert.False(IsReadyNode(await Nodes.StrategicMergePatchAsync(null, "node-1", Unknown, Cancel, subresource: "status")));
+
+        await UntilNodeAsync(IsReadyNode);
+
+        static bool IsReadyNode(V1Node node) => node.Status?.Conditions?.Any(c => c is { Type: "Ready", Status: "True" }) == true;
+    }
+
+    [Fact]
+    public async Task A_node_that_nobody_changes_is_not_read_for_each_status_report()
+    {
+        var (reads, reports) = (0, 0);
+        Server.AfterRequest = request =>
+        {
+            if (request.Method == HttpMethod.Get && request.RequestUri!.AbsolutePath == "/api/v1/nodes/node-1")
+                Interlocked.Increment(ref reads);
+            else if (request.RequestUri!.AbsolutePath == "/api/v1/nodes/node-1/status")
+                Interlocked.Increment(ref reports);
+        };
+
+        Run(Runtime, o =>
+            o with
+            {
+                Node = o.Node with { StatusUpdateFrequency = TimeSpan.FromMilliseconds(100), StatusReportFrequency = TimeSpan.Zero },
+            }
+        );
+
+        await Eventually.TrueAsync(() => Volatile.Read(ref reports) >= 30, "30 reports");
+        // It is read while the watch has not yet seen the last report.
+        Assert.InRange(Volatile.Read(ref reads), 0, 20);
+    }
+
+    [Fact]
     public async Task A_node_that_was_deleted_while_its_kubelet_was_stopped_starts_from_the_flags()
     {
         await RunMarkedAsync();
