@@ -17,6 +17,9 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
 {
     private const string Component = "kube-controller-manager";
 
+    // While its host starts, the API server and the leader need the processors more than a standby does.
+    private static readonly TimeSpan WarmUpAfter = TimeSpan.FromSeconds(30);
+
     private static readonly Gauge Running = Metrics.CreateGauge(
         "running_managed_controllers",
         "The controllers that this process runs.",
@@ -43,7 +46,28 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
             UsesServiceAccounts = flags.UseServiceAccountCredentials.Value,
             Fence = process.Fence,
         };
-        return await process.RunAsync(server, set.RunAsync, cancel);
+        await using var standby = new Supervisor(_logger, cancel);
+        _ = standby.Start("standby", StandByAsync);
+        return await process.RunAsync(server, LeadAsync, cancel);
+
+        async Task StandByAsync(CancellationToken stop)
+        {
+            await Task.Delay(WarmUpAfter, context.Time, stop);
+            try
+            {
+                await set.StandByAsync(stop);
+            }
+            catch (Exception failure) when (!stop.IsCancellationRequested)
+            {
+                _logger.LogWarning(failure, "Standing by without caches");
+            }
+        }
+
+        async Task LeadAsync(CancellationToken term)
+        {
+            await standby.StopAsync();
+            await set.RunAsync(term);
+        }
     }
 
     /// <summary>Runs controllers on their informers until cancelled, or until one of them fails.</summary>

@@ -6,6 +6,7 @@ using Ballast.Client.Remediation;
 using Ballast.ComponentBase.Commands;
 using Ballast.ControllerManager.Credentials;
 using Ballast.ControllerManager.Options;
+using k8s.Models;
 using Microsoft.Extensions.Logging;
 using Prometheus;
 
@@ -32,17 +33,53 @@ public sealed class ControllerSet(
     public bool IsScraped { get; init; } = true;
 
     /// <summary>
+    /// Keeps the controllers' caches filled until cancelled, and writes nothing. <see cref="RunAsync"/> then goes on from those, and finds
+    /// the code that creates controllers and decodes objects compiled.
+    /// </summary>
+    public async Task StandByAsync(CancellationToken cancel)
+    {
+        using var client = ClientFactory.Create(kubeconfig, ControllerDescriptor.Manager, Fence);
+        var wanted = NewInformers(client);
+        await WithControllersAsync(client, wanted, new(registry: null), _ => Task.CompletedTask);
+        // The nodes' Leases are few bytes to list, and many changes to follow.
+        _informers = wanted.WithoutHandlers(kind => kind != typeof(V1Lease));
+        _informers.Start(cancel);
+        try
+        {
+            await _informers.WaitForSyncAsync(cancel);
+            _logger.LogInformation("Caches are synced; standing by");
+        }
+        finally
+        {
+            await _informers.Completion;
+        }
+    }
+
+    /// <summary>
     /// Runs every controller until cancelled; when it returns, none acts any more. The next call keeps the caches, but has new controllers:
     /// the old ones would take the time in between for the nodes' silence.
     /// </summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         using var client = ClientFactory.Create(kubeconfig, ControllerDescriptor.Manager, Fence);
+        var informers = _informers = _informers?.Successor(client) ?? NewInformers(client);
+        var metrics = _metrics ??= new(IsScraped ? Metrics.DefaultRegistry : null);
+        await WithControllersAsync(client, informers, metrics, all => ControllerManager.RunAsync(all, informers, _logger, cancel));
+    }
+
+    private SharedInformerFactory NewInformers(ApiClient client) =>
+        new(client, context.Time, context.Logs) { Version = options.Gates.Version };
+
+    /// <summary>Creating the controllers asks <paramref name="informers"/> for what they need, and sends no request.</summary>
+    private async Task WithControllersAsync(
+        ApiClient client,
+        SharedInformerFactory informers,
+        ControllerMetrics metrics,
+        Func<IReadOnlyList<(string Name, Func<CancellationToken, Task> RunAsync)>, Task> use
+    )
+    {
         using var clients = new ControllerClients(client, kubeconfig, UsesServiceAccounts, Fence, context.Time);
         using var kubelets = new KubeletClient(kubeconfig, context.Time);
-        var informers = _informers = _informers?.Successor(client)
-            ?? new(client, context.Time, context.Logs) { Version = options.Gates.Version };
-        var metrics = _metrics ??= new(IsScraped ? Metrics.DefaultRegistry : null);
         DrillMetrics.Expose(informers, metrics);
         RemediationMetrics.Expose(informers, metrics, context.Time);
         var recorders = new List<EventRecorder>();
@@ -70,7 +107,7 @@ public sealed class ControllerSet(
         }
         try
         {
-            await ControllerManager.RunAsync(controllers, informers, _logger, cancel);
+            await use(controllers);
         }
         finally
         {

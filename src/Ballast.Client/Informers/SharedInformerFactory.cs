@@ -12,6 +12,7 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
 {
     private readonly Lock _lock = new(); // guards the collections
     private readonly Dictionary<(Type, ListScope), IInformer> _informers = [];
+    private readonly Dictionary<IInformer, Action<SharedInformerFactory>> _copiers = [];
     private readonly List<Task> _running = [];
     private readonly HashSet<IInformer> _started = [];
     private readonly HashSet<IInformer> _optional = [];
@@ -29,6 +30,21 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
             return new(next, time, logs) { Version = Version, _predecessors = new(_informers) };
     }
 
+    /// <summary>New informers of the same kinds and scopes, which only keep their stores. Optional ones are left out.</summary>
+    public SharedInformerFactory WithoutHandlers(Func<Type, bool> isWanted)
+    {
+        var copy = new SharedInformerFactory(client, time, logs) { Version = Version };
+        lock (_lock)
+        {
+            foreach (var ((kind, _), informer) in _informers)
+            {
+                if (isWanted(kind) && !_optional.Contains(informer))
+                    _copiers[informer](copy);
+            }
+        }
+        return copy;
+    }
+
     /// <summary>The informer for a kind; created on the first call, started by the next <see cref="Start"/>.</summary>
     public Informer<T> For<T>(ListScope? scope = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
@@ -42,6 +58,7 @@ public sealed class SharedInformerFactory(ApiClient client, TimeProvider time, I
             if (_predecessors.Remove((typeof(T), scope), out var predecessor))
                 made.Inherit((Informer<T>)predecessor);
             _informers[(typeof(T), scope)] = made;
+            _copiers[made] = other => other.For<T>(scope);
             return made;
         }
     }

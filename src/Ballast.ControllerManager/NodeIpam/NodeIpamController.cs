@@ -13,14 +13,17 @@ namespace Ballast.ControllerManager.NodeIpam;
 /// <summary>Gives every node a range of its own for its pods, of each family that the cluster has.</summary>
 public sealed class NodeIpamController : ObjectController<V1Node>
 {
+    private const int Workers = 30; // As upstream's.
+
     private readonly Counter _allocations;
     private readonly Counter _releases;
     private readonly Histogram _tries;
+    private readonly Lock _gate = new(); // Guards the fields below.
     private readonly List<RangePool> _pools;
-    private readonly Dictionary<ObjectKey, List<IPNetwork>> _given = []; // used only by the single worker
+    private readonly Dictionary<ObjectKey, List<IPNetwork>> _given = [];
 
     public NodeIpamController(ControllerContext context, PodRanges ranges)
-        : base(context, "cidrallocator", workers: 1)
+        : base(context, "cidrallocator", Workers)
     {
         _pools =
         [
@@ -62,11 +65,14 @@ public sealed class NodeIpamController : ObjectController<V1Node>
 
     private protected override void Forget(ObjectKey key)
     {
-        if (!_given.Remove(key, out var ranges))
-            return;
-        foreach (var range in ranges)
-            _pools.ForEach(p => p.Release(range));
-        Count(_releases, ranges);
+        lock (_gate)
+        {
+            if (!_given.Remove(key, out var ranges))
+                return;
+            foreach (var range in ranges)
+                _pools.ForEach(p => p.Release(range));
+            Count(_releases, ranges);
+        }
     }
 
     private protected override async Task SyncAsync(V1Node node, CancellationToken cancel)
@@ -77,8 +83,12 @@ public sealed class NodeIpamController : ObjectController<V1Node>
             Note(node);
             return;
         }
-        if (!_given.TryGetValue(key, out var ranges))
-            _given[key] = ranges = Take(node);
+        List<IPNetwork>? ranges;
+        lock (_gate)
+        {
+            if (!_given.TryGetValue(key, out ranges))
+                _given[key] = ranges = Take(node);
+        }
         var podCIDRs = ranges.ConvertAll(r => r.ToString());
         var metadata = new JsonObject { ["uid"] = node.Metadata.Uid };
         if (node.GetAnnotation(ReturningNode.PodRanges) is not null)
@@ -134,11 +144,14 @@ public sealed class NodeIpamController : ObjectController<V1Node>
     private void Note(V1Node node)
     {
         var key = ObjectKey.Of(node);
-        if (!Has(node) || _given.ContainsKey(key))
+        if (!Has(node))
             return;
         var ranges = node.Spec.PodCIDRs.Select(r => IPNetwork.TryParse(r, out var range) ? range : (IPNetwork?)null).OfType<IPNetwork>();
-        foreach (var range in _given[key] = [.. ranges])
-            _pools.ForEach(p => p.Occupy(range));
+        lock (_gate)
+        {
+            if (_given.TryAdd(key, [.. ranges]))
+                _given[key].ForEach(range => _pools.ForEach(p => p.Occupy(range)));
+        }
     }
 
     private static bool Has(V1Node node) => node.Spec?.PodCIDRs is { Count: > 0 };

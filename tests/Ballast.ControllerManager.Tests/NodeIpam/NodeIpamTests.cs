@@ -44,6 +44,30 @@ public sealed class NodeIpamTests : IAsyncDisposable
         Assert.All(nodes.Where(n => n.Metadata.Name != "old"), n => Assert.Equal(n.Spec.PodCIDRs[0], n.Spec.PodCIDR));
     }
 
+    [Fact]
+    public async Task Nodes_get_their_ranges_in_parallel()
+    {
+        foreach (var i in Enumerable.Range(0, 30))
+            await Nodes.CreateAsync(Make.Node($"node-{i}"), Cluster.Cancel);
+        var (waiting, all) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        _cluster.Server.Intercept = async (request, cancel) =>
+        {
+            if (request.Method != HttpMethod.Patch)
+                return null;
+            if (Interlocked.Increment(ref waiting) == 30)
+                all.SetResult();
+            await all.Task.WaitAsync(cancel);
+            return null;
+        };
+
+        await _cluster.RunAsync(c => new NodeIpamController(c, Ranges));
+
+        await _cluster.UntilAsync(
+            async () => (await _cluster.ListAsync<V1Node>(null)).SelectMany(n => n.Spec.PodCIDRs ?? []).Distinct().Count() == 60,
+            "ranges of their own for all nodes"
+        );
+    }
+
     [Theory]
     [InlineData("10.1.77.0/24,fd00:1:0:77::/64", "10.1.77.0/24 fd00:1:0:77::/64")]
     [InlineData("10.1.1.0/24", "10.1.2.0/24 fd00:1::/64")] // taken by the services
