@@ -69,6 +69,8 @@ internal sealed class BenchRun(Programs programs, BenchOptions options)
             yield return new CrdSuite();
         if (IsWanted(Works.ScheduleMemory, options.ComparesAll || options.NeedsControllers))
             yield return new LargeClusterSuite();
+        if (IsWanted(NodeTrafficSuite.Requests, byDefault: false))
+            yield return new NodeTrafficSuite();
         if (IsWanted(LiveWorks.Cpu, byDefault: false))
             yield return new LiveNodesSuite();
         if (IsWanted(Slowness.Works[0], byDefault: false))

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
@@ -10,6 +9,7 @@ using Ballast.Bench.Load.Measuring;
 using Ballast.Bench.Load.Servers;
 using Ballast.Bench.Load.Workloads;
 using Ballast.ComponentBase.Serving;
+using Ballast.LoadBalancer.Backends;
 
 namespace Ballast.Bench.Load.LiveNodes;
 
@@ -28,9 +28,7 @@ internal sealed class ControlPlanes : IAsyncDisposable
     public ControlPlanes(Programs programs)
     {
         _hosts = StandaloneServer.Prepare(Count, programs, [], etcdTls: true);
-        // As docs/production/sizing.md advises.
-        foreach (var host in _hosts)
-            host.ApiServerVariables = [("DOTNET_GCgen0size", "4000000"), ("DOTNET_GCGen0MaxBudget", "4000000")];
+        AreOurs = programs.Reference is null;
         Status = new(Leader, programs);
         _authority = CertificateAuthority.Load(_hosts[0].Paths.Pki("ca"));
         _target = _hosts[0].Target with { Server = new($"https://{HostBalancer.ServerName}") };
@@ -40,6 +38,13 @@ internal sealed class ControlPlanes : IAsyncDisposable
 
     /// <summary>Its scheduler and controller manager start first, and so lead.</summary>
     public StandaloneServer Leader => _hosts[0];
+
+    /// <summary>Each side gets the load of its own nodes.</summary>
+    public bool AreOurs { get; }
+
+    /// <summary>The first is the <see cref="Leader"/>'s.</summary>
+    public IReadOnlyList<BackendAddress> Addresses =>
+        [.. _hosts.Select(host => new BackendAddress($"{host.Address}", ClusterConfiguration.DefaultPort))];
 
     public StatusRun Status { get; }
 
@@ -88,16 +93,28 @@ internal sealed class ControlPlanes : IAsyncDisposable
             )
         );
 
-    /// <param name="user">Gets a certificate of its own.</param>
-    /// <param name="connected">Hears the number of the server for each new connection.</param>
-    public ApiConnection Connect(CertificateSpec user, Action<int>? connected = null)
+    /// <returns>The path of a kubeconfig with a certificate of its own.</returns>
+    public string Admit(CertificateSpec user)
     {
-        var pair = _authority.Issue(user, KeyAlgorithm.EcdsaP256, TimeProvider.System);
-        var target = _target with { ClientCertificate = X509Certificate2.CreateFromPem(pair.CertificatePem, pair.KeyPem) };
+        var path = Leader.Paths.Kubeconfig($"{user.CommonName}.conf");
+        Leader
+            .Files.KubeconfigFor(user, onHost: true)
+            .Ensure(path, _authority.CertificatePem, () => _authority.Issue(user, KeyAlgorithm.EcdsaP256, TimeProvider.System));
+        return path;
+    }
+
+    /// <param name="kubeconfig">From <see cref="Admit"/>.</param>
+    /// <param name="pingAfter">The silence after which it pings; null for never.</param>
+    /// <param name="connected">Hears the number of the server for each new connection.</param>
+    public ApiConnection Connect(string kubeconfig, TimeSpan? pingAfter = null, Action<int>? connected = null)
+    {
+        var target = _target with { ClientCertificate = ApiTarget.FromKubeconfig(kubeconfig, null).ClientCertificate };
         return target.Connect(handler =>
         {
             handler.ConnectCallback = (_, cancel) => DialAsync(connected, cancel);
+            handler.KeepAlivePingDelay = pingAfter ?? Timeout.InfiniteTimeSpan;
             // As client-go.
+            handler.KeepAlivePingTimeout = TimeSpan.FromSeconds(15);
             handler.SslOptions.AllowTlsResume = false;
             handler.SslOptions.CertificateChainPolicy = OfflineTrust.Policy(target.Authorities!);
         });

@@ -23,7 +23,7 @@ internal sealed class Fleet : IAsyncDisposable
     public Fleet(ControlPlanes planes, int nodes)
     {
         _planes = planes;
-        _user = planes.Connect(new("user") { Client = true, Organizations = [Users] });
+        _user = planes.Connect(planes.Admit(new("user") { Client = true, Organizations = [Users] }));
         Nodes = [.. Enumerable.Range(0, nodes).Select(number => new LiveNode(number, planes, Timings))];
     }
 
@@ -46,6 +46,8 @@ internal sealed class Fleet : IAsyncDisposable
         using var administrator = _planes.Leader.Target.Connect();
         await administrator.EnsureAsync(Bindings, LiveObjects.Binding("cluster-admin", Users), cancel);
         await administrator.EnsureAsync(Bindings, LiveObjects.Binding("system:node-proxier", "system:nodes"), cancel);
+        await administrator.EnsureAsync("/apis/rbac.authorization.k8s.io/v1/clusterroles", LiveObjects.OurProxyRole, cancel);
+        await administrator.EnsureAsync(Bindings, LiveObjects.Binding("bench:proxy", "system:nodes"), cancel);
         for (var i = 0; i < LiveObjects.Services; i++)
             await administrator.EnsureAsync("/api/v1/namespaces/default/services", LiveObjects.Service(i), cancel);
         await Parallel.ForEachAsync(

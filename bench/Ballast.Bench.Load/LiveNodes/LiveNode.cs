@@ -5,23 +5,34 @@ using Ballast.ApiMachinery.Protobuf;
 using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Objects;
 using Ballast.ComponentBase.Supervision;
+using Ballast.LoadBalancer.Backends;
 
 namespace Ballast.Bench.Load.LiveNodes;
 
-/// <summary>What a kubelet and a kube-proxy ask of the API, at upstream's intervals, over one connection.</summary>
+/// <summary>What a worker asks of the API, ours or upstream's, with a connection for each of its components.</summary>
 internal sealed class LiveNode : IDisposable
 {
     private const string Leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
+    private const string Slices = "/apis/discovery.k8s.io/v1/endpointslices";
+    private const string Networking = "/apis/networking.k8s.io/v1";
     private const string Protobuf = ProtobufObject.MediaType;
 
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StatusInterval = TimeSpan.FromMinutes(5);
 
+    // Only our kubelet asks for the server's version, and reads its Node beside watching it.
+    private static readonly TimeSpan VersionInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReadInterval = TimeSpan.FromMinutes(1);
+
     private readonly Channel<string> _pendingPods = Channel.CreateUnbounded<string>();
     private readonly int _number;
     private readonly string _name;
     private readonly Slos<Timings> _timings;
-    private readonly ApiConnection _api;
+    private readonly ControlPlanes _planes;
+    private readonly string _kubeconfig;
+    private readonly ApiConnection _api; // The kubelet's.
+    private readonly ApiConnection _proxy;
+    private readonly ApiConnection _balancer;
     private readonly Reflector[] _reflectors;
     private string _uid = "";
     private string? _leaseVersion;
@@ -29,15 +40,13 @@ internal sealed class LiveNode : IDisposable
 
     public LiveNode(int number, ControlPlanes planes, Slos<Timings> timings)
     {
-        (_number, _name, _timings) = (number, LiveObjects.NodeName(number), timings);
-        _api = planes.Connect(HostFiles.NodeUser(_name), server => Server = server);
-        _reflectors =
-        [
-            new(_api, $"/api/v1/pods?fieldSelector=spec.nodeName%3D{_name}", OnPod),
-            new(_api, $"/api/v1/nodes?fieldSelector=metadata.name%3D{_name}", OnNode),
-            new(_api, "/api/v1/services?fieldSelector=spec.clusterIP!%3DNone", _ => { }),
-            new(_api, "/apis/discovery.k8s.io/v1/endpointslices?labelSelector=!service.kubernetes.io/headless", _ => { }),
-        ];
+        (_number, _name, _timings, _planes) = (number, LiveObjects.NodeName(number), timings, planes);
+        _kubeconfig = planes.Admit(HostFiles.NodeUser(_name));
+        var pingAfter = TimeSpan.FromSeconds(planes.AreOurs ? 2 : 30);
+        _api = planes.Connect(_kubeconfig, pingAfter, server => Server = server);
+        _proxy = planes.Connect(_kubeconfig, pingAfter);
+        _balancer = planes.Connect(_kubeconfig);
+        _reflectors = [.. planes.AreOurs ? OurWatches() : UpstreamsWatches()];
     }
 
     /// <summary>The number of the server that has its newest connection.</summary>
@@ -49,6 +58,16 @@ internal sealed class LiveNode : IDisposable
     public int Renewals { get; private set; }
 
     public bool WasTakenForLost { get; private set; }
+
+    /// <summary>Its balancer has ejected one of the two servers that are only killed at the end.</summary>
+    public bool HasEjectedSurvivor { get; private set; }
+
+    /// <summary>How often its watches have had to begin with a list.</summary>
+    public int Lists => _reflectors.Sum(watch => watch.Lists);
+
+    private string OwnPods => $"/api/v1/pods?fieldSelector=spec.nodeName%3D{_name}";
+
+    private string OwnNode => $"/api/v1/nodes?fieldSelector=metadata.name%3D{_name}";
 
     /// <summary>It has renewed its Lease after that timestamp, and all its watches are open.</summary>
     public bool IsBackSince(long timestamp) => _renewedAt > timestamp && Array.TrueForAll(_reflectors, watch => watch.IsWatching);
@@ -69,13 +88,69 @@ internal sealed class LiveNode : IDisposable
             [
                 stop => EveryAsync(RenewInterval, RenewLeaseAsync, stop),
                 stop => EveryAsync(StatusInterval, ReportStatusAsync, stop),
+                stop => _planes.AreOurs ? EveryAsync(VersionInterval, token => ReadAsync("/version", token), stop) : Task.CompletedTask,
+                stop =>
+                    _planes.AreOurs
+                        ? EveryAsync(ReadInterval, token => ReadAsync($"/api/v1/nodes/{_name}", token), stop)
+                        : Task.CompletedTask,
                 StartPodsAsync,
+                stop => _planes.AreOurs ? NodeBalancer.RunAsync(_kubeconfig, _planes.Addresses, OnEjection, stop) : Task.CompletedTask,
                 .. _reflectors.Select(watch => (Func<CancellationToken, Task>)watch.RunAsync),
             ],
             cancel
         );
 
-    public void Dispose() => _api.Dispose();
+    public void Dispose()
+    {
+        _api.Dispose();
+        _proxy.Dispose();
+        _balancer.Dispose();
+    }
+
+    private IEnumerable<Reflector> UpstreamsWatches() =>
+        [
+            new(_api, OwnPods, Reflector.ClientGo, OnPod),
+            new(_api, OwnNode, Reflector.ClientGo, OnNode),
+            .. Watches(
+                _api,
+                "/api/v1/services?fieldSelector=spec.clusterIP!%3DNone",
+                "/apis/storage.k8s.io/v1/csidrivers?",
+                "/apis/node.k8s.io/v1/runtimeclasses?"
+            ),
+            .. Watches(
+                _proxy,
+                OwnNode,
+                "/api/v1/services?fieldSelector=spec.clusterIP!%3DNone",
+                $"{Slices}?labelSelector=!service.kubernetes.io/headless",
+                $"{Networking}/servicecidrs?"
+            ),
+        ];
+
+    private IEnumerable<Reflector> OurWatches() =>
+        [
+            new(_api, OwnPods, Reflector.Ours, OnPod),
+            new(_api, OwnNode, Reflector.Ours, OnNode),
+            .. Watches(_api, "/api/v1/services?"),
+            .. Watches(
+                _proxy,
+                OwnNode,
+                OwnPods,
+                "/api/v1/nodes?outline=true",
+                "/api/v1/services?",
+                $"{Slices}?",
+                $"{Networking}/servicecidrs?",
+                $"{Networking}/networkpolicies?",
+                "/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name%3Dkubeadm-config"
+            ),
+            .. Watches(_balancer, "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?fieldSelector=metadata.name%3Dkubernetes"),
+        ];
+
+    private IEnumerable<Reflector> Watches(ApiConnection api, params string[] paths) =>
+        paths.Select(path =>
+            _planes.AreOurs ? new(api, path, Reflector.Ours, onObject: null) : new Reflector(api, path, Reflector.ClientGo, _ => { })
+        );
+
+    private void OnEjection(BackendAddress server) => HasEjectedSurvivor |= server != _planes.Addresses[0];
 
     private async Task EveryAsync(TimeSpan interval, Func<CancellationToken, Task> act, CancellationToken stop)
     {
@@ -115,6 +190,9 @@ internal sealed class LiveNode : IDisposable
             return WireObject.Version(WireObject.Unwrap(lease));
         }
     }
+
+    private Task ReadAsync(string path, CancellationToken stop) =>
+        Retry.UntilDoneAsync(attempt => _api.GetAsync(path, attempt).AsTask(), stop);
 
     private Task ReportStatusAsync(CancellationToken stop) => PatchStatusAsync($"/api/v1/nodes/{_name}", LiveObjects.NodeStatus(), stop);
 

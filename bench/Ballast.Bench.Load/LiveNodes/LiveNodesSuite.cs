@@ -13,6 +13,9 @@ internal sealed class LiveNodesSuite : SerialSuite
 {
     private const double EvenShare = 0.8;
 
+    // As in the load balancer. It is read once, before this process's first request.
+    public LiveNodesSuite() => AppContext.SetSwitch("System.Net.SocketsHttpHandler.Http2FlowControl.DisableDynamicWindowSizing", true);
+
     public override string Title => "live nodes";
 
     public override IReadOnlyList<Work> Works => LiveWorks.All;
@@ -123,12 +126,17 @@ internal sealed class LiveNodesSuite : SerialSuite
 
         private async Task<Figures> TimeAsync(Func<long, Task> phase)
         {
-            var started = Stopwatch.GetTimestamp();
+            var (started, lists) = (Stopwatch.GetTimestamp(), fleet.Nodes.Sum(node => node.Lists));
             await phase(started);
             return new()
             {
                 Seconds = Stopwatch.GetElapsedTime(started).TotalSeconds,
-                Details = { ["taken for lost so far, nodes"] = fleet.Nodes.Count(node => node.WasTakenForLost) },
+                Details =
+                {
+                    ["taken for lost so far, nodes"] = fleet.Nodes.Count(node => node.WasTakenForLost),
+                    ["have ejected a server that outlived the death so far, nodes"] = fleet.Nodes.Count(node => node.HasEjectedSurvivor),
+                    ["meanwhile, lists"] = fleet.Nodes.Sum(node => node.Lists) - lists,
+                },
             };
         }
 

@@ -11,6 +11,12 @@ internal static class LiveObjects
     public const string Pods = "/api/v1/namespaces/default/pods";
     public const int Services = 10;
 
+    /// <summary>What our kube-proxy watches beyond upstream's.</summary>
+    public const string OurProxyRole = """
+        {"metadata": {"name": "bench:proxy"},
+         "rules": [{"apiGroups": ["", "networking.k8s.io"], "resources": ["configmaps", "networkpolicies"], "verbs": ["list", "watch"]}]}
+        """;
+
     // Each such pod changes an EndpointSlice, which goes to every node.
     private const int PodsPerEndpoint = 100;
     private const string Room = """{"cpu": "32", "memory": "128Gi", "ephemeral-storage": "100Gi", "pods": "250"}""";

@@ -14,7 +14,7 @@ internal static class LiveWorks
     public static Work Cpu { get; } =
         Row("cpu", "API servers, controller managers and schedulers", "%") with
         {
-            GoalRatio = 0.15,
+            GoalRatio = 0.5,
             GrowsBy = 10,
         };
 

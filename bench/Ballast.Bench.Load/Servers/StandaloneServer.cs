@@ -91,8 +91,6 @@ internal sealed class StandaloneServer : IAsyncDisposable
 
     public HostFiles Files { get; }
 
-    public (string, string)[] ApiServerVariables { get; set; } = [];
-
     public ClusterConfiguration Configuration => _spec.Configuration;
 
     /// <summary>From the start of the API server's process until it is ready, on an empty etcd.</summary>
@@ -151,10 +149,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
     public async Task StartApiServerAsync(CancellationToken cancel, params string[] flags)
     {
         string[] members = [.. _spec.EtcdHosts.Select(host => $"{EtcdUrl.Scheme}://{host.Address}:2379")];
-        Start(
-            With(_manifests.KubeApiServer(members, ClusterConfiguration.DefaultServiceSubnet), [.. _flags, .. flags]),
-            ApiServerVariables
-        );
+        Start(With(_manifests.KubeApiServer(members, ClusterConfiguration.DefaultServiceSubnet), [.. _flags, .. flags]));
         using var api = Target.Connect();
         await UntilAsync("kube-apiserver", async () => await api.GetAsync("/readyz", cancel) > 0, cancel);
     }
@@ -267,11 +262,11 @@ internal sealed class StandaloneServer : IAsyncDisposable
     }
 
     /// <param name="command">As a static pod has it: the component's name, then its flags. Our one program takes both.</param>
-    private void Start(IReadOnlyList<string> command, params (string, string)[] variables)
+    private void Start(IReadOnlyList<string> command)
     {
         var own = command[0] == "etcd" ? "etcd" : Programs.UpstreamOf(command[0]);
         var log = Path.Combine(_paths.Logs, command[0] + ".log");
-        _children.Add(ChildProcess.Start(own ?? Programs.Ballast, own is null ? command : command.Skip(1), log, variables));
+        _children.Add(ChildProcess.Start(own ?? Programs.Ballast, own is null ? command : command.Skip(1), log));
     }
 
     /// <summary>The pod's command, with flags that replace those of the same name.</summary>

@@ -23,6 +23,14 @@ internal sealed class ThrowawayCluster(string program) : IAsyncDisposable
 
     public Host Host(string name) => Folder.HostOf(Folder.Load().Hosts.Single(h => h.Name == name));
 
+    /// <returns>The path of a file that ends with the cluster.</returns>
+    public string Write(string name, string text)
+    {
+        var path = Path.Combine(_folder, name);
+        File.WriteAllText(path, text);
+        return path;
+    }
+
     public Task UpAsync(string[] flags, CancellationToken cancel) => RunAsync(["up", .. flags], cancel);
 
     public async ValueTask DisposeAsync()

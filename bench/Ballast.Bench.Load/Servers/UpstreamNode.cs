@@ -1,5 +1,8 @@
+using System.Net;
 using System.Text.Json.Nodes;
+using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.LoadBalancers;
 using Ballast.Bench.Load.Measuring;
 using Ballast.Bench.Load.Workloads;
 using Ballast.ComponentBase.Processes;
@@ -32,6 +35,9 @@ internal sealed class UpstreamNode(Programs programs, Host host) : IAsyncDisposa
 
     private readonly List<ChildProcess> _children = [];
 
+    /// <summary>An API server that both reach directly, as the node; null to leave the host's load balancer running.</summary>
+    public IPAddress? Server { get; init; }
+
     public IEnumerable<(string Name, ServerProcesses Process)> Processes => _children.Select(c => (c.Name, new ServerProcesses([c.Id])));
 
     /// <summary>Returns when the node is Ready again.</summary>
@@ -40,6 +46,18 @@ internal sealed class UpstreamNode(Programs programs, Host host) : IAsyncDisposa
         var (ours, containerd) = (new HostProcesses(host.Paths), new HostContainerd(host.Paths));
         await ours.StopDaemonAsync("kubelet", TimeSpan.FromSeconds(10), TimeProvider.System, cancel);
         ours.Signal("kube-proxy", ComponentSignal.Kill);
+        var kubeconfig = host.Paths.Kubeconfig("kubelet.conf");
+        if (Server is not null)
+        {
+            ours.Signal(HostBalancer.Component, ComponentSignal.Kill);
+            var text = await File.ReadAllTextAsync(kubeconfig, cancel);
+            text = text.Replace(
+                $"{host.Address}:{HostBalancer.Port}",
+                $"{Server}:{ClusterConfiguration.DefaultPort}",
+                StringComparison.Ordinal
+            );
+            await File.WriteAllTextAsync(kubeconfig, text, cancel);
+        }
         // Both proxies name their table alike.
         await new ProcessSpec("nsenter", [.. InNetwork, "nft", "delete", "table", "ip", "kube-proxy"]).RunAsync(cancel);
         await StartKubeletAsync(containerd, cancel);
@@ -47,7 +65,7 @@ internal sealed class UpstreamNode(Programs programs, Host host) : IAsyncDisposa
             "kube-proxy",
             [],
             [
-                $"--kubeconfig={cluster.Kubeconfig}",
+                $"--kubeconfig={(Server is null ? cluster.Kubeconfig : kubeconfig)}",
                 "--proxy-mode=nftables",
                 "--conntrack-max-per-core=0",
                 "--conntrack-tcp-timeout-established=0",

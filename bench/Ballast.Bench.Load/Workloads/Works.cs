@@ -35,6 +35,7 @@ internal sealed record Figures
             "MiB" => MebiBytes,
             "s" => Seconds,
             "%" => PercentOfCore,
+            "a minute" => PerSecond * 60,
             "failed" => Failed,
             _ => throw new ArgumentOutOfRangeException(nameof(unit), unit, "no figure has this unit"),
         };
@@ -267,6 +268,8 @@ internal static class Works
         ScheduleOne,
         ScheduleMemory,
         .. LargeCluster.Values,
+        Suites.NodeTrafficSuite.Requests,
+        Suites.NodeTrafficSuite.Bytes,
         .. LiveNodes.LiveWorks.All,
         .. SlowEtcd.Slowness.Works,
         Failover,
