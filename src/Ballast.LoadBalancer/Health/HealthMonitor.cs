@@ -127,7 +127,7 @@ internal sealed class HealthMonitor(
                 var spared = SparedFor(backend, heartbeats, isRequested);
                 var next = spared is { } pause ? Task.Delay(pause, time, cancel) : Beat.NextAsync(options.Interval, time, cancel);
                 if (spared is null)
-                    await CheckAndJudgeAsync();
+                    await CheckAndJudgeAsync(isRequested ? TimeSpan.Zero : heartbeats.UntilOverdue);
                 else
                     TakeHeartbeat(backend, heartbeats);
                 if (MustEvict(backend))
@@ -145,13 +145,13 @@ internal sealed class HealthMonitor(
         }
         await heartbeats.Listening;
 
-        async Task CheckAndJudgeAsync()
+        // A slow check is no reason for doubt while the server's next heartbeat is not even due.
+        async Task CheckAndJudgeAsync(TimeSpan grace)
         {
             var started = time.GetTimestamp();
             var check = CheckAsync(backend, cancel);
-            await check.WaitAsync(SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var isSlow = !check.IsCompleted;
-            var isSilent = isSlow && !heartbeats.CameAfter(started);
+            await check.WaitAsync(grace + SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var isSilent = !check.IsCompleted && !heartbeats.CameAfter(started);
             if (backend.MayHaveClients && (isSilent || backend.Health.Reason == IHealthProbe.WithoutEtcd))
                 doubt ??= Doubt(started);
             if (isSilent)
@@ -159,7 +159,7 @@ internal sealed class HealthMonitor(
             await check;
             if (backend.Health.State == BackendState.Ready)
                 await EndDoubtAsync();
-            heartbeats.Listen(isSlow, cancel);
+            heartbeats.Checked(wasSlow: time.GetElapsedTime(started) > SlowCheck, cancel);
         }
 
         (Task, CancellationTokenSource) Doubt(long since)
@@ -258,16 +258,24 @@ internal sealed class HealthMonitor(
     {
         if (!backend.MayHaveClients || backend.LastHeard > since || _silence.Times > 1)
             return;
-        var (asked, others) = (time.GetTimestamp(), pool.Backends.Where(b => b != backend && b.Listed && !b.IsEjected).ToList());
-        var answers = await Task.WhenAll(others.Prepend(backend).Select(ConnectAsync));
+        // The kernel of a busy server accepts at once. A thousand nodes need not try the other hosts then.
+        var own = ConnectAsync(backend);
+        await ((Task)own).WaitAsync(SlowCheck / 5, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (own is { IsCompletedSuccessfully: true, Result.Accepts: not false })
+            return;
+        var others = pool.Backends.Where(b => b != backend && b.Listed && !b.IsEjected).ToList();
+        var answers = await Task.WhenAll(others.Select(ConnectAsync).Prepend(own));
         var prompt = answers.Count(other => other.Accepts == true && other.Took <= answers[0].Took / 2);
         if (answers[0].Accepts != false || prompt < Math.Clamp(others.Count, 1, 2) || backend.LastHeard > since)
             return;
         ReportFailure(backend, "its host accepts no connections");
         Evict(backend);
 
-        async Task<(bool? Accepts, TimeSpan Took)> ConnectAsync(Backend server) =>
-            (await probe.AcceptsAsync(server.Address, cancel), time.GetElapsedTime(asked));
+        async Task<(bool? Accepts, TimeSpan Took)> ConnectAsync(Backend server)
+        {
+            var asked = time.GetTimestamp();
+            return (await probe.AcceptsAsync(server.Address, cancel), time.GetElapsedTime(asked));
+        }
     }
 
     /// <summary>Closes the connections of a server that hangs or is cut off from etcd, as soon as that is certain.</summary>

@@ -21,36 +21,41 @@ internal sealed class Heartbeats(
     ILogger log
 )
 {
-    // A late heartbeat counts two, and a punctual one takes one away. So one stall, such as an election of etcd, is not yet overload.
-    private const int LatenessOfBusy = 3;
-    private const int MostLateness = 6;
+    // A late heartbeat or slow check counts two, and a punctual heartbeat takes one away. One stall, such as an election of etcd, makes
+    // one of each, and is not yet overload.
+    private const int LatenessOfOverload = 5;
+    private const int MostLateness = 8;
 
     // An older server may be replaced unnoticed, if it is behind another balancer.
     private static readonly TimeSpan AskAgain = TimeSpan.FromMinutes(10);
 
     private volatile Heard? _last;
+    private volatile int _lateness; // An estimate: an update may get lost.
     private long? _refusedAt;
 
-    /// <summary>Completes after the token of <see cref="Listen"/> has fired, if not before.</summary>
+    /// <summary>Completes after the token of <see cref="Checked"/> has fired, if not before.</summary>
     public Task Listening { get; private set; } = Task.CompletedTask;
 
-    /// <summary>How long the next check can wait: until one interval after the last heartbeat. Zero if it is due.</summary>
-    public TimeSpan Validity =>
-        IsPrompt && _last is { IsPrompt: true } last && interval - time.GetElapsedTime(last.At) is { Ticks: > 0 } rest
-            ? rest
-            : TimeSpan.Zero;
+    /// <summary>What is left of one interval after the last heartbeat.</summary>
+    public TimeSpan UntilOverdue =>
+        _last is { } last && interval - time.GetElapsedTime(last.At) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero;
 
-    /// <summary>They still come, but are late again and again.</summary>
-    public bool ShowOverload => _last is { Lateness: >= LatenessOfBusy } last && time.GetElapsedTime(last.At) < 3 * interval;
+    /// <summary>How long the next check can wait; zero if it is due.</summary>
+    public TimeSpan Validity => IsPrompt && _last is { IsPrompt: true } ? UntilOverdue : TimeSpan.Zero;
+
+    /// <summary>They still come, but they or the checks are late again and again.</summary>
+    public bool ShowOverload => _lateness >= LatenessOfOverload && _last is { } last && time.GetElapsedTime(last.At) < 3 * interval;
 
     private bool IsPrompt => backend.Health.State == BackendState.Ready && streak.InARow > 0;
 
     public bool CameAfter(long timestamp) => _last?.At > timestamp;
 
-    /// <summary>After each check. Not safe for concurrent use.</summary>
+    /// <summary>Asks for heartbeats after a check, if none come yet. Not safe for concurrent use.</summary>
     /// <param name="wasSlow">A server that has not answered in time may only be busy.</param>
-    public void Listen(bool wasSlow, CancellationToken cancel)
+    public void Checked(bool wasSlow, CancellationToken cancel)
     {
+        if (wasSlow)
+            Count(isLate: true);
         if (backend.IsShuttingDown)
             _refusedAt = null;
         var mayBeReady = backend.Health.State == BackendState.Ready || (backend.Health.State == BackendState.Down && wasSlow);
@@ -78,11 +83,13 @@ internal sealed class Heartbeats(
     private void Take(byte heartbeat)
     {
         var isPrompt = heartbeat == HeartbeatApi.Prompt && IsPrompt;
-        var isPunctual = _last is { } last ? heartbeat == HeartbeatApi.Prompt && time.GetElapsedTime(last.At) <= interval : isPrompt;
+        Count(isLate: heartbeat != HeartbeatApi.Prompt || (_last is not null && UntilOverdue == TimeSpan.Zero));
         if (isPrompt)
             streak.Answered();
-        _last = new(time.GetTimestamp(), isPrompt, Math.Clamp((_last?.Lateness ?? 0) + (isPunctual ? -1 : 2), 0, MostLateness));
+        _last = new(time.GetTimestamp(), isPrompt);
     }
 
-    private sealed record Heard(long At, bool IsPrompt, int Lateness);
+    private void Count(bool isLate) => _lateness = Math.Clamp(_lateness + (isLate ? 2 : -1), 0, MostLateness);
+
+    private sealed record Heard(long At, bool IsPrompt);
 }
