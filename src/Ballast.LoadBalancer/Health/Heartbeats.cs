@@ -7,7 +7,7 @@ namespace Ballast.LoadBalancer.Health;
 
 /// <summary>
 /// One server's own word that it is still ready, which spares it checks. Only the checks judge: a heartbeat prolongs what the last one
-/// has found. See docs/decisions/0072-large-fleets.md.
+/// has found. See docs/decisions/0073-large-fleets.md.
 /// </summary>
 /// <param name="streak">The server's checks that passed in time. Heartbeats are added to it.</param>
 /// <param name="ended">Called when the heartbeats end, as they do when the server stops being ready.</param>
