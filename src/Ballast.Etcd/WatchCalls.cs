@@ -9,10 +9,17 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
 {
     private static readonly TimeSpan RoundPause = TimeSpan.FromMilliseconds(200);
 
-    public async IAsyncEnumerable<EtcdEventBatch> WatchAsync(
+    public IAsyncEnumerable<EtcdEventBatch> WatchAsync(KeyRange range, long startRevision, bool withPrevious, CancellationToken cancel) =>
+        WatchAsync(range, startRevision, withPrevious, long.MaxValue, cancel);
+
+    public IAsyncEnumerable<EtcdEventBatch> ReplayAsync(long startRevision, long mostBytesOfBatch, CancellationToken cancel) =>
+        WatchAsync(KeyRange.All, startRevision, withPrevious: true, mostBytesOfBatch, cancel);
+
+    private async IAsyncEnumerable<EtcdEventBatch> WatchAsync(
         KeyRange range,
         long startRevision,
         bool withPrevious,
+        long mostBytesOfBatch,
         [EnumeratorCancellation] CancellationToken cancel
     )
     {
@@ -26,7 +33,7 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
             try
             {
                 stream.Open(range, next, withPrevious);
-                while (await stream.ReadAsync().ConfigureAwait(false) is { } batch)
+                while (await stream.ReadAsync(mostBytesOfBatch).ConfigureAwait(false) is { } batch)
                 {
                     tried.Clear();
                     next = batch.Revision + 1;
@@ -97,8 +104,9 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
         }
 
         /// <summary>The next whole revisions; null when this member cannot continue.</summary>
-        public async Task<EtcdEventBatch?> ReadAsync()
+        public async Task<EtcdEventBatch?> ReadAsync(long mostBytes)
         {
+            long bytes = 0;
             // Time the reader spent on the last batch does not count as member silence.
             Volatile.Write(ref _lastHeard, _time.GetTimestamp());
             try
@@ -118,7 +126,12 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
                     if (response.Canceled)
                         return null;
                     foreach (var change in response.Events)
+                    {
+                        bytes += change.Kv.Value.Length + (change.PrevKv?.Value.Length ?? 0);
                         _fragments.Add(From(change));
+                    }
+                    if (bytes > mostBytes)
+                        throw new EtcdException(EtcdError.TooLarge, $"one batch of etcd's changes has more than {mostBytes >> 20} MiB");
                     if (response.Fragment || _fragments.Count == 0)
                         continue;
                     EtcdEvent[] events = [.. _fragments];

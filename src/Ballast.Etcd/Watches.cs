@@ -23,4 +23,9 @@ public interface IWatches
     /// <see cref="EtcdError.Compacted"/>: the start revision was compacted; the caller must relist.
     /// </exception>
     IAsyncEnumerable<EtcdEventBatch> WatchAsync(KeyRange range, long startRevision, bool withPrevious, CancellationToken cancel);
+
+    /// <summary>A watch of all keys with their previous values, from a revision so old that a batch may be very large.</summary>
+    /// <exception cref="EtcdException">Also <see cref="EtcdError.TooLarge"/>, before more than so many bytes are held.</exception>
+    IAsyncEnumerable<EtcdEventBatch> ReplayAsync(long startRevision, long mostBytesOfBatch, CancellationToken cancel) =>
+        WatchAsync(KeyRange.All, startRevision, withPrevious: true, cancel);
 }

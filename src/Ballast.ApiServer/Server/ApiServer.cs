@@ -360,10 +360,11 @@ public sealed class ApiServer : IAsyncDisposable
             var heartbeats = new ReadyzHeartbeats(() => health.PassesAsync(_background.Stopping), _context.Time);
             yield return new(
                 health.Path,
-                request =>
-                    ReadyzHeartbeats.PeriodOf(request) is { } period
-                        ? heartbeats.ServeAsync(request, period, _lifecycle.ShuttingDown)
-                        : health.HandleAsync(request.Http),
+                async request =>
+                {
+                    if (!await heartbeats.TryServeAsync(request, _lifecycle.ShuttingDown))
+                        await health.HandleAsync(request.Http);
+                },
                 IsPrefix: true
             );
         }

@@ -20,19 +20,12 @@ internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider ti
     private readonly Lock _gate = new(); // Guards the field below.
     private (long AskedAt, Task<bool> IsReady)? _last;
 
-    /// <summary>Null if the request is to get the usual answer. Anonymous clients may not hold a request open.</summary>
-    public static TimeSpan? PeriodOf(ApiRequest request) =>
-        request.Info.AsksForHeartbeats
-        && request.User.Groups.Contains("system:authenticated")
-        && GoDuration.TryParse(request.Http.Request.Query[HeartbeatApi.Parameter].ToString(), out var period)
-        && period >= ShortestPeriod
-        && period <= LongestPeriod
-            ? period
-            : null;
-
     /// <summary>Ends the answer when the server is no longer ready.</summary>
-    public async Task ServeAsync(ApiRequest request, TimeSpan period, CancellationToken shuttingDown)
+    /// <returns>False, with nothing sent, if the request is to get the usual answer.</returns>
+    public async Task<bool> TryServeAsync(ApiRequest request, CancellationToken shuttingDown)
     {
+        if (PeriodOf(request) is not { } period || !await Ask().IsReady.WaitAsync(request.Cancel))
+            return false;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, shuttingDown);
         var output = request.Http.Response.BodyWriter;
         Answer.Begin(request, 200, HeartbeatApi.MediaType);
@@ -46,6 +39,7 @@ internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider ti
             }
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested) { }
+        return true;
     }
 
     /// <summary>The next heartbeat, once it is due; null if the server is not ready then.</summary>
@@ -57,6 +51,16 @@ internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider ti
             return null;
         return time.GetElapsedTime(askedAt) <= Prompt ? HeartbeatApi.Prompt : HeartbeatApi.Slow;
     }
+
+    /// <summary>Anonymous clients may not hold a request open.</summary>
+    private static TimeSpan? PeriodOf(ApiRequest request) =>
+        request.Info.AsksForHeartbeats
+        && request.User.Groups.Contains("system:authenticated")
+        && GoDuration.TryParse(request.Http.Request.Query[HeartbeatApi.Parameter].ToString(), out var period)
+        && period >= ShortestPeriod
+        && period <= LongestPeriod
+            ? period
+            : null;
 
     private (long AskedAt, Task<bool> IsReady) Ask()
     {

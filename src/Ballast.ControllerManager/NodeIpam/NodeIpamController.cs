@@ -34,6 +34,8 @@ public sealed class NodeIpamController : ObjectController<V1Node>
         ];
         foreach (var reserved in ranges.Reserved)
             _pools.ForEach(p => p.Occupy(reserved));
+        // In the order of the events: a worker might come to it only after another has given its range away.
+        context.Informers.For<V1Node>().AddHandler(added: Note, updated: (_, now) => Note(now));
         const string Prefix = "node_ipam_controller_";
         var metrics = context.Metrics;
         _allocations = metrics.Counter(Prefix + "cidrset_cidrs_allocations_total", "Number of ranges given to nodes.", "clusterCIDR");

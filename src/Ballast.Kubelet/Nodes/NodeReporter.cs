@@ -85,16 +85,17 @@ internal sealed class NodeReporter(
                 logger.LogInformation("Error updating node status, will retry {Node}: {Error}", options.NodeName, e.ApiMessage);
                 wait = RetryInterval;
             }
-            await UntilChangedByOthersAsync(watched, orUntil: Task.WhenAny(Task.Delay(wait, time, cancel), changed).Unwrap());
+            await UntilMarkedUnknownAsync(watched, orUntil: Task.WhenAny(Task.Delay(wait, time, cancel), changed).Unwrap());
         }
     }
 
-    private async Task UntilChangedByOthersAsync(Task? watched, Task orUntil)
+    /// <summary>Other changes wait for the next round, or two writers that disagree would take turns at full speed.</summary>
+    private async Task UntilMarkedUnknownAsync(Task? watched, Task orUntil)
     {
         while (watched is not null && await Task.WhenAny(orUntil, watched) != orUntil)
         {
             watched = Watch!.Changed;
-            if (!IsAsWatched)
+            if (Watch.Current?.Status?.Conditions?.Any(c => c is { Type: "Ready", Status: "Unknown" }) == true)
                 return;
         }
         await orUntil;

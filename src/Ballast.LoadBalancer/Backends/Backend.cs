@@ -44,6 +44,8 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
         set => Volatile.Write(ref _givenUp, value ?? Never);
     }
 
+    internal Lateness Lateness { get; } = new();
+
     /// <summary>Whether it has ever been ready. If not, it may still be starting.</summary>
     internal bool WasReady => _wasReady;
 

@@ -126,10 +126,12 @@ internal sealed class HealthMonitor(
             {
                 var spared = SparedFor(backend, heartbeats, isRequested);
                 var next = spared is { } pause ? Task.Delay(pause, time, cancel) : Beat.NextAsync(options.Interval, time, cancel);
-                if (spared is null)
-                    await CheckAndJudgeAsync(isRequested ? TimeSpan.Zero : heartbeats.UntilOverdue);
-                else
+                if (spared is not null)
                     TakeHeartbeat(backend, heartbeats);
+                else if (heartbeats.StillCome && AreAllOverloaded(backend))
+                    await ProbeHostAsync();
+                else
+                    await CheckAndJudgeAsync(isRequested ? TimeSpan.Zero : heartbeats.UntilOverdue);
                 if (MustEvict(backend))
                     await EjectAsync(backend, cancel);
                 if (MayForget(backend))
@@ -145,6 +147,15 @@ internal sealed class HealthMonitor(
         }
         await heartbeats.Listening;
 
+        // A check would only add to the overload. A host without power is found as soon without one.
+        async Task ProbeHostAsync()
+        {
+            var overdue = time.GetTimestamp();
+            await Task.Delay(SlowCheck, time, cancel);
+            if (!heartbeats.CameAfter(overdue))
+                await EvictIfHostIsGoneAsync(backend, overdue, cancel);
+        }
+
         // A slow check is no reason for doubt while the server's next heartbeat is not even due.
         async Task CheckAndJudgeAsync(TimeSpan grace)
         {
@@ -152,14 +163,15 @@ internal sealed class HealthMonitor(
             var check = CheckAsync(backend, cancel);
             await check.WaitAsync(grace + SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var isSilent = !check.IsCompleted && !heartbeats.CameAfter(started);
-            if (backend.MayHaveClients && (isSilent || backend.Health.Reason == IHealthProbe.WithoutEtcd))
+            var isSuspect = isSilent || backend.Health.Reason == IHealthProbe.WithoutEtcd;
+            if (isSuspect && backend.MayHaveClients && !AreAllOverloaded(backend))
                 doubt ??= Doubt(started);
             if (isSilent)
                 await EvictIfHostIsGoneAsync(backend, started, cancel);
             await check;
             if (backend.Health.State == BackendState.Ready)
                 await EndDoubtAsync();
-            heartbeats.Checked(wasSlow: time.GetElapsedTime(started) > SlowCheck, cancel);
+            heartbeats.Listen(wasSlow: time.GetElapsedTime(started) > SlowCheck, cancel);
         }
 
         (Task, CancellationTokenSource) Doubt(long since)
@@ -187,11 +199,16 @@ internal sealed class HealthMonitor(
     /// <summary>For how long its heartbeats stand in for a check; null if one is due.</summary>
     private TimeSpan? SparedFor(Backend backend, Heartbeats heartbeats, bool isRequested)
     {
-        // When all servers are overloaded, there is none to move clients to, and the checks of a thousand nodes would keep it so.
-        if (heartbeats.ShowOverload && !HasPromptPeer(backend))
-            return options.Interval;
-        return !isRequested && heartbeats.Validity is { Ticks: > 0 } validity ? validity + TimerResolution : null;
+        var validity =
+            AreAllOverloaded(backend) ? heartbeats.UntilOverdue
+            : isRequested ? TimeSpan.Zero
+            : heartbeats.Validity;
+        return validity > TimeSpan.Zero ? validity + TimerResolution : null;
     }
+
+    /// <summary>There is then no better server to move clients to, and the search of a thousand nodes for one would keep it so.</summary>
+    private bool AreAllOverloaded(Backend backend) =>
+        backend.Lateness.IsChronic && !pool.Backends.Any(b => b.Listed && b.Health.State == BackendState.Ready && !b.Lateness.IsChronic);
 
     private void TakeHeartbeat(Backend backend, Heartbeats heartbeats)
     {
@@ -203,8 +220,6 @@ internal sealed class HealthMonitor(
             ReportChange(backend);
         metrics.Checked(backend);
     }
-
-    private bool HasPromptPeer(Backend backend) => pool.Backends.Any(b => b != backend && b.Listed && IsPrompt(b));
 
     internal async Task CheckAsync(Backend backend, CancellationToken cancel)
     {
@@ -239,7 +254,9 @@ internal sealed class HealthMonitor(
     {
         var isReady = checkedNow.Health.State == BackendState.Ready;
         // On a slow network, a server beside this balancer and etcd's leader needs one round trip, and the others need three.
-        StreakOf(checkedNow).Answered(isReady && (took <= SlowCheck || took <= options.Timeout / 4));
+        var isInTime = took <= SlowCheck || took <= options.Timeout / 4;
+        StreakOf(checkedNow).Answered(isReady && isInTime);
+        checkedNow.Lateness.Count(isLate: !isInTime);
         if (isReady && checkedNow.GivenUpAt is { } verdict)
         {
             checkedNow.GivenUpAt = null;
@@ -258,9 +275,10 @@ internal sealed class HealthMonitor(
     {
         if (!backend.MayHaveClients || backend.LastHeard > since || _silence.Times > 1)
             return;
-        // The kernel of a busy server accepts at once. A thousand nodes need not try the other hosts then.
+        // A busy server's kernel accepts the probe's first attempt, and the other hosts need not be tried. If it does not, they still
+        // answer before its last attempt is over.
         var own = ConnectAsync(backend);
-        await ((Task)own).WaitAsync(SlowCheck / 5, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)own).WaitAsync(SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (own is { IsCompletedSuccessfully: true, Result.Accepts: not false })
             return;
         var others = pool.Backends.Where(b => b != backend && b.Listed && !b.IsEjected).ToList();
@@ -305,7 +323,7 @@ internal sealed class HealthMonitor(
     {
         if (!backend.MayHaveClients && !backend.AwaitsVerdict)
             return false;
-        if (!HasPromptPeer(backend))
+        if (!pool.Backends.Any(b => b != backend && b.Listed && IsPrompt(b)))
             return false;
         var health = backend.Health;
         var lasted = time.GetElapsedTime(health.SinceTimestamp);

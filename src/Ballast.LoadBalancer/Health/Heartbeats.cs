@@ -21,19 +21,13 @@ internal sealed class Heartbeats(
     ILogger log
 )
 {
-    // A late heartbeat or slow check counts two, and a punctual heartbeat takes one away. One stall, such as an election of etcd, makes
-    // one of each, and is not yet overload.
-    private const int LatenessOfOverload = 5;
-    private const int MostLateness = 8;
-
     // An older server may be replaced unnoticed, if it is behind another balancer.
     private static readonly TimeSpan AskAgain = TimeSpan.FromMinutes(10);
 
     private volatile Heard? _last;
-    private volatile int _lateness; // An estimate: an update may get lost.
     private long? _refusedAt;
 
-    /// <summary>Completes after the token of <see cref="Checked"/> has fired, if not before.</summary>
+    /// <summary>Completes after the token of <see cref="Listen"/> has fired, if not before.</summary>
     public Task Listening { get; private set; } = Task.CompletedTask;
 
     /// <summary>What is left of one interval after the last heartbeat.</summary>
@@ -43,8 +37,8 @@ internal sealed class Heartbeats(
     /// <summary>How long the next check can wait; zero if it is due.</summary>
     public TimeSpan Validity => IsPrompt && _last is { IsPrompt: true } ? UntilOverdue : TimeSpan.Zero;
 
-    /// <summary>They still come, but they or the checks are late again and again.</summary>
-    public bool ShowOverload => _lateness >= LatenessOfOverload && _last is { } last && time.GetElapsedTime(last.At) < 3 * interval;
+    /// <summary>Late, perhaps.</summary>
+    public bool StillCome => _last is { } last && time.GetElapsedTime(last.At) < 3 * interval;
 
     private bool IsPrompt => backend.Health.State == BackendState.Ready && streak.InARow > 0;
 
@@ -52,10 +46,8 @@ internal sealed class Heartbeats(
 
     /// <summary>Asks for heartbeats after a check, if none come yet. Not safe for concurrent use.</summary>
     /// <param name="wasSlow">A server that has not answered in time may only be busy.</param>
-    public void Checked(bool wasSlow, CancellationToken cancel)
+    public void Listen(bool wasSlow, CancellationToken cancel)
     {
-        if (wasSlow)
-            Count(isLate: true);
         if (backend.IsShuttingDown)
             _refusedAt = null;
         var mayBeReady = backend.Health.State == BackendState.Ready || (backend.Health.State == BackendState.Down && wasSlow);
@@ -83,13 +75,11 @@ internal sealed class Heartbeats(
     private void Take(byte heartbeat)
     {
         var isPrompt = heartbeat == HeartbeatApi.Prompt && IsPrompt;
-        Count(isLate: heartbeat != HeartbeatApi.Prompt || (_last is not null && UntilOverdue == TimeSpan.Zero));
+        backend.Lateness.Count(isLate: heartbeat != HeartbeatApi.Prompt || (_last is not null && UntilOverdue == TimeSpan.Zero));
         if (isPrompt)
             streak.Answered();
         _last = new(time.GetTimestamp(), isPrompt);
     }
-
-    private void Count(bool isLate) => _lateness = Math.Clamp(_lateness + (isLate ? 2 : -1), 0, MostLateness);
 
     private sealed record Heard(long At, bool IsPrompt);
 }

@@ -47,7 +47,7 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, expiry.Token);
         var uri = new Uri($"https://{address}/readyz?{HeartbeatApi.Parameter}={(long)period.TotalMilliseconds}ms");
         using var response = await _http.GetAsync(uri, HttpCompletionOption.ResponseHeadersRead, both.Token).ConfigureAwait(false);
-        if (response.Content.Headers.ContentType?.MediaType != HeartbeatApi.MediaType)
+        if (response.EnsureSuccessStatusCode().Content.Headers.ContentType?.MediaType != HeartbeatApi.MediaType)
             return false;
         await using var body = await response.Content.ReadAsStreamAsync(both.Token).ConfigureAwait(false);
         // Heartbeats that have piled up count as one.

@@ -3,6 +3,8 @@ using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
 using Ballast.Etcd;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using NSubstitute;
 using static Ballast.ApiServer.Tests.Storage.StorageTesting;
 
 namespace Ballast.ApiServer.Tests.Storage;
@@ -69,37 +71,70 @@ public sealed class EarlierChangesTests(SingleEtcd etcd) : IClassFixture<SingleE
         Assert.Equal("ns/c", (await watch.NextAsync(1))[0].Object!.Key);
     }
 
-    [Theory]
-    [InlineData(50_000, new long[0])]
-    [InlineData(29_999, new long[0])]
-    [InlineData(30_000, new long[] { 30_001 })]
-    [InlineData(49_999, new long[] { 30_001 })]
-    public async Task Etcd_replays_a_bounded_part_once_for_all_watches_and_only_if_that_helps(long since, long[] replays)
+    [Fact]
+    public async Task A_replay_ends_before_it_holds_too_much()
     {
-        var watches = new FailingWatches();
-        var feed = new WatchFeed(etcd.Client.KeyValues, watches, TimeProvider.System, NullLogger<WatchFeed>.Instance)
-        {
-            NeedsFilling = (_, _) => { },
-        };
-        var earlier = new EarlierChanges(watches, feed, TimeProvider.System, NullLogger<EarlierChanges>.Instance, Cancel);
-        List<ResourceCache> caches = [Filled("pods"), Filled("services")];
+        var large = await Before.CreateAsync("ns/a", Json("a", new('x', 600_000)), null, Cancel);
+        await Before.DeleteAsync("ns/a", large.Version, Cancel);
+
+        var failure = await Assert.ThrowsAsync<EtcdException>(async () =>
+            await etcd.Client.Watches.ReplayAsync(large.Version, 1 << 20, Cancel).FirstAsync(Cancel)
+        );
+
+        Assert.Equal(EtcdError.TooLarge, failure.Error);
+    }
+
+    [Theory]
+    [InlineData(50_000, 50_000, new long[0])]
+    [InlineData(50_000, 29_999, new long[0])]
+    [InlineData(50_000, 30_000, new long[] { 30_001 })]
+    [InlineData(60_000, 49_999, new long[] { 40_001 })]
+    [InlineData(70_000, 49_999, new long[0])]
+    public async Task Etcd_replays_a_bounded_part_once_for_all_watches_and_only_if_that_helps(long now, long since, long[] replays)
+    {
+        var watches = new ScriptedWatches();
+        var (earlier, caches) = FilledAt50000(now, watches);
 
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => earlier.FetchAsync(caches[i % 2], since, Cancel)));
 
         Assert.Equal(replays, watches.Starts);
-        Assert.Equal(50_000, Assert.Throws<StorageException>(() => caches[0].Subscribe(new("", 49_999), 50_000)).Version);
-
-        ResourceCache Filled(string prefix)
-        {
-            var cache = new ResourceCache(CodecOf(prefix), new(NewMetrics(), Resource), TimeProvider.System);
-            feed.Add(cache);
-            cache.Restart(feed);
-            cache.TryJoin(new([], 50_000, null, null), feed);
-            return cache;
-        }
+        Assert.Equal(50_000, FloorOf(caches[0]));
     }
 
-    private sealed class FailingWatches : IWatches
+    [Fact]
+    public async Task A_revision_that_etcd_leaves_out_is_a_gap()
+    {
+        var (earlier, caches) = FilledAt50000(
+            now: 50_000,
+            new([.. Enumerable.Range(30_001, 20_000).Where(revision => revision != 40_000)])
+        );
+
+        await earlier.FetchAsync(caches[0], 35_000, Cancel);
+
+        Assert.Equal(40_000, FloorOf(caches[0]));
+    }
+
+    private static long FloorOf(ResourceCache cache) => Assert.Throws<StorageException>(() => cache.Subscribe(new("", 1), 50_000)).Version;
+
+    private static (EarlierChanges, List<ResourceCache>) FilledAt50000(long now, ScriptedWatches watches)
+    {
+        var (keyValues, time) = (Substitute.For<IKeyValues>(), new FakeTimeProvider());
+        keyValues.CurrentRevisionAsync(Arg.Any<CancellationToken>()).Returns(now);
+        var feed = new WatchFeed(keyValues, new ScriptedWatches(), time, NullLogger<WatchFeed>.Instance)
+        {
+            NeedsFilling = (cache, epoch) => cache.TryJoin(new([], 50_000, null, null), epoch),
+        };
+        List<ResourceCache> caches =
+        [
+            .. "pods services".Split().Select(prefix => new ResourceCache(CodecOf(prefix), new(NewMetrics(), Resource), time)),
+        ];
+        caches.ForEach(feed.Add);
+        _ = feed.RunAsync(Cancel); // It fills the caches, and then waits for a time that never comes.
+        return (new(watches, feed, time, NullLogger<EarlierChanges>.Instance, Cancel), caches);
+    }
+
+    /// <summary>Sends a change of another program's key for each of the revisions, and then fails.</summary>
+    private sealed class ScriptedWatches(params int[] revisions) : IWatches
     {
         public List<long> Starts { get; } = [];
 
@@ -112,7 +147,8 @@ public sealed class EarlierChangesTests(SingleEtcd etcd) : IClassFixture<SingleE
         {
             Starts.Add(startRevision);
             await Task.Yield();
-            yield return new([], startRevision);
+            foreach (var revision in revisions)
+                yield return new([new(IsDelete: false, new("other", default, revision, revision, 1, 0), null)], revision);
             throw new EtcdException(EtcdError.Unavailable, "no leader");
         }
     }

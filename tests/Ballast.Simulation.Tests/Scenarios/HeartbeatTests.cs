@@ -77,22 +77,39 @@ public sealed class HeartbeatTests : Scenario
         Assert.Equal(before + 1, _balancer.Requests);
     }
 
-    [Fact]
-    public async Task Servers_that_are_all_overloaded_are_left_alone_and_judged_as_before_afterwards()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Servers_that_are_all_overloaded_are_not_compared_and_are_judged_as_before_afterwards(bool areSent)
     {
-        await StartAsync(areSent: true);
-        _servers.ForEach(host => host.Processor = new(Most: 1, Until: World.Now + 330));
-        await PassAsync(30);
+        await OverloadAsync(areSent, seconds: 300);
         var before = _balancer.Requests;
 
         await PassAsync(300);
 
-        // Less than checks alone would be. Each slow one would also have all servers probed and compared.
-        Assert.InRange(_balancer.Requests - before, 0, 3 * 300 / Interval / 2);
+        // Hardly more than one check in each interval. Comparisons would make it several times that.
+        Assert.InRange(_balancer.Requests - before, 0, 1.2 * 3 * 300 / Interval);
         Assert.All(_balancer.Servers, server => Assert.False(server.IsEjected));
         await PassAsync(10);
         FirstProcess.FrozenUntil = World.Now + 30;
         await UntilAsync(() => First.IsEjected, Interval + 1.75);
+    }
+
+    [Fact]
+    public async Task A_host_that_loses_power_is_ejected_as_soon_during_an_overload()
+    {
+        await OverloadAsync(areSent: true, seconds: 60);
+
+        _servers[0].PowerOff(60);
+
+        await UntilAsync(() => First.IsEjected, Interval + 1);
+    }
+
+    private async Task OverloadAsync(bool areSent, double seconds)
+    {
+        await StartAsync(areSent);
+        _servers.ForEach(host => host.Processor = new(Most: 1.5, Until: World.Now + 30 + seconds));
+        await PassAsync(30);
     }
 
     private async Task StartAsync(bool areSent)

@@ -16,10 +16,12 @@ internal sealed partial class EarlierChanges(
 )
 {
     /// <summary>
-    /// Over a minute at 300 writes a second. etcd sends 1,000 revisions at a time and reads all that remain for each such batch, so its
-    /// work grows with the square of this.
+    /// Back from etcd's current revision: over a minute at 300 writes a second. etcd sends 1,000 revisions at a time, and reads all up to
+    /// the current one for each such batch. So its work grows with the square of this.
     /// </summary>
     public const int MostRevisions = 20_000;
+
+    private const long MostBytesOfBatch = 64 << 20;
 
     // In the life of a server. The caches of custom resources may be filled only after the first.
     private const int MostReplays = 3;
@@ -33,7 +35,7 @@ internal sealed partial class EarlierChanges(
     /// <summary>Completes when the cache has all changes after <paramref name="since"/>, or will not get them.</summary>
     public async Task FetchAsync(ResourceCache cache, long since, CancellationToken cancel)
     {
-        while (cache.WithoutHistory is { } list && since < list.Version && since >= list.Version - MostRevisions && Replay() is { } replay)
+        while (since < cache.WithoutHistory?.Version && since >= feed.Revision - MostRevisions && Replay() is { } replay)
             await replay.WaitAsync(cancel);
     }
 
@@ -67,7 +69,7 @@ internal sealed partial class EarlierChanges(
         var until = histories.Values.Max(history => history.List.Version);
         try
         {
-            for (var after = Math.Max(1, until - MostRevisions); after < until; )
+            for (var after = Math.Max(1, feed.Revision - MostRevisions); after < until; )
             {
                 try
                 {
@@ -88,16 +90,21 @@ internal sealed partial class EarlierChanges(
         return false;
     }
 
-    /// <remarks>It watches all keys, so that the revision <paramref name="until"/> is certain to come.</remarks>
+    /// <remarks>
+    /// It watches all keys, so that every revision must come. One that does not is a gap: older etcds drop a deletion at the revision that
+    /// they have compacted to, without an error.
+    /// </remarks>
     private async Task ReadAsync(Dictionary<ResourceCache, History> histories, long after, long until, CancellationToken cancel)
     {
-        foreach (var history in histories.Values)
-            history.Changes.Restart(after);
-        await foreach (var batch in watches.WatchAsync(KeyRange.All, after + 1, withPrevious: true, cancel))
+        StartAfter(after);
+        await foreach (var batch in watches.ReplayAsync(after + 1, MostBytesOfBatch, cancel))
         {
             foreach (var e in batch.Events)
             {
                 var revision = e.KeyValue.ModRevision;
+                if (revision > after + 1)
+                    StartAfter(revision - 1);
+                after = revision;
                 if (feed.CacheOf(e) is not { } cache || !histories.TryGetValue(cache, out var history) || revision > history.List.Version)
                     continue;
                 if (!await TryAddAsync(history, cache.Codec, e, cancel))
@@ -105,6 +112,12 @@ internal sealed partial class EarlierChanges(
             }
             if (batch.Revision >= until)
                 return;
+        }
+
+        void StartAfter(long revision)
+        {
+            foreach (var history in histories.Values)
+                history.Changes.Restart(revision);
         }
     }
 
@@ -115,8 +128,11 @@ internal sealed partial class EarlierChanges(
             return false;
         try
         {
-            var previous = e.Previous is null ? null : await codec.DecodeAsync(e.Previous, cancel);
+            var previous = history.Newest.GetValueOrDefault(e.KeyValue.Key);
+            if (previous?.Version != e.Previous?.ModRevision)
+                previous = e.Previous is null ? null : await codec.DecodeAsync(e.Previous, cancel);
             var now = e.IsDelete ? previous!.AtVersion(e.KeyValue.ModRevision) : await codec.DecodeAsync(e.KeyValue, cancel);
+            history.Newest[e.KeyValue.Key] = now;
             history.Changes.Add(new(now, previous, e.IsDelete), history.List.IsByNode);
             return true;
         }
@@ -127,7 +143,11 @@ internal sealed partial class EarlierChanges(
         }
     }
 
-    private sealed record History(ResourceCache.Listing List, EventWindow Changes);
+    private sealed record History(ResourceCache.Listing List, EventWindow Changes)
+    {
+        /// <summary>By key, so that a change shares its previous object with the change before.</summary>
+        public Dictionary<string, StoredObject> Newest { get; } = [];
+    }
 
     [LoggerMessage(LogLevel.Information, "Watches can begin {Revisions} revisions before the caches were filled")]
     private partial void LogReplayed(long revisions);
