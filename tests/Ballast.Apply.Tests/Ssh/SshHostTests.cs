@@ -169,6 +169,8 @@ public sealed class SshHostTests(TestSshd sshd) : IClassFixture<TestSshd>, IAsyn
         await using var host = await ConnectAsync(change: options => options with { KeepAlive = TimeSpan.FromSeconds(1) });
         var running = host.RunAsync(new("sh", "-c", $"touch {file}; sleep 60"), Cancel);
         await Eventually.TrueAsync(() => File.Exists(file));
+        // The news that it has begun may still be on its way. A later answer on the same connection comes after that.
+        await host.RunAsync(new("true"), Cancel);
 
         _gate.HoldAnswers();
         var lost = await Assert.ThrowsAsync<SshException>(() => running.WaitAsync(Patience.Seconds(30), Cancel));

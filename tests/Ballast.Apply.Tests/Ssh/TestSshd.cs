@@ -50,11 +50,15 @@ public sealed class TestSshd : IAsyncLifetime
           -o KexAlgorithms=curve25519-sha256 -o MaxStartups=100
         """;
 
+    // Bound until sshd listens, so that no outgoing connection takes the port meanwhile. Both allow its reuse.
+    private readonly Socket _reservation = Reserve();
     private Process? _sshd;
+
+    public TestSshd() => Port = ((IPEndPoint)_reservation.LocalEndPoint!).Port;
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-sshd-").FullName;
 
-    public int Port { get; } = FreePort();
+    public int Port { get; }
 
     public string HostKey => File.ReadAllText(Path.Combine(Folder, "host.pub")).Trim();
 
@@ -98,8 +102,11 @@ public sealed class TestSshd : IAsyncLifetime
             () => _sshd.HasExited || (File.Exists(log) && File.ReadAllText(log).Contains("Server listening", StringComparison.Ordinal)),
             "sshd listens"
         );
+        _reservation.Dispose();
         if (_sshd.HasExited)
-            Assert.Fail($"sshd does not start: {await _sshd.StandardError.ReadToEndAsync()}");
+            Assert.Fail(
+                $"sshd does not start: {await _sshd.StandardError.ReadToEndAsync()}{(File.Exists(log) ? File.ReadAllText(log) : "")}"
+            );
     }
 
     public async ValueTask DisposeAsync()
@@ -107,6 +114,14 @@ public sealed class TestSshd : IAsyncLifetime
         _sshd!.Kill(entireProcessTree: true);
         await _sshd.WaitForExitAsync();
         _sshd.Dispose();
+        _reservation.Dispose();
         Directory.Delete(Folder, recursive: true);
+    }
+
+    private static Socket Reserve()
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return socket;
     }
 }
