@@ -18,6 +18,7 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
     private volatile bool _wasInService = !seed;
     private int _connections;
     private long _heard = Never;
+    private long _heartbeat = Never;
     private long _asked = Never;
     private long _givenUp = Never;
     private int _isAwaited;
@@ -42,6 +43,13 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
     {
         get => Volatile.Read(ref _givenUp) is var at && at == Never ? null : at;
         set => Volatile.Write(ref _givenUp, value ?? Never);
+    }
+
+    /// <summary>The timestamp of its last heartbeat; before any, the least there is.</summary>
+    internal long LastHeartbeat
+    {
+        get => Volatile.Read(ref _heartbeat);
+        set => Volatile.Write(ref _heartbeat, value);
     }
 
     internal Lateness Lateness { get; } = new();

@@ -127,7 +127,7 @@ internal sealed class HealthMonitor(
                 var spared = SparedFor(backend, heartbeats, isRequested);
                 var next = spared is { } pause ? Task.Delay(pause, time, cancel) : Beat.NextAsync(options.Interval, time, cancel);
                 if (spared is not null)
-                    TakeHeartbeat(backend, heartbeats);
+                    TakeHeartbeat(backend);
                 else if (heartbeats.StillCome && AreAllOverloaded(backend))
                     await ProbeHostAsync();
                 else
@@ -152,7 +152,7 @@ internal sealed class HealthMonitor(
         {
             var overdue = time.GetTimestamp();
             await Task.Delay(SlowCheck, time, cancel);
-            if (!heartbeats.CameAfter(overdue))
+            if (backend.LastHeartbeat <= overdue)
                 await EvictIfHostIsGoneAsync(backend, overdue, cancel);
         }
 
@@ -162,7 +162,7 @@ internal sealed class HealthMonitor(
             var started = time.GetTimestamp();
             var check = CheckAsync(backend, cancel);
             await check.WaitAsync(grace + SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var isSilent = !check.IsCompleted && !heartbeats.CameAfter(started);
+            var isSilent = !check.IsCompleted && backend.LastHeartbeat <= started;
             var isSuspect = isSilent || backend.Health.Reason == IHealthProbe.WithoutEtcd;
             if (isSuspect && backend.MayHaveClients && !AreAllOverloaded(backend))
                 doubt ??= Doubt(started);
@@ -210,11 +210,11 @@ internal sealed class HealthMonitor(
     private bool AreAllOverloaded(Backend backend) =>
         backend.Lateness.IsChronic && !pool.Backends.Any(b => b.Listed && b.Health.State == BackendState.Ready && !b.Lateness.IsChronic);
 
-    private void TakeHeartbeat(Backend backend, Heartbeats heartbeats)
+    private void TakeHeartbeat(Backend backend)
     {
         if (
             backend.Health is { State: BackendState.Down } down
-            && heartbeats.CameAfter(down.SinceTimestamp)
+            && backend.LastHeartbeat > down.SinceTimestamp
             && backend.Answered(true, null)
         )
             ReportChange(backend);
@@ -285,6 +285,9 @@ internal sealed class HealthMonitor(
         var answers = await Task.WhenAll(others.Select(ConnectAsync).Prepend(own));
         var prompt = answers.Count(other => other.Accepts == true && other.Took <= answers[0].Took / 2);
         if (answers[0].Accepts != false || prompt < Math.Clamp(others.Count, 1, 2) || backend.LastHeard > since)
+            return;
+        // A busy server's backlog can be full.
+        if (backend.LastHeartbeat > since)
             return;
         ReportFailure(backend, "its host accepts no connections");
         Evict(backend);

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.LoadBalancer.Health;
 
 /// <summary>
-/// One server's own word that it is still ready, which spares it checks. Only the checks judge: a heartbeat prolongs what the last one
-/// has found. See docs/decisions/0073-large-fleets.md.
+/// One server's own word that it is still ready, which spares it checks. A heartbeat prolongs what the last check has found, and
+/// makes a server ready only while all are overloaded. See docs/decisions/0073-large-fleets.md.
 /// </summary>
 /// <param name="streak">The server's checks that passed in time. Heartbeats are added to it.</param>
 /// <param name="ended">Called when the heartbeats end, as they do when the server stops being ready.</param>
@@ -41,8 +41,6 @@ internal sealed class Heartbeats(
     public bool StillCome => _last is { } last && time.GetElapsedTime(last.At) < 3 * interval;
 
     private bool IsPrompt => backend.Health.State == BackendState.Ready && streak.InARow > 0;
-
-    public bool CameAfter(long timestamp) => _last?.At > timestamp;
 
     /// <summary>Asks for heartbeats after a check, if none come yet. Not safe for concurrent use.</summary>
     /// <param name="wasSlow">A server that has not answered in time may only be busy.</param>
@@ -78,7 +76,7 @@ internal sealed class Heartbeats(
         backend.Lateness.Count(isLate: heartbeat != HeartbeatApi.Prompt || (_last is not null && UntilOverdue == TimeSpan.Zero));
         if (isPrompt)
             streak.Answered();
-        _last = new(time.GetTimestamp(), isPrompt);
+        _last = new(backend.LastHeartbeat = time.GetTimestamp(), isPrompt);
     }
 
     private sealed record Heard(long At, bool IsPrompt);

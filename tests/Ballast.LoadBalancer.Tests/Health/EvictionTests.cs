@@ -180,6 +180,19 @@ public class EvictionTests
         Assert.Equal(evicted, connection.IsCancellationRequested);
     }
 
+    [Fact]
+    public async Task A_host_whose_backlog_is_full_is_not_gone_if_a_heartbeat_comes_while_it_is_probed()
+    {
+        var since = _time.GetTimestamp();
+        _probe.Accepts = address =>
+        {
+            _first.LastHeartbeat = since + 1;
+            return address != _first.Address;
+        };
+        await _monitor.EvictIfHostIsGoneAsync(_first, since, TestContext.Current.CancellationToken);
+        Assert.False(_first.IsEjected);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -26,7 +26,8 @@ internal sealed partial class EarlierChanges(
     // In the life of a server. The caches of custom resources may be filled only after the first.
     private const int MostReplays = 3;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+    // As long as a request may take. Giving up makes all clients list, which a slow cluster can afford least.
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new(); // Guards the fields below.
     private Task _replay = Task.CompletedTask;
