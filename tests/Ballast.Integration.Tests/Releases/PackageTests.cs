@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Documents;
 
@@ -46,6 +48,12 @@ public sealed class PackageTests : IDisposable
         Assert.Matches(@"^\d+\.\d+\.\d+-g[0-9a-f]{8,}$", version);
         Assert.Equal(version, Path.GetFileName(home));
         Assert.Contains("--etcd-servers", (await Shell.RunAsync($"{home}/kube-apiserver", ["--help"])).Output, StringComparison.Ordinal);
+        var notices = await File.ReadAllTextAsync($"{home}/share/THIRD-PARTY-NOTICES.txt", TestContext.Current.CancellationToken);
+        var sbom = JsonNode.Parse(await File.ReadAllTextAsync($"{home}/share/sbom.cdx.json", TestContext.Current.CancellationToken))!;
+        var shipped = sbom["components"]!.AsArray().Select(component => $"{component!["name"]} {component["version"]}").ToList();
+        Assert.Contains(shipped, package => package.StartsWith("KubernetesClient ", StringComparison.Ordinal));
+        Assert.Contains(shipped, package => package.StartsWith("Microsoft.NETCore.App.Runtime.", StringComparison.Ordinal));
+        Assert.All(shipped, package => Assert.Matches($@"\n{Regex.Escape(package)}\n  License: \w", notices));
 
         await using var cluster = await TestCluster.UpWithAsync($"{home}/ballast", "--control-planes", "1", "--workers", "0");
         var images = await cluster.KubectlAsync("get", "pods", "-n", "kube-system", "-o", "jsonpath={..image}");
