@@ -33,6 +33,7 @@ public sealed class ApiLoadBalancer : IDisposable
     private readonly List<VirtualFront> _fronts = [];
     private readonly HashSet<BackendAddress> _virtualEndpoints;
     private readonly EndpointsFollower? _follower;
+    private readonly BgpMonitor? _bgp;
     private readonly StatusServer? _status;
     private readonly Tracer? _tracer;
 
@@ -64,10 +65,16 @@ public sealed class ApiLoadBalancer : IDisposable
         if (options.TracingEndpoint is { } collector)
             _tracer = new("load-balancer", $"{Environment.MachineName}/{options.Bind}", collector);
         _listener = Listen(options.Bind, isVirtual: false);
+        if (options.BirdSocket.Length > 0)
+        {
+            _bgp = new(new(options.BirdSocket), time, logs.CreateLogger<BgpMonitor>());
+            LoadBalancerMetrics.ExposeBgp(registry, _bgp);
+        }
         foreach (var (virtualBind, _) in options.Fronts)
         {
-            var log = logs.CreateLogger<VirtualFront>();
-            var front = new VirtualFront(Listen(virtualBind, isVirtual: true), options.Bind.Address, RealServers(), _health, time, log);
+            var (listener, log) = (Listen(virtualBind, isVirtual: true), logs.CreateLogger<VirtualFront>());
+            var route = _bgp is null ? null : new RoutePreference(RealServers(), _probe.AcceptsAsync);
+            var front = new VirtualFront(listener, options.Bind.Address, RealServers(), _health, route, time, log);
             _fronts.Add(front);
             LoadBalancerMetrics.ExposeHolder(registry, virtualBind.Address, () => front.Holds);
         }
@@ -81,7 +88,10 @@ public sealed class ApiLoadBalancer : IDisposable
                 logs.CreateLogger<EndpointsFollower>()
             );
         if (options.StatusBind is { } statusBind)
-            _status = new StatusServer(statusBind, new(_pool, _health, policy, _listener), () => _departure.IsOver, registry, logs);
+            _status = new StatusServer(statusBind, new(_pool, _health, policy, _listener), () => _departure.IsOver, registry, logs)
+            {
+                Bgp = _bgp,
+            };
 
         ProxyListener Listen(IPEndPoint bind, bool isVirtual)
         {
@@ -114,6 +124,7 @@ public sealed class ApiLoadBalancer : IDisposable
         using var checking = new CancellationTokenSource();
         var health = _health.RunAsync(checking.Token);
         var following = _follower?.RunAsync(cancel) ?? Task.CompletedTask;
+        var bgp = _bgp?.RunAsync(cancel) ?? Task.CompletedTask;
         using var departed = new CancellationTokenSource();
         await Supervisor.RunAsync(
             [
@@ -127,7 +138,7 @@ public sealed class ApiLoadBalancer : IDisposable
         );
         // Checks continue while connections drain: they are what moves them off a dying server.
         await checking.CancelAsync();
-        await Task.WhenAll(health, following);
+        await Task.WhenAll(health, following, bgp);
         if (_status is not null)
             await _status.StopAsync();
     }

@@ -54,6 +54,11 @@ public static class LoadBalancerCommand
                 [],
                 "host:port by which clients know each --vip; that address with port 6443 by default. It may be one of --backends."
             );
+            var birdSocket = flags.String(
+                "bird-socket",
+                "",
+                "The control socket of this host's BIRD. A --vip that is in no subnet of the host is then announced by BGP."
+            );
             return async (context, cancel) =>
             {
                 var options = new LoadBalancerOptions
@@ -61,6 +66,7 @@ public static class LoadBalancerCommand
                     Bind = new(Address(bindAddress.Name, bindAddress.Value), Port(securePort.Name, securePort.Value)),
                     Backends = [.. backends.Value.Select(text => Backend(backends.Name, text))],
                     Fronts = Fronts(vip.Value, vipEndpoint.Value),
+                    BirdSocket = birdSocket.Value.Length == 0 ? "" : Path.GetFullPath(birdSocket.Value),
                     Kubeconfig = kubeconfig.Value,
                     CertificateAuthority = authority.Value,
                     StateFile = stateFile.Value,

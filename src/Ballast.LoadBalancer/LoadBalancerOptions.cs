@@ -29,6 +29,9 @@ public sealed record LoadBalancerOptions
     /// </summary>
     public IReadOnlyList<(IPEndPoint Bind, BackendAddress Endpoint)> Fronts { get; init; } = [];
 
+    /// <summary>The control socket of the host's BIRD; empty without BGP.</summary>
+    public string BirdSocket { get; init; } = "";
+
     /// <summary>An OTLP collector; null for no tracing.</summary>
     public Uri? TracingEndpoint { get; init; }
 

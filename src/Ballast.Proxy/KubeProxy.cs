@@ -44,7 +44,7 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             ? new HostPorts(informers.For<V1Pod>(new(FieldSelector: $"spec.nodeName={options.NodeName}")))
             : null;
         var services = new ServiceProxy(options, catalog, nodes, prober, hostPorts, Interfaces, tools, repairs, events, context);
-        var pool = new PoolAddresses(new(options.NodeName, catalog, nodes, prober), OpenInterface, context);
+        var pool = new PoolAddresses(new(options.NodeName, catalog, nodes, prober), OpenInterface, tools, context);
         services.Committed += pool.Refresh;
         var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, repairs, context) : null;
         var routes = new PodRoutes(options, nodes, tools, repairs, context);

@@ -56,6 +56,32 @@ public sealed class RehearsalTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
+    public async Task Corrected_flags_reach_a_cluster_that_has_never_come_up()
+    {
+        const string Flags = """
+            controlPlanes: 1
+            workers: 0
+            ---
+            apiVersion: kubeadm.k8s.io/v1beta4
+            kind: ClusterConfiguration
+            apiServer: {extraArgs: [{name: v, value: LEVEL}]}
+            ---
+            apiVersion: kubeadm.k8s.io/v1beta4
+            kind: InitConfiguration
+            nodeRegistration: {kubeletExtraArgs: [{name: max-pods, value: "4LEVEL"}]}
+            """;
+        await using var cluster = TestCluster.In(Directory.CreateDirectory(Path.Combine(_folder, "data")).FullName, "never");
+        string[] options = ["-f", Write("cluster.yaml", Flags.Replace("LEVEL", "x")), "--network", "loopback", "--runtime", "hollow"];
+        Assert.Equal(1, (await cluster.BallastAsync(["up", "--wait", "5s", .. options])).Code);
+
+        Write("cluster.yaml", Flags.Replace("LEVEL", "2"));
+        await cluster.StartAsync(options);
+
+        Assert.Equal("42", await cluster.KubectlAsync("get", "nodes", "-o", "jsonpath={.items[0].status.capacity.pods}"));
+    }
+
+    [Fact]
     public async Task The_planner_of_apply_creates_grows_and_prunes()
     {
         const string Plane = "backups: {enabled: false}\nmanifests: [apps]\nhosts:\n- {address: 192.0.2.11, name: cp, role: control-plane";

@@ -20,7 +20,7 @@ namespace Ballast.Admin.ApiEndpoints;
 /// </summary>
 public sealed class HostEndpoint(Host host, ClusterConfiguration cluster, string program, TimeProvider time)
 {
-    private static readonly string[] BalancerFlags = ["backends", "vip", "vip-endpoint"];
+    private static readonly string[] BalancerFlags = ["backends", "vip", "vip-endpoint", "bird-socket"];
 
     private readonly EndpointCertificate _certificate = new(host, time);
 
@@ -55,8 +55,22 @@ public sealed class HostEndpoint(Host host, ClusterConfiguration cluster, string
 
     public IReadOnlyList<ApiEndpoint> Additional => cluster.AdditionalEndpoints;
 
+    /// <summary>What would give this host the BGP of a file, which leaves the pool as it is if it says nothing of that.</summary>
+    public BgpChange BgpChangeTo(ClusterConfiguration file, string? zone)
+    {
+        var wanted = file with
+        {
+            LoadBalancerServices = file.LoadBalancerServices ?? cluster.LoadBalancerServices,
+            AdditionalEndpoints = [.. cluster.ServedEndpoints],
+        };
+        return new(host, host.Paths.RunsOnlyEtcd ? null : BirdConfiguration.Of(wanted, IsControlPlane, zone), time);
+    }
+
     /// <summary>Why this host could not serve another endpoint; a sentence each.</summary>
-    public async Task<IReadOnlyList<string>> ObstaclesAsync(ApiEndpoint wanted, CancellationToken cancel)
+    /// <param name="wanted">The endpoint.</param>
+    /// <param name="hasBgp">Whether the host will have BGP by then.</param>
+    /// <param name="cancel">Stops the check of the address.</param>
+    public async Task<IReadOnlyList<string>> ObstaclesAsync(ApiEndpoint wanted, bool hasBgp, CancellationToken cancel)
     {
         List<string> obstacles = [];
         if (!IsControlPlane || cluster.ServedEndpoints.Contains(wanted))
@@ -67,7 +81,7 @@ public sealed class HostEndpoint(Host host, ClusterConfiguration cluster, string
             return obstacles;
         // After a restore of etcd, the hosts may hold an address of which the cluster knows nothing.
         var isNew = cluster.ServedEndpoints.All(e => e.VirtualAddress != vip) && FlagOf("vip")?.Split(',').Contains(vip) != true;
-        if (await VirtualAddressCheck.ObstacleAsync(new(IPAddress.Parse(vip), wanted.Port), isNew, time, cancel) is { } obstacle)
+        if (await VirtualAddressCheck.ObstacleAsync(new(IPAddress.Parse(vip), wanted.Port), isNew, hasBgp, time, cancel) is { } obstacle)
             obstacles.Add(obstacle);
         return obstacles;
     }

@@ -39,6 +39,9 @@ public sealed record ClusterConfiguration
     /// <summary>An address that one control plane at a time holds; null for none. kubeadm has no such field.</summary>
     public IPAddress? VirtualAddress { get; init; }
 
+    /// <summary>Null if addresses are announced only on the hosts' links. kubeadm has no such field.</summary>
+    public BgpSettings? Bgp { get; init; }
+
     /// <summary>Those that are served too while the endpoint changes: first the new one, then the old. No file can name them.</summary>
     public IReadOnlyList<ApiEndpoint> AdditionalEndpoints { get; init; } = [];
 
@@ -242,6 +245,7 @@ public sealed record ClusterConfiguration
     public ClusterConfiguration WithoutSeparateSettings() =>
         this with
         {
+            Bgp = null,
             LoadBalancerServices = null,
             EvictDeadNodes = null,
             Fencing = null,

@@ -36,6 +36,8 @@ public sealed record ClusterFile
     /// <summary>The endpoint's address, if the control planes hold it themselves.</summary>
     public IPAddress? VirtualAddress { get; init; }
 
+    public IReadOnlyList<BgpPassword> BgpPasswords { get; init; } = [];
+
     public LoadBalancerServiceSettings LoadBalancerServices { get; init; } = new();
 
     public IReadOnlyList<RegistrySettings> Registries { get; init; } = [];

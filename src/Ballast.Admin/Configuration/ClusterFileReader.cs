@@ -18,6 +18,7 @@ internal sealed class ClusterFileReader
     private readonly ConfigurationField _root;
     private readonly KubeadmFile _kubeadm;
     private readonly ConfigurationField _shared;
+    private readonly List<BgpPassword> _bgpPasswords = [];
 
     public ClusterFileReader(ConfigurationFile file, string folder, ClusterFileUse use, ComponentDocuments components)
     {
@@ -130,7 +131,8 @@ internal sealed class ClusterFileReader
         cluster = WithOwnKeys(cluster, read);
         return read with
         {
-            ClusterOfEtcdHosts = cluster with { Dns = DnsSettings.None, ForwardRules = null },
+            ClusterOfEtcdHosts = cluster with { Dns = DnsSettings.None, ForwardRules = null, Bgp = null },
+            BgpPasswords = _bgpPasswords,
             Cluster = _components.AddTo(WithEtcdHosts(cluster, read.Hosts), _kubeadm),
         };
     }
@@ -149,6 +151,7 @@ internal sealed class ClusterFileReader
         string[] own =
         [
             "virtualAddress",
+            BgpSettings.Field,
             LoadBalancerServices.Field,
             DeadNodeSetting.Field,
             FencingSettings.Field,
@@ -160,12 +163,25 @@ internal sealed class ClusterFileReader
         return cluster with
         {
             VirtualAddress = read.VirtualAddress,
+            Bgp = BgpSettings.Read(_root[BgpSettings.Field], BgpPasswordOnHosts),
             EvictDeadNodes = _root[DeadNodeSetting.Field].Flag(),
             Fencing = FencingSettings.Read(_root[FencingSettings.Field]),
             LoadBalancerServices = _root[LoadBalancerServices.Field].IsSet
                 ? new(services.Enabled, [.. services.Pool.Select(AddressRange.Parse).OfType<AddressRange>()])
                 : null,
         };
+    }
+
+    private string? BgpPasswordOnHosts(IPAddress peer, ConfigurationField field)
+    {
+        if (field.LocalPath(_folder) is not { } source)
+            return null;
+        var password = new BgpPassword(peer, source);
+        if (_bgpPasswords.Find(other => other.Path == password.Path) is not { } earlier)
+            _bgpPasswords.Add(password);
+        else if (earlier != password)
+            field.Refuse($"differs from that of {peer} in another zone: a router has one password here");
+        return password.Path;
     }
 
     private string Endpoint(ClusterFile read, ConfigurationField named, int port)

@@ -18,6 +18,7 @@ internal static class ClusterFileWriter
             ("hosts", new JsonArray([.. file.Hosts.Select(Host)])),
             ("virtualAddress", address),
             ("controlPlaneEndpoint", $"{address}".WithPort(cluster.ApiPort) == $"{endpoint}" ? null : endpoint),
+            (BgpSettings.Field, Take(BgpSettings.Field)),
             ("kubernetesVersion", string.Join('.', $"{Take("kubernetesVersion")}".TrimStart('v').Split('.').Take(2))),
             ("networks", Map(("pods", cluster.PodSubnet), ("services", cluster.ServiceSubnet), ("dnsDomain", cluster.DnsDomain))),
             (DnsSettings.Field, cluster.Dns == DnsSettings.None ? null : cluster.Dns.ToJson()),

@@ -18,6 +18,15 @@ public sealed record HostConfiguration
     /// <summary>Flags of the kubelet; each wins over the one of the same name.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> KubeletArguments { get; init; } = [];
 
+    /// <summary>The zone that its kubelet registers; null for none.</summary>
+    public string? Zone =>
+        KubeletArguments
+            .Where(flag => flag.Key == "node-labels")
+            .SelectMany(flag => flag.Value.Split(',', StringSplitOptions.TrimEntries))
+            .Select(label => label.Split('=', 2))
+            .LastOrDefault(label => label is [ClusterFileHost.ZoneLabel, _])
+            ?[1];
+
     /// <summary>What runs its ordinary pods; null until that is decided.</summary>
     public PodRuntime? Runtime { get; init; }
 

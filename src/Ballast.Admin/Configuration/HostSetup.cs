@@ -17,7 +17,7 @@ public sealed record JoinTicket(string Endpoint, string Token, string CaCertHash
 /// <summary>How one host of a file is set up: write the files, then run <c>ballast ARGUMENTS --config FILE</c>.</summary>
 /// <param name="Arguments">The command and its flags. They hold no secret.</param>
 /// <param name="Yaml">kubeadm's documents for <c>--config</c>. They hold secrets.</param>
-/// <param name="Files">Registries' settings and patches.</param>
+/// <param name="Files">Registries' settings, BGP passwords and patches.</param>
 public sealed record HostSetup(IReadOnlyList<string> Arguments, string Yaml, IReadOnlyList<HostFile> Files)
 {
     private const string PatchesFolder = "/etc/kubernetes/patches";
@@ -84,6 +84,9 @@ public sealed record HostSetup(IReadOnlyList<string> Arguments, string Yaml, IRe
     public static IReadOnlyList<HostFile> FilesOf(ClusterFile file, ClusterFileHost host) =>
         [
             .. host.IsNode ? RegistrySettings.FilesOf(file.Registries) : [],
+            .. from password in file.BgpPasswords
+            where host.IsNode && file.Cluster.Bgp!.PeersIn(file.SettingsOf(host).Zone).Any(peer => peer.PasswordFile == password.Path)
+            select password.Copy,
             .. (file.DefaultsOf(host).Settings.Patches?.Files ?? []).Select(patch => new HostFile(
                 $"{PatchesFolder}/{patch.Name}",
                 patch.Text,

@@ -31,6 +31,13 @@ virtualAddress: 10.0.0.10
 ## A name for that address. Without virtualAddress: a name for all control planes, or your load balancer.
 # controlPlaneEndpoint: api.example.com:6443
 
+## Across routers, the virtual address and the pool are announced by BGP. Each host peers with the routers of its zone.
+# bgp:
+#   asn: 64512
+#   bfd: true
+#   peers:
+#   - {address: 10.0.0.1, asn: 64500, multihop: false, passwordFile: bgp-password}
+
 # kubernetesVersion: "1.36"
 
 # networks:

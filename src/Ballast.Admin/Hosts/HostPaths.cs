@@ -80,6 +80,9 @@ public sealed record HostPaths(string Root)
     /// <summary>What the load balancer remembers.</summary>
     public string LoadBalancerState => Path.Combine(Root, "var/lib/ballast/load-balancer.json");
 
+    /// <summary>Has the control socket of BIRD.</summary>
+    public string BirdState => Path.Combine(Root, "var/lib/ballast/bird");
+
     /// <summary>Where the backup-controller works on a snapshot.</summary>
     public string BackupScratch => Path.Combine(Root, "var/lib/ballast/backup");
 

@@ -33,7 +33,7 @@ public sealed class HostProcesses(HostPaths paths)
         ["kubelet", HostContainerd.Component],
         [Container],
         [EtcdHostRole.WitnessComponent, "backup-controller", "kube-scheduler", "kube-controller-manager"],
-        ["virtual-address", "kube-proxy"],
+        ["virtual-address", "bird", "kube-proxy"],
         ["load-balancer"],
         ["kube-apiserver"],
         ["etcd"],

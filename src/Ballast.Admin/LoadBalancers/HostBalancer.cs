@@ -28,6 +28,9 @@ public sealed class HostBalancer(Host host)
     /// <summary>On a control plane, the virtual addresses that it competes for, each with its endpoint.</summary>
     public IReadOnlyList<(string Address, string Endpoint)> Fronts { get; init; } = [];
 
+    /// <summary>The control socket of the host's BIRD; null if it has none.</summary>
+    public string? BirdSocket { get; init; }
+
     public string Server => $"https://{new IPEndPoint(host.Address, Port)}";
 
     /// <param name="seeds">The initial backends: HOST:PORT of API servers or of a load balancer in front of them.</param>
@@ -45,6 +48,7 @@ public sealed class HostBalancer(Host host)
                 $"--kubeconfig={host.Paths.Kubeconfig("kubelet.conf")}",
                 $"--state-file={host.Paths.LoadBalancerState}",
                 $"--status-bind-address={new IPEndPoint(host.Loopback, StatusPort)}",
+                .. BirdSocket is null ? Array.Empty<string>() : [$"--bird-socket={BirdSocket}"],
                 .. Fronts.Count == 0
                     ? Array.Empty<string>()
                     :

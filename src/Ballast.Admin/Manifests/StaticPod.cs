@@ -20,6 +20,8 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
     /// <summary>The pod's label <c>tier</c>: <c>node</c> for pods that run on every host.</summary>
     public string Tier { get; init; } = "control-plane";
 
+    public string? WorkingDirectory { get; init; }
+
     /// <summary>How long it may take to shut down; null for Kubernetes' 30 s.</summary>
     public long? TerminationGracePeriodSeconds { get; init; }
 
@@ -56,7 +58,7 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
             .Concat(Volumes.DistinctBy(extra => extra.HostPath.TrimEnd('/')));
 
     /// <summary>The volumes that a component writes to.</summary>
-    private static readonly string[] Written = ["etcd-data", "backups", "backup-scratch", "load-balancer-state"];
+    private static readonly string[] Written = ["etcd-data", "backups", "backup-scratch", "load-balancer-state", "bird-state"];
 
     /// <summary>With extra flags; one that is already present gets the new value, and the probes follow.</summary>
     public StaticPod With(IReadOnlyList<KeyValuePair<string, string>> arguments) =>
@@ -116,6 +118,7 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
                         Image = Image,
                         ImagePullPolicy = "IfNotPresent",
                         Command = Program is null ? [.. Command] : [Program, .. Command],
+                        WorkingDir = WorkingDirectory,
                         Env =
                             Variables.Count == 0
                                 ? null

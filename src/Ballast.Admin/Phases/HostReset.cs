@@ -79,6 +79,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         );
         if (HostProxy.CleanUp(paths) is { } failure)
             steps.Warn($"{failure}; try again with: ballast kube-proxy --cleanup");
+        new HostBird(paths).CleanUp();
         if (!mayPodsRun && !LeavesNodeToCaller)
             await steps.RunAsync("Remove the node", token => RemoveNodeAsync(api, token), cancel);
         if (mayPodsRun)

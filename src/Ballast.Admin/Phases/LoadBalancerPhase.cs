@@ -1,11 +1,12 @@
 using System.Net;
 using Ballast.Admin.LoadBalancers;
+using Ballast.Admin.Setup;
 
 namespace Ballast.Admin.Phases;
 
 /// <summary>
 /// The manifest of the host's own load balancer. Unless all API servers are known here, it is seeded with the endpoint and, on a control
-/// plane, the local API server. It discovers the rest from the cluster.
+/// plane, the local API server. It discovers the rest from the cluster. With BGP, BIRD comes with it.
 /// </summary>
 internal sealed class LoadBalancerPhase : IPhase
 {
@@ -13,10 +14,19 @@ internal sealed class LoadBalancerPhase : IPhase
 
     public string Title => "Write the manifest of the host's load balancer";
 
-    public IEnumerable<string> Writes(PhaseContext context) => [context.Paths.Manifest(HostBalancer.Component)];
+    public IEnumerable<string> Writes(PhaseContext context) =>
+        context.Bgp is null
+            ? [context.Paths.Manifest(HostBalancer.Component)]
+            : [context.Paths.Manifest(HostBird.Component), context.Paths.Manifest(HostBalancer.Component)];
 
     public Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
+        // A host that has been set up gets BGP only from apply, which can take it back.
+        if (context.Bgp is { } bgp && !File.Exists(context.Paths.Manifest(HostBalancer.Component)))
+        {
+            var bird = new HostBird(context.Paths);
+            bird.Write(bird.Render(bgp, context.Host), context.Host);
+        }
         var beside = context.IsControlPlane ? new[] { new IPEndPoint(context.Host.Address, context.Cluster.ApiPort).ToString() } : [];
         context.Files.LoadBalancer(
             context.Neighbours?.ApiServers ?? [.. beside.Append(context.Cluster.ControlPlaneEndpoint).Distinct()],

@@ -49,6 +49,9 @@ public sealed class PhaseContext(
     /// <summary>Does it register a node? A host with etcd alone does not: its kubelet runs its manifests and nothing else.</summary>
     public bool IsNode { get; init; } = true;
 
+    /// <summary>Null if the host runs no BIRD.</summary>
+    public BirdConfiguration? Bgp => IsNode ? BirdConfiguration.Of(Cluster, IsControlPlane, Settings.Zone) : null;
+
     /// <summary>On a host of an external etcd: the client URLs of the members that it joins. Null on any other host.</summary>
     public IReadOnlyList<Uri>? ExternalMembers { get; init; }
 

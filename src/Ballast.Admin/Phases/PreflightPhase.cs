@@ -21,6 +21,7 @@ public sealed class PreflightPhase : IPhase
         new SwapCheck(),
         new NameResolutionCheck(),
         new VirtualAddressCheck(),
+        new BgpCheck(),
         new EtcdDiskCheck(),
         new ExternalEtcdCheck(),
         new OpenKeysCheck(),
@@ -34,10 +35,13 @@ public sealed class PreflightPhase : IPhase
 
     public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
-        await new MachinePackages(context.Steps.Warn, context.Settings.Archives).EnsureAsync(
-            [.. context.HasEtcd ? MachinePackages.ForEtcd : [], .. KubeProxyPhase.IsFor(context) ? MachinePackages.ForProxy : []],
-            cancel
-        );
+        string[] packages =
+        [
+            .. context.HasEtcd ? MachinePackages.ForEtcd : [],
+            .. KubeProxyPhase.IsFor(context) ? MachinePackages.ForProxy : [],
+            .. context.Bgp is null ? [] : MachinePackages.ForBgp,
+        ];
+        await new MachinePackages(context.Steps.Warn, context.Settings.Archives).EnsureAsync([.. packages.Distinct()], cancel);
         var findings = await FindAsync(context, cancel);
         foreach (var finding in findings.Where(f => !f.IsError))
             context.Steps.Warn($"[{finding.Check}] {finding.Sentence}");

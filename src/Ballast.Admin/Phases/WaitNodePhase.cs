@@ -1,4 +1,5 @@
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
 using Ballast.Client;
 
 namespace Ballast.Admin.Phases;
@@ -25,10 +26,26 @@ internal sealed class WaitNodePhase : IPhase
         using var api = ClientFactory.Create(context.Paths.Kubeconfig("kubelet.conf"), "ballast");
         var node = await new KubeletHealth(context.Host, api, context.Time).WaitAsync(context.Timeout, NetworkTimeout(context), cancel);
         await CrashingComponents.RefuseAsync(context.Host, context.Time, cancel);
+        await AwaitBgpAsync(context, cancel);
         if (node.IsReady)
             return $"{context.Host.Name} is Ready";
         context.Steps.Warn($"node {context.Host.Name} stays NotReady until a pod network is installed");
         return $"{context.Host.Name} is registered";
+    }
+
+    /// <summary>A router that is down must not keep a host from joining, if that has another.</summary>
+    private static async Task AwaitBgpAsync(PhaseContext context, CancellationToken cancel)
+    {
+        var bird = new HostBird(context.Paths);
+        var sessions = bird.IsSetUp ? await bird.AwaitSessionsAsync(context.Time, cancel) : [];
+        if (HostBird.ProblemOf(sessions) is not { } problem)
+            return;
+        if (!sessions.Any(session => session.IsEstablished))
+            throw new ClusterException(problem)
+            {
+                Hint = $"check that the router has {context.Host.Address} as a neighbor, then run the same command again",
+            };
+        context.Steps.Warn(problem);
     }
 
     private static TimeSpan NetworkTimeout(PhaseContext context) =>

@@ -17,6 +17,9 @@ public sealed class MachinePackages(Action<string> say, string? archives = null)
     public static IReadOnlyList<string> ForContainers { get; } =
     ["containerd", "runc", "containernetworking-plugins", "iptables", .. ForProxy];
 
+    /// <summary>What a host that announces addresses by BGP needs.</summary>
+    public static IReadOnlyList<string> ForBgp { get; } = ["bird2", "iproute2"];
+
     internal Installation Machine { get; init; } = Installation.OfThisMachine;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;

@@ -49,6 +49,13 @@ internal sealed partial record Package(string Name, params IReadOnlyList<string>
         new("procps", "ps") { Dnf = "procps-ng" },
         new("kubernetes-client", "kubectl"),
         new("busybox-static", "busybox") { Dnf = "busybox" },
+        new("bird2", "bird", "birdc")
+        {
+            Dnf = "bird",
+            Zypper = "bird",
+            Service = "bird",
+            Oldest = new(2, 0, 7),
+        },
         new("haproxy", "haproxy") { Service = "haproxy" },
         new("keepalived", "keepalived") { Service = "keepalived" },
         new("prometheus", "prometheus")

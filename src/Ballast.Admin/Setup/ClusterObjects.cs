@@ -69,6 +69,8 @@ public static class ClusterObjects
         var data = new Dictionary<string, string> { [ConfigurationKey] = cluster.WithoutSeparateSettings().Render() };
         if (cluster.LoadBalancerServices is { } services)
             data[LoadBalancerServices.Key] = services.Render();
+        if (cluster.Bgp is { } bgp)
+            data[BgpSettings.Key] = bgp.Render();
         if (cluster.EvictDeadNodes is { } evicts)
             data[DeadNodeSetting.Key] = evicts ? "true" : "false";
         if (cluster.EtcdSelfRepair is { } repairs)
@@ -176,6 +178,7 @@ public static class ClusterObjects
             ? ClusterConfiguration.Parse(text, $"ConfigMap kube-system/{ConfigurationName}") with
             {
                 ProxyConfiguration = map.Data.TryGetValue(ProxyKey, out var proxy) ? proxy : null,
+                Bgp = map.Data.TryGetValue(BgpSettings.Key, out var bgp) ? BgpSettings.Parse(bgp) : null,
                 EvictDeadNodes = DeadNodeSetting.In(map),
                 Dns = DnsSettings.In(map.Data),
                 AdditionalEndpoints = map.Data.TryGetValue(AdditionalEndpointsKey, out var endpoints) ? ParseEndpoints(endpoints) : [],
@@ -211,7 +214,8 @@ public static class ClusterObjects
         var changed = Stored(cluster).Except(map.Data).ToList();
         var hasLostDns = cluster.Dns == DnsSettings.None && map.Data.Remove(DnsSettings.Key);
         var hasLostEndpoints = cluster.AdditionalEndpoints.Count == 0 && map.Data.Remove(AdditionalEndpointsKey);
-        if (changed.Count == 0 && !hasLostDns && !hasLostEndpoints)
+        var hasLostBgp = cluster.Bgp is null && map.Data.Remove(BgpSettings.Key);
+        if (changed.Count == 0 && !hasLostDns && !hasLostEndpoints && !hasLostBgp)
             return;
         changed.ForEach(entry => map.Data[entry.Key] = entry.Value);
         await maps.UpdateAsync(map, cancel);

@@ -18,8 +18,10 @@ internal static class LocalProblems
     {
         var daemons = hosts.SelectMany(h => Daemons(h.Paths), (h, daemon) => DaemonAsync(daemon, h.Name, h.Paths, time, cancel));
         var components = Task.WhenAll(hosts.Select(h => new ComponentReadiness(flags, time).OfHostAsync(h.Name, h.Paths, cancel)));
+        var peerings = Task.WhenAll(hosts.Select(h => BgpProblems.OfAsync(h.Name, h.Paths, flags, cancel)));
         return
         [
+            .. (await peerings).SelectMany(problems => problems),
             .. (await Task.WhenAll(daemons)).OfType<HostProblem>(),
             .. Disks(hosts),
             .. Misnamed(hosts, flags),

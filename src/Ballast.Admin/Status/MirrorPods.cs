@@ -22,7 +22,8 @@ public static class MirrorPods
     internal static List<V1Pod> Credible(IEnumerable<V1Pod> pods, IReadOnlySet<string> controlPlanes) =>
         [
             .. pods.Where(p =>
-                controlPlanes.Contains(p.Spec.NodeName) || p.GetLabel("component") is HostProxy.Component or HostBalancer.Component
+                controlPlanes.Contains(p.Spec.NodeName)
+                || p.GetLabel("component") is HostProxy.Component or HostBalancer.Component or HostBird.Component
             ),
         ];
 }

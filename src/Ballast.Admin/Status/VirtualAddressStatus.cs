@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using Ballast.Admin.Hosts;
+using Ballast.ComponentBase.Bgp;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Admin.Status;
@@ -10,12 +12,19 @@ namespace Ballast.Admin.Status;
 /// <param name="Holder">The host that clients reach there; empty if none answers, or if this machine is not on its link.</param>
 public sealed record VirtualAddressStatus(string Address, string Holder)
 {
+    /// <summary>All control planes announce it by BGP, and only the routers know which of them clients reach.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Bgp { get; init; }
+
     /// <summary>Goes by the hardware addresses that this machine has learnt, as a client does. That needs neither API nor quorum.</summary>
     /// <param name="vip">The address, and the port that is served there.</param>
     /// <param name="candidates">The hosts that may hold it, this machine among them or not.</param>
     /// <exception cref="IOException">The kernel could not be asked.</exception>
     public static async Task<VirtualAddressStatus> ReadAsync(IPEndPoint vip, IEnumerable<HostStatus> candidates, CancellationToken cancel)
     {
+        var routed = NetworkInterface.GetAllNetworkInterfaces().Where(link => link.Name == BgpInterfaces.Backup);
+        if (routed.Any(link => link.GetIPProperties().UnicastAddresses.Any(unicast => unicast.Address.Equals(vip.Address))))
+            return new($"{vip.Address}", "") { Bgp = true };
         var hosts = candidates
             .Where(h => IPAddress.TryParse(h.Address, out _))
             .Select(h => (h.Name, At: IPAddress.Parse(h.Address)))

@@ -71,6 +71,7 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                     c.ControlPlaneEndpoint.Replace($":{ClusterConfiguration.DefaultPort}", $":{current.ApiPort}", StringComparison.Ordinal)
                 ),
                 ("virtualAddress", c => $"{c.VirtualAddress}"),
+                (BgpSettings.Field, c => $"{c.Bgp}"),
                 ("networking.dnsDomain", c => c.DnsDomain),
                 ("networking.serviceSubnet", c => c.ServiceSubnet),
                 ("networking.podSubnet", c => c.PodSubnet),
@@ -93,7 +94,10 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                     2
                 )
                 {
-                    Hint = field is "controlPlaneEndpoint" or "virtualAddress" ? "ballast apply changes the endpoint" : null,
+                    Hint =
+                        field is "controlPlaneEndpoint" or "virtualAddress" ? "ballast apply changes the endpoint"
+                        : field == BgpSettings.Field ? "ballast apply changes it"
+                        : null,
                 };
         }
         return current;

@@ -56,7 +56,8 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
             return facts;
         if (wanted.ProxyConfiguration != current.ProxyConfiguration)
             facts = facts with { Warnings = ["the KubeProxyConfiguration is not the one that the cluster was made with, which stays"] };
-        // Steps of their own change the endpoint and where etcd is, before any upgrade.
+        // Steps of their own change BGP, the endpoint and where etcd is, before any upgrade.
+        (facts, current) = (facts with { HasOtherBgp = wanted.Bgp != current.Bgp }, current with { Bgp = wanted.Bgp });
         if (facts.Endpoints is { } endpoints)
             current = current.WithEndpoint(endpoints.Wanted);
         if (HasEtcdHosts && (current.ExternalEtcd ?? wanted.ExternalEtcd) is not null)

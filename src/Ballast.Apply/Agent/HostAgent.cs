@@ -112,6 +112,8 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(LabelNodes), nameof(LabelNodes))]
 [JsonDerivedType(typeof(StoreEndpoints), nameof(StoreEndpoints))]
 [JsonDerivedType(typeof(UpdateEndpoint), nameof(UpdateEndpoint))]
+[JsonDerivedType(typeof(ConfigureBgp), nameof(ConfigureBgp))]
+[JsonDerivedType(typeof(StoreBgp), nameof(StoreBgp))]
 [JsonDerivedType(typeof(ConfigureKubelet), nameof(ConfigureKubelet))]
 [JsonDerivedType(typeof(UpgradeEtcdHost), nameof(UpgradeEtcdHost))]
 [JsonDerivedType(typeof(ScheduleBackups), nameof(ScheduleBackups))]

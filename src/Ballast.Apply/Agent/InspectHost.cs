@@ -9,6 +9,7 @@ using Ballast.Admin.HostSets;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases;
+using Ballast.Admin.Phases.Preflight;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Tokens;
@@ -37,7 +38,7 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         var (paths, cluster) = (agent.Paths, Cluster.Read());
         var hostName = HostConfiguration.NodeName(Dns.GetHostName());
         var host = new Host(Entry.Name ?? hostName, IPAddress.Parse(Entry.Address), paths);
-        var (needed, problems) = await new MachinePackages(agent.Steps.Warn).SurveyAsync(Packages(cluster), Archives, cancel);
+        var (needed, problems) = await new MachinePackages(agent.Steps.Warn).SurveyAsync(Packages(cluster).Distinct(), Archives, cancel);
         var facts = new HostFacts
         {
             HostName = hostName,
@@ -74,6 +75,7 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
             : Entry.CriSocket is null ? MachinePackages.ForContainers
             : cluster.ProxyDisabled ? []
             : MachinePackages.ForProxy,
+            .. IsNode && cluster.Bgp?.PeersIn(Entry.Settings().Zone) is [_, ..] ? MachinePackages.ForBgp : [],
         ];
 
     private static JoinedAs? SetupOf(HostPaths paths)
@@ -162,13 +164,14 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
                 facts = facts with { KubeletChanges = kubelet.Plan() };
             }
             var upgrade = new ClusterUpgrade(new MachineHostSet(agent.Paths, Program, agent.Time), Program, agent.Steps, agent.Time);
-            // Steps of their own change the endpoint and where etcd is. The first renews the whole manifest of the load balancer.
+            // Steps of their own change BGP, the endpoint and where etcd is. The second renews the load balancer's whole manifest.
             var change = new ConfigurationChange(
                 cluster with
                 {
                     ExternalEtcd = null,
                     ControlPlaneEndpoint = "",
                     VirtualAddress = null,
+                    Bgp = null,
                 },
                 []
             );
@@ -191,10 +194,15 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         ApiFailures.TranslateAsync(async () =>
         {
             var host = await HostEndpoint.OfAsync(agent.Paths, Program, agent.Time, cancel);
+            var hasOldPassword = cluster.Bgp?.Peers.Any(peer => facts.StaleFiles.Contains(peer.PasswordFile)) == true;
+            var bgp = await BgpFacts.OfAsync(host.BgpChangeTo(cluster, Entry.Settings().Zone), agent.Paths, hasOldPassword, cancel);
+            var findings = bgp is { IsWanted: true } ? await BgpCheck.FindAsync(agent.Paths, cancel) : [];
+            facts = facts.With(findings.Select(finding => finding.Ignoring(Entry.IgnoredChecks)));
             return facts with
             {
                 Endpoint = new(host.IsStale, [.. host.Additional.SelectMany(host.ClientsOf)]),
-                Problems = [.. facts.Problems, .. await host.ObstaclesAsync(cluster.Endpoint, cancel)],
+                Bgp = bgp,
+                Problems = [.. facts.Problems, .. await host.ObstaclesAsync(cluster.Endpoint, cluster.Bgp is not null, cancel)],
             };
         });
 

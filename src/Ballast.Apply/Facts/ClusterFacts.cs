@@ -20,6 +20,9 @@ internal sealed record ClusterFacts
     /// <summary>Whether the file's flags differ from those that the cluster has stored.</summary>
     public bool HasOtherConfiguration { get; init; }
 
+    /// <summary>Whether its <c>bgp</c> differs from the file's.</summary>
+    public bool HasOtherBgp { get; init; }
+
     /// <summary>The members' client URLs, as the cluster has stored them; null if etcd is on the control planes.</summary>
     public IReadOnlyList<string>? ExternalEtcd { get; init; }
 

@@ -40,6 +40,9 @@ internal sealed record HostFacts
     /// <summary>Null on a host of etcd, and on one that could not read the cluster's configuration.</summary>
     public HostEndpointFacts? Endpoint { get; init; }
 
+    /// <summary>Null if its BGP is as the file says.</summary>
+    public BgpFacts? Bgp { get; init; }
+
     public IReadOnlyList<string> MissingPackages { get; init; } = [];
 
     /// <summary>The files for registries that are not as the cluster's file says.</summary>

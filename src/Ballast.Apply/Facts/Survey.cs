@@ -58,7 +58,7 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
     /// <summary>Whether hosts that have left the file are removed.</summary>
     public bool Prune { get; init; }
 
-    /// <summary>Whether releases that have left it are. Only <c>up</c> tells the two apart.</summary>
+    /// <summary>Whether releases, an old endpoint and BGP are. Only <c>up</c> tells the two apart.</summary>
     public bool PrunesData { get; init; }
 
     public string Version { get; init; } = "";
@@ -70,6 +70,8 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
 internal sealed record SurveyedHost(string Name, string Address, ClusterFileRole Role, HostFacts? Facts)
 {
     public NodeMetadata Metadata { get; init; } = NodeMetadata.None;
+
+    public string? Zone { get; init; }
 
     /// <summary>Why there are no facts.</summary>
     public string Error { get; init; } = "";

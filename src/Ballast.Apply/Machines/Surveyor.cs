@@ -118,7 +118,11 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
     private async Task<SurveyedHost> InspectAsync(FleetHost host, CancellationToken cancel)
     {
         var (entry, machine) = (host.Entry, host.Machine);
-        var silent = new SurveyedHost(machine.Name, $"{entry.Address}", entry.Role, null) { Metadata = NodeMetadata.Of(entry) };
+        var silent = new SurveyedHost(machine.Name, $"{entry.Address}", entry.Role, null)
+        {
+            Metadata = NodeMetadata.Of(entry),
+            Zone = _file.SettingsOf(entry).Zone,
+        };
         if (host.Error is { } error)
             return Failed(error);
         try

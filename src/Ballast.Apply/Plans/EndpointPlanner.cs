@@ -28,7 +28,7 @@ internal sealed class EndpointPlanner(Survey survey, Roster roster, IReadOnlyLis
 
     private List<ApiEndpoint> Old => _facts is null ? [] : [.. _facts.Additional.Append(_facts.Current).Except([_facts.Wanted])];
 
-    private bool Prunes => survey.Prune && !IsChanging && Old.Count > 0 && WhyKept() is null;
+    private bool Prunes => survey.PrunesData && !IsChanging && Old.Count > 0 && WhyKept() is null;
 
     /// <summary>Whether clients still depend on this host after the run.</summary>
     public bool LeadsTo(KnownHost host)
@@ -81,7 +81,7 @@ internal sealed class EndpointPlanner(Survey survey, Roster roster, IReadOnlyLis
             yield return $"{old} is still used by {string.Join(", ", users)}";
         if (IsChanging)
             yield return $"{old} is served until a later apply --prune: give its users the new kubeconfig";
-        else if (!survey.Prune)
+        else if (!survey.PrunesData)
             yield return $"{old} is still served: --prune removes it";
         else if (WhyKept() is { } why)
             yield return $"{old} stays, because {why}";

@@ -93,4 +93,6 @@ public enum StepAction
     SwitchEndpoint,
     RetireEndpoint,
     RemoveEndpoint,
+    ConfigureBgp,
+    StoreBgp,
 }

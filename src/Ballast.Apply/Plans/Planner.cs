@@ -51,6 +51,7 @@ internal sealed class Planner
         var monitoring = new MonitoringPlanner(_survey);
         var etcd = new EtcdPlanner(_survey, _roster);
         var addOns = new AddOnPlanner(_survey);
+        var bgp = new BgpPlanner(_survey, [.. Running]);
         _problems.AddRange(new HostChecks(_survey, _roster).Problems());
         _problems.AddRange(etcd.Problems());
         _problems.AddRange(_endpoint.Problems());
@@ -59,6 +60,7 @@ internal sealed class Planner
         _warnings.AddRange(Reached.SelectMany(h => h.Facts!.Warnings.Select(warning => $"{h.Name}: {warning}")));
         _warnings.AddRange(_survey.Cluster?.Warnings ?? []);
         _warnings.AddRange(_endpoint.Warnings());
+        _warnings.AddRange(bgp.Warnings());
         _warnings.AddRange(backups.Warnings());
         _warnings.AddRange(monitoring.Warnings());
         _warnings.AddRange(addOns.Warnings());
@@ -67,6 +69,7 @@ internal sealed class Planner
         ForgetReplaced();
         Remove(_roster.Unlisted.Where(k => !k.IsAlive));
         Create();
+        _steps.AddRange(bgp.Steps());
         _steps.AddRange(_endpoint.Steps());
         Join(ClusterFileRole.Etcd, StepAction.JoinEtcd);
         _steps.AddRange(etcd.Steps());

@@ -18,7 +18,11 @@ internal sealed class EndpointSteps(IHostDriver hosts, EndpointFacts? facts)
             _ => hosts[step.Host].AskAsync(new UpdateEndpoint(Retires: step.Action == StepAction.RetireEndpoint), cancel),
         };
 
-    private Task<bool> StoreAsync(StoreEndpoints request, CancellationToken cancel) => hosts.ControlPlane.AskAsync(request, cancel);
+    private async Task StoreAsync(StoreEndpoints request, CancellationToken cancel)
+    {
+        await hosts.ControlPlane.AskAsync(request, cancel);
+        await hosts.FollowEndpointsAsync(cancel);
+    }
 
     private async Task SwitchAsync(EndpointFacts change, CancellationToken cancel)
     {

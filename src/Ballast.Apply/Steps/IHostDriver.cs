@@ -15,6 +15,9 @@ internal interface IHostDriver : IClusterAccess
     /// <param name="archive">A file on this machine.</param>
     Task LoadImagesAsync(string host, string archive, CancellationToken cancel);
 
+    /// <summary>Called when the cluster has stored other endpoints.</summary>
+    Task FollowEndpointsAsync(CancellationToken cancel);
+
     /// <summary>Called when a host has been reset, and the cluster has forgotten it.</summary>
     Task ReleaseAsync(string host, CancellationToken cancel);
 }

@@ -56,6 +56,9 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
         await new MachineImages((SshHost)fleet[host].Machine.Host).LoadAsync(content, cancel);
     }
 
+    /// <summary>Machines keep no copy of them.</summary>
+    public Task FollowEndpointsAsync(CancellationToken cancel) => Task.CompletedTask;
+
     /// <summary>The machine is its owner's.</summary>
     public Task ReleaseAsync(string host, CancellationToken cancel) => Task.CompletedTask;
 

@@ -33,6 +33,8 @@ internal sealed class PlanRunner(
 
     private Task RunStageAsync(List<PlanStep> stage, CancellationToken cancel)
     {
+        // Workers serve no endpoint, so many may change at once.
+        var ofWorkers = stage[0].Batch == nameof(ClusterFileRole.Worker) ? options.Parallel : 1;
         return stage[0].Action switch
         {
             StepAction.Forget => EachAsync(stage, 1, step => ForgetAsync(step.Known!, cancel)),
@@ -47,6 +49,13 @@ internal sealed class PlanRunner(
             or StepAction.SwitchEndpoint
             or StepAction.RetireEndpoint
             or StepAction.RemoveEndpoint => EndpointAsync(),
+            StepAction.ConfigureBgp => AskEachAsync(
+                host => new ConfigureBgp(ClusterDocuments.Of(survey.Configuration), host.Zone),
+                ofWorkers
+            ),
+            StepAction.StoreBgp => EachAsync(stage, 1, _ =>
+                hosts.ControlPlane.AskAsync(new StoreBgp(ClusterDocuments.Of(survey.Configuration)), cancel)
+            ),
             StepAction.Label => LabelAsync(stage, cancel),
             StepAction.Backups => ScheduleBackupsAsync(stage, cancel),
             StepAction.LoadImages => AddOnsAsync(options.Parallel),
@@ -62,14 +71,13 @@ internal sealed class PlanRunner(
             _ => ProvisionAsync(1),
         };
 
-        Task AskEachAsync(Func<SurveyedHost, Request<bool>> request) =>
-            EachAsync(stage, 1, step => hosts[step.Host].AskAsync(request(survey.Hosts.First(host => host.Name == step.Host)), cancel));
-
-        // Workers serve no endpoint, so many may change at once.
-        Task EndpointAsync() =>
-            EachAsync(stage, stage[0].Batch == nameof(ClusterFileRole.Worker) ? options.Parallel : 1, step =>
-                new EndpointSteps(hosts, survey.Cluster!.Endpoints).RunAsync(step, cancel)
+        Task AskEachAsync(Func<SurveyedHost, Request<bool>> request, int atOnce = 1) =>
+            EachAsync(stage, atOnce, step =>
+                hosts[step.Host].AskAsync(request(survey.Hosts.First(host => host.Name == step.Host)), cancel)
             );
+
+        Task EndpointAsync() =>
+            EachAsync(stage, ofWorkers, step => new EndpointSteps(hosts, survey.Cluster!.Endpoints).RunAsync(step, cancel));
 
         Task AddOnsAsync(int atOnce) =>
             EachAsync(stage, atOnce, step => new AddOnSteps(addOns!, hosts, survey, plan, progress).RunAsync(step, cancel));

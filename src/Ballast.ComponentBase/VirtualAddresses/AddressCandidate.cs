@@ -9,6 +9,7 @@ namespace Ballast.ComponentBase.VirtualAddresses;
 /// <summary>
 /// A <see cref="VirtualAddressHolder"/> inside a component that has other work, and so must outlive an interface that goes down, is made
 /// anew, or is not there yet. After each failure it listens first, so a host that comes back does not take the address back.
+/// An address that is on none of the host's links is a <see cref="RoutedAddress"/>, if the host has BGP.
 /// </summary>
 /// <param name="address">The address.</param>
 /// <param name="open">Finds its interface; null if this host has none on that link.</param>
@@ -19,6 +20,13 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
     private static readonly Backoff Search = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 
     private volatile VirtualAddressHolder? _holder;
+    private volatile RoutedAddress? _route;
+
+    /// <summary>As <see cref="RoutedAddress.For"/>.</summary>
+    public Func<RoutedAddress?> OpenRoute { get; init; } = () => null;
+
+    /// <summary>Whether routers should prefer this host; null for as long as it is fit.</summary>
+    public Func<bool>? PrefersRoute { get; init; }
 
     /// <inheritdoc cref="VirtualAddressHolder.Silence"/>
     public TimeSpan Silence { get; init; } = VirtualAddressHolder.DefaultSilence;
@@ -32,7 +40,7 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
     /// <inheritdoc cref="VirtualAddressHolder.Grace"/>
     public RestartGrace? Grace { get; init; }
 
-    public bool Holds => _holder?.Holds == true;
+    public bool Holds => _holder?.Holds == true || _route?.IsPreferred == true;
 
     /// <summary>Runs until cancelled, then hands the address on.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -59,6 +67,13 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
                     await _holder.RunAsync(cancel);
                     return;
                 }
+                using var route = _route = OpenRoute();
+                if (route is not null)
+                {
+                    searches = 1;
+                    await route.RunAsync(PrefersRoute ?? isFit, Grace, time, log, cancel);
+                    return;
+                }
             }
             catch (Exception refused) when (refused is UsageException or NetworkInformationException)
             {
@@ -66,7 +81,7 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
             }
             finally
             {
-                _holder = null;
+                (_holder, _route) = (null, null);
             }
             if (obstacle != reported)
                 log.LogWarning("Leaving {Address} to the other hosts: {Reason}", address, reported = obstacle);

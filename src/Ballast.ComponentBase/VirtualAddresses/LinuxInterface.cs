@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.NetworkInformation;
+using System.Net.Sockets;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Processes;
 
@@ -58,7 +59,7 @@ public sealed class LinuxInterface : IInterface
     public async Task RemoveAsync(CancellationToken cancel)
     {
         if (_isKept && IsInThisNamespace())
-            await ResetConnectionsAsync(cancel);
+            await ResetConnectionsAsync(Address.Address, cancel);
         _table.Remove();
         _isKept = false;
     }
@@ -85,9 +86,9 @@ public sealed class LinuxInterface : IInterface
     /// Without the address this host cannot tell its clients that their connections are over, and one that waits for an answer or watches
     /// would sit out its own timeout. This also works for a server that hangs. Where it does not work, that timeout is the only harm.
     /// </summary>
-    private async Task ResetConnectionsAsync(CancellationToken cancel)
+    internal static async Task ResetConnectionsAsync(IPAddress address, CancellationToken cancel)
     {
-        var source = Address.IsIPv6 ? $"[{Address.Address}]" : $"{Address.Address}";
+        var source = address.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{address}]" : $"{address}";
         var reset = new ProcessSpec("ss", "--kill", "--tcp", "--numeric", "state", "connected", "src", source) { Timeout = ResetTimeout };
         await ((Task)reset.RunAsync(cancel)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -15,13 +15,13 @@ namespace Ballast.ComponentBase.VirtualAddresses;
 public sealed class VirtualAddressHolder(VirtualAddress vip, IInterface link, Func<bool> isFit, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan AnnounceEvery = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan KeepEvery = TimeSpan.FromMilliseconds(500);
+    internal static readonly TimeSpan KeepEvery = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Timers count coarser ticks than timestamps do, and may fire that much too soon.</summary>
     private static readonly TimeSpan TimerSlack = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The kernel counts whole seconds.</summary>
-    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
+    internal static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
 
     /// <summary>Like <see cref="Silence"/>, for a host that is not fit itself: better than none, but others come first.</summary>
     internal static readonly TimeSpan LongSilence = TimeSpan.FromSeconds(3);

@@ -151,8 +151,11 @@ public sealed record ClusterSpec
     /// <summary>Null if it has only what flags can say.</summary>
     public FileSettings? FromFile { get; init; }
 
-    /// <summary>Whether the control planes hold the endpoint's address, with no load balancers in front.</summary>
+    /// <summary>Whether it was made with no load balancers in front, so that the control planes hold the endpoint's address.</summary>
     public bool ControlPlanesHoldAddress { get; init; }
+
+    /// <summary>Null if it can have only the endpoint that it was made with.</summary>
+    public LabEndpoints? Endpoints { get; init; }
 
     /// <summary>
     /// A host's own configuration. Its pods get their addresses from a part of <see cref="ClusterConfiguration.DefaultPodSubnet"/> that
@@ -234,18 +237,28 @@ public sealed record ClusterSpec
 
     private string FrontAddress => $"{Network}.{Subnet}.1";
 
-    /// <summary>For Services of type LoadBalancer. Routed zones share no link, so there they get the nodes' addresses.</summary>
-    private string[] Pool =>
-        !HasNetwork || HasRoutedZones
-            ? []
-            : InEachFamily($"{Network}.{Subnet}.210-{Network}.{Subnet}.249", $"{IPv6Prefix}::210-{IPv6Prefix}::237").Split(',');
+    /// <summary>Whether the hosts announce addresses to the router.</summary>
+    internal bool HasBgp => HasRoutedZones && Described.Bgp is not null;
 
-    /// <summary>The endpoint, <c>HOST:PORT</c>.</summary>
-    private string EndpointAddress => ControlPlaneEndpoint ?? $"{FrontAddress}:{ClusterConfiguration.DefaultPort}";
+    /// <summary>For Services of type LoadBalancer. Routed zones share no link, so without BGP they get the nodes' addresses.</summary>
+    private string[] Pool =>
+        HasBgp ? PoolOf(8, 29)
+        : HasNetwork && !HasRoutedZones ? PoolOf(210, 249)
+        : [];
+
+    private string[] PoolOf(int first, int last) =>
+        InEachFamily($"{Network}.{Subnet}.{first}-{Network}.{Subnet}.{last}", $"{IPv6Prefix}::210-{IPv6Prefix}::237").Split(',');
+
+    /// <summary>The endpoint that it was made with, unless that was announced by BGP.</summary>
+    internal ApiEndpoint FirstEndpoint =>
+        new(ControlPlaneEndpoint ?? $"{FrontAddress}:{ClusterConfiguration.DefaultPort}", ControlPlanesHoldAddress ? FrontAddress : null);
+
+    /// <summary>The endpoint, and then those that are served too.</summary>
+    internal IReadOnlyList<ApiEndpoint> ServedEndpoints => Endpoints?.Served ?? [FirstEndpoint];
 
     /// <summary>The one stable name of the API, as kubeconfigs carry it.</summary>
     [JsonIgnore]
-    public string Endpoint => $"https://{EndpointAddress}";
+    public string Endpoint => $"https://{ServedEndpoints[0].HostPort}";
 
     /// <summary>HOST:PORT of each API server.</summary>
     [JsonIgnore]
@@ -257,7 +270,7 @@ public sealed record ClusterSpec
     [JsonIgnore]
     public ClusterConfiguration Configuration =>
         (ExtraArguments ?? new Dictionary<string, IReadOnlyList<KeyValuePair<string, string>>>()).Aggregate(
-            Described with
+            Described.WithEndpoint(ServedEndpoints[0]) with
             {
                 ClusterName = Name,
                 KubernetesVersion = ClusterConfiguration.ParseVersion(KubernetesVersion),
@@ -268,12 +281,12 @@ public sealed record ClusterSpec
                     IPv6Services
                 ),
                 PodSubnet = InEachFamily(Described.PodSubnet, $"{IPv6Prefix}:100::/56"),
-                ControlPlaneEndpoint = EndpointAddress,
+                AdditionalEndpoints = [.. ServedEndpoints.Skip(1)],
+                Bgp = HasBgp ? LabRouter.StandingIn(Described.Bgp!, this) : null,
                 LoadBalancerServices = Described.LoadBalancerServices is { Enabled: false }
                     ? new(Enabled: false, [])
                     : new(Enabled: true, [.. Pool.Select(range => AddressRange.Parse(range)!)]),
-                CertSans = [.. Fronts.Select(f => f.Name).Union(Described.CertSans)],
-                VirtualAddress = ControlPlanesHoldAddress ? IPAddress.Parse(FrontAddress) : null,
+                CertSans = [.. Fronts.Select(f => f.Name).Union(Endpoints?.FormerFronts ?? []).Union(Described.CertSans)],
                 KeyAlgorithm = KeyAlgorithm,
             },
             (configuration, further) => configuration.With(further.Key, further.Value)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
@@ -6,6 +7,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
 using Ballast.Laboratory.Network;
@@ -49,7 +51,12 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
                 var packages = new MachinePackages(steps.Warn);
                 spec = directory.Exists ? await ExistingAsync(options, given, token) : await NewAsync(options, packages, token);
                 await packages.EnsureAsync(
-                    ["etcd-server", "etcd-client", .. spec.LoadBalancer == LoadBalancerKind.Haproxy ? HAProxyFront.Packages : []],
+                    [
+                        "etcd-server",
+                        "etcd-client",
+                        .. spec.LoadBalancer == LoadBalancerKind.Haproxy ? HAProxyFront.Packages : [],
+                        .. spec.HasBgp ? MachinePackages.ForBgp : [],
+                    ],
                     token
                 );
                 return "";
@@ -100,7 +107,8 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         }
         if (!scales)
             await Apply(WithdrawAsync, cancel);
-        return spec;
+        // The plan may have changed the endpoint.
+        return directory.Load();
 
         // Left in the spec, a refused change would be carried out by the next up, even without the file.
         async Task WithdrawAsync()
@@ -127,7 +135,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         {
             LoadBalancer = given.Contains("--load-balancer") ? options.LoadBalancer : spec.LoadBalancer,
         };
-        scaled = options.Rehearsal?.Existing(scaled, steps) ?? scaled;
+        scaled = options.Rehearsal?.Existing(scaled, steps, keepsFlags: directory.WasFormed) ?? scaled;
         foreach (var host in scaled.LeavingHosts.Except(spec.LeavingHosts))
             RefuseToDeleteVolumes(host);
         return scaled;
@@ -191,8 +199,20 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             {
                 Hint = $"ballast up{directory.Flags}",
             };
+        if (!directory.WasFormed && JsonSerializer.Serialize(scaled.FromFile) != JsonSerializer.Serialize(spec.FromFile))
+            await Task.WhenAll(spec.Hosts.Except(spec.Fronts).Select(host => ForgetFlagsAsync(host, cancel)));
         directory.Save(scaled);
         return scaled;
+    }
+
+    /// <summary>An upgrade needs the API, and the phases keep the files that exist. Keys and etcd's data stay.</summary>
+    private async Task ForgetFlagsAsync(ClusterHost host, CancellationToken cancel)
+    {
+        var paths = directory.Paths(host);
+        await directory.Processes(host).KillAsync(time, cancel);
+        var manifests = ClusterConfiguration.Components.Append(HostProxy.Component).Select(paths.Manifest);
+        foreach (var file in manifests.Append(paths.KubeletConfig).Append(paths.KubeletFlags))
+            AtomicFile.Delete(file);
     }
 
     private void RefuseChanges(ClusterSpec spec, ClusterOptions options, IReadOnlySet<string> given)
@@ -353,6 +373,8 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         await Task.WhenAll(lost.Select(h => directory.Processes(h).KillAsync(time, cancel)));
         if (spec.HasNetwork)
             new ClusterNetwork(spec).PlugIn([.. spec.Hosts.Select(h => (h, directory.Paths(h)))]);
+        if (spec.HasRoutedZones)
+            await new LabRouter(spec, directory).EnsureRunningAsync(cancel);
         if (spec.RunsContainers && new ServiceAccess(spec) is var access && !access.TryOpen())
             steps.Warn($"this machine already uses {access.Range}, so it reaches Services only by their node ports");
         foreach (var fault in spec.HasNetwork ? new ClusterNetwork(spec).Faults.All : [])

@@ -1,6 +1,7 @@
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
+using Ballast.Admin.Setup;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Network;
 
@@ -24,6 +25,7 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
         HostContainerd.Component,
         "load-balancer",
         HostBalancer.VirtualAddressHolder,
+        HostBird.Component,
     ];
 
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);

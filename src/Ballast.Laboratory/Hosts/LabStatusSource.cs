@@ -57,18 +57,7 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
         return new(_spec.Name, _spec.Topology.ToString().ToLowerInvariant(), _spec.Endpoint, directory.AdminKubeconfig(_spec))
         {
             LoadBalancer = _spec.LoadBalancer.ToString().ToLowerInvariant(),
-            VirtualAddress = _spec.VirtualAddress is null
-                ? null
-                : await probes.RunAsync<VirtualAddressStatus?>(
-                    "this machine's neighbour table",
-                    async token =>
-                        await VirtualAddressStatus.ReadAsync(
-                            IPEndPoint.Parse(_spec.Configuration.ControlPlaneEndpoint),
-                            hosts.Where(h => h is { Role: "load-balancer", State: "running" }),
-                            token
-                        ),
-                    null
-                ),
+            VirtualAddress = await probes.RunAsync("this machine's neighbour table", token => VirtualAddressAsync(hosts, token), null),
             Hosts = hosts,
             Etcd = (await etcd).Voters,
             HostProblems =
@@ -94,6 +83,19 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
         from host in hosts
         where host is { Role: "control-plane" or "worker", State: "running", Node: not "Ready" }
         select $"node {host.Name} is {(host.Node.Length == 0 ? "not registered" : host.Node)}";
+
+    private async Task<VirtualAddressStatus?> VirtualAddressAsync(IEnumerable<HostStatus> hosts, CancellationToken cancel)
+    {
+        var endpoint = _spec.ServedEndpoints[0];
+        if (endpoint.VirtualAddress is { } routed && _spec.HasRoutedZones)
+            return new(routed, "") { Bgp = true };
+        var holders = hosts.Where(h =>
+            h.State == "running" && h.Role == (endpoint.VirtualAddress is null ? "load-balancer" : "control-plane")
+        );
+        return (endpoint.VirtualAddress ?? _spec.VirtualAddress) is null
+            ? null
+            : await VirtualAddressStatus.ReadAsync(IPEndPoint.Parse(endpoint.HostPort), holders, cancel);
+    }
 
     /// <summary>Only where they have an etcd of their own: the API servers stay ready without it.</summary>
     private async Task<bool> AskForEventsAsync(CancellationToken cancel)

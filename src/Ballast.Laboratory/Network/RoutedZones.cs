@@ -46,6 +46,10 @@ internal static class RoutedZones
         return Enumerable.Range(block * BlockSize + first, end - first);
     }
 
+    /// <summary>What hosts may announce by BGP: the first block, without the load balancers' addresses.</summary>
+    public static IEnumerable<string> Announced(ClusterSpec spec) =>
+        "4/30 8/29 16/28".Split(' ').Select(range => $"{spec.Network}.{spec.Subnet}.{range}");
+
     /// <summary>0 for the load balancers, or else the number of the zone.</summary>
     public static int BlockOf(ClusterHost host) => host.Number / BlockSize;
 

@@ -19,7 +19,7 @@ namespace Ballast.Laboratory.Rehearsals;
 
 /// <summary><c>apply</c> on the hosts of <c>up</c>: the same planner and steps bring a running cluster to its spec and file.</summary>
 /// <param name="file">Null if only flags were given.</param>
-/// <param name="options">Only those about add-ons count: hosts are always pruned, and changed one at a time.</param>
+/// <param name="options">Only those about add-ons and pruning count: hosts are always pruned, and changed one at a time.</param>
 public sealed class LabApply(
     ClusterDirectory directory,
     UpFile? file,
@@ -117,15 +117,13 @@ public sealed class LabApply(
     )
     {
         var describe = new DescribeCluster(wanted is null ? null : ClusterDocuments.Of(wanted), HasEtcdHosts: true);
-        var survey = await new LabSurveyor(directory, spec, file?.Rehearsal, steps).RunAsync(
-            new(describe, addOns?.Manifests),
-            driver,
-            cancel
-        );
+        var surveyor = new LabSurveyor(directory, spec, file?.Rehearsal, program, steps, time) { Wanted = wanted ?? spec.Configuration };
+        var survey = await surveyor.RunAsync(new(describe, addOns?.Manifests), driver, cancel);
         if (wanted is not null && File.Exists(UnfinishedUpgrade) && survey.Cluster is { } cluster)
             survey = survey with { Cluster = cluster with { HasOtherConfiguration = true } };
+        survey = survey with { PrunesData = options.Prune };
         if (addOns is not null && survey.Cluster is not null)
-            survey = await new AddOnSurveyor(addOns, driver).RunAsync(survey with { PrunesData = options.Prune }, progress, cancel);
+            survey = await new AddOnSurveyor(addOns, driver).RunAsync(survey, progress, cancel);
         var plan = WithRestarts(Planner.For(survey));
         if (plan.Problems.Count > 0)
         {
@@ -158,6 +156,9 @@ public sealed class LabApply(
 
     private async Task<Plan> ApplyAsync(ClusterSpec spec, Func<Task> refused, CancellationToken cancel)
     {
+        // A run may have been killed between the cluster's change and that of its spec.
+        await DriverOf(null, cancel).FollowEndpointsAsync(cancel);
+        spec = directory.Load();
         using var addOns = AddOnsOf(spec);
         var wanted = await WantedAsync(spec, cancel);
         var driver = DriverOf(wanted, cancel);
@@ -186,9 +187,11 @@ public sealed class LabApply(
     private async Task<ClusterConfiguration?> WantedAsync(ClusterSpec spec, CancellationToken cancel)
     {
         if (file?.Rehearsal is { } rehearsal)
-            return rehearsal.NamesHosts || rehearsal.File.Given.Contains(nameof(ClusterConfiguration))
-                ? ClusterTracing.Kept(spec with { ExtraArguments = null }, directory).Configuration
-                : spec.Configuration;
+        {
+            var hasFlags = rehearsal.NamesHosts || rehearsal.File.Given.Contains(nameof(ClusterConfiguration));
+            var wanted = hasFlags ? ClusterTracing.Kept(spec with { ExtraArguments = null }, directory) : spec;
+            return wanted.Configuration.WithEndpoint(new FileEndpoint(rehearsal.File).In(spec));
+        }
         // A file that has lost its key dns may have only flags of up left, and is then no rehearsal.
         if (file is null || spec.FromFile is not { } old || old.Configuration.Dns == DnsSettings.None)
             return null;

@@ -1,6 +1,7 @@
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Plans;
@@ -51,6 +52,26 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
             _ => throw new InvalidOperationException($"the hosts of up need no {action}"),
         };
 
+    /// <summary>Saves them in the spec. Load balancers in front go with the endpoint that they have served.</summary>
+    public async Task FollowEndpointsAsync(CancellationToken cancel)
+    {
+        if (directory.Load() is not { Endpoints: { } endpoints } spec)
+            return;
+        using var api = ClientFactory.Create(Kubeconfig, "ballast");
+        var stored = await ClusterObjects.ConfigurationAsync(api, cancel);
+        endpoints = endpoints with { Served = [stored.Endpoint, .. stored.AdditionalEndpoints] };
+        List<ClusterHost> retired = endpoints.Served.Contains(spec.FirstEndpoint) ? [] : [.. spec.Fronts];
+        directory.Save(
+            spec with
+            {
+                Endpoints = endpoints with { FormerFronts = [.. endpoints.FormerFronts.Union(retired.Select(h => h.Name))] },
+            }
+        );
+        await Task.WhenAll(retired.Select(front => directory.Processes(front).KillAsync(time, cancel)));
+        foreach (var front in retired)
+            await ReleaseAsync(front.Name, cancel);
+    }
+
     public async Task ReleaseAsync(string host, CancellationToken cancel)
     {
         var gone = Named(host);
@@ -99,7 +120,7 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
     private async Task SaveAsync(ClusterSpec spec, CancellationToken cancel)
     {
         directory.Save(spec);
-        foreach (var front in spec.Fronts)
+        foreach (var front in spec.Fronts.Where(front => spec.Endpoints?.FormerFronts.Contains(front.Name) != true))
             await new FrontChange(spec.Settled, front, directory, program, time).RunAsync(cancel);
     }
 

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using Ballast.Admin;
+using Ballast.Admin.ApiEndpoints;
+using Ballast.Admin.Configuration;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Machines;
@@ -11,8 +13,20 @@ namespace Ballast.Laboratory.Rehearsals;
 
 /// <summary>The survey of a cluster of <c>up</c>. Its hosts have this machine's programs and clock, so their spec says the rest.</summary>
 /// <param name="rehearsal">Null if no file describes nodes or backups.</param>
-internal sealed class LabSurveyor(ClusterDirectory directory, ClusterSpec spec, Rehearsal? rehearsal, ISteps steps)
+internal sealed class LabSurveyor(
+    ClusterDirectory directory,
+    ClusterSpec spec,
+    Rehearsal? rehearsal,
+    string program,
+    ISteps steps,
+    TimeProvider time
+)
 {
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>The configuration that the cluster is to have.</summary>
+    public ClusterConfiguration Wanted { get; init; } = spec.Configuration;
+
     private bool NamesBackups => rehearsal?.File.Given.Contains("backups") == true;
 
     private bool ManagesBackups => NamesBackups || rehearsal?.NamesHosts == true;
@@ -20,7 +34,8 @@ internal sealed class LabSurveyor(ClusterDirectory directory, ClusterSpec spec, 
     public async Task<Survey> RunAsync(ClusterSurveyor surveyor, LabDriver driver, CancellationToken cancel)
     {
         var hosts = spec.Hosts.Except(spec.Fronts).Except(spec.LeavingHosts).ToList();
-        var (survey, agent) = await surveyor.RunAsync(new(spec.Name, [.. hosts.Select(Inspect)]), hosts.Select(driver.AgentOf), cancel);
+        var inspected = await Task.WhenAll(hosts.Select(host => WithEndpointAsync(Inspect(host), host, cancel)));
+        var (survey, agent) = await surveyor.RunAsync(new(spec.Name, inspected), hosts.Select(driver.AgentOf), cancel);
         if (survey.Cluster is not { } cluster)
             return survey;
         driver.ControlPlane = agent!;
@@ -36,7 +51,7 @@ internal sealed class LabSurveyor(ClusterDirectory directory, ClusterSpec spec, 
                         ? [.. spec.EtcdHosts.Except(spec.JoiningHosts).Select(host => EtcdPlanner.UrlOf(host.Address))]
                         : null,
             },
-            Configuration = spec.Configuration,
+            Configuration = Wanted,
             SharesStackedMembers = true,
             Others = [.. spec.LeavingHosts.Select(Inspect)],
             Backups = ManagesBackups ? Backups(hasKey: survey.Hosts.Any(host => host.Facts!.Backups?.Key is not null)) : null,
@@ -61,8 +76,31 @@ internal sealed class LabSurveyor(ClusterDirectory directory, ClusterSpec spec, 
         return new(host.Name, host.Address, host.FileRole, isJoining && !File.Exists(paths.KubeletConfig) ? new() : facts)
         {
             Metadata = rehearsal is null ? NodeMetadata.None : NodeMetadata.Of(rehearsal.EntryOf(host)),
+            Zone = spec.SettingsOf(host).Zone,
             IsInstalled = true,
         };
+    }
+
+    /// <summary>Only where a file can have changed the endpoint or BGP. A host that cannot be asked stays as it is.</summary>
+    private async Task<SurveyedHost> WithEndpointAsync(SurveyedHost surveyed, ClusterHost host, CancellationToken cancel)
+    {
+        var paths = directory.Paths(host);
+        var mayDiffer = rehearsal is not null && (spec.Endpoints is not null || spec.HasRoutedZones);
+        if (!mayDiffer || host.Role == HostRole.Etcd || !surveyed.Facts!.IsFinished)
+            return surveyed;
+        try
+        {
+            var stored = await ApiFailures
+                .TranslateAsync(() => HostEndpoint.OfAsync(paths, program, time, cancel))
+                .WaitAsync(Timeout, time, cancel);
+            var bgp = await BgpFacts.OfAsync(stored.BgpChangeTo(Wanted, surveyed.Zone), paths, hasOldPassword: false, cancel);
+            return surveyed with { Facts = surveyed.Facts with { Endpoint = new(stored.IsStale, Clients: []), Bgp = bgp } };
+        }
+        catch (Exception silent) when (silent is ClusterException or TimeoutException)
+        {
+            steps.Warn($"{host.Name} does not reach the API, so its endpoint and BGP stay as they are: {silent.Message}");
+            return surveyed;
+        }
     }
 
     /// <summary>Nodes and members that users have added are theirs, and so is an upgrade that they have begun.</summary>

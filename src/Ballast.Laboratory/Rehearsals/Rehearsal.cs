@@ -2,7 +2,6 @@ using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Phases;
 using Ballast.ComponentBase.Linux;
 using Ballast.Etcd;
@@ -21,6 +20,8 @@ public sealed class Rehearsal
         File = file;
         Cluster = Followed(file);
         _ = RegistrySettings.FilesOf(file.Registries);
+        foreach (var password in file.BgpPasswords)
+            _ = password.Copy;
         if (file.Given.Contains("ssh") || file.Hosts.Any(host => host.Ssh != new SshSettings($"{host.Address}")))
             _omissions.Add("ssh, since the hosts are on this machine");
         if (NamesHosts && file.Given.Contains("controlPlaneEndpoint") && file.Laboratory.LoadBalancer != "external")
@@ -60,14 +61,10 @@ public sealed class Rehearsal
     {
         if (NamesHosts && spec.Topology != Topology)
             throw new ClusterException("--topology cannot be combined with a file that has hosts: their roles say where etcd runs", 2);
-        var canHold = spec is { HasNetwork: true, HasRoutedZones: false, LoadBalancer: LoadBalancerKind.Builtin };
-        if (File.VirtualAddress is not null && canHold)
-            spec = spec with { ControlPlanesHoldAddress = true, Hosts = [.. spec.Hosts.Except(spec.Fronts)] };
-        else if (File.VirtualAddress is not null)
-            steps.Warn("not rehearsed: virtualAddress needs network namespaces on one subnet, and loadBalancer builtin");
-        if (File.LoadBalancerServices.Pool.Count > 0 && spec is not { HasNetwork: true, HasRoutedZones: false, RunsContainers: true })
-            steps.Warn("not rehearsed: the pool of loadBalancerServices needs containers, on hosts of one subnet");
-        spec = WithSettings(NamesHosts ? new NamedHosts(File).New(spec) : spec, kept: null);
+        spec = new FileEndpoint(File).New(WithSettings(NamesHosts ? new NamedHosts(File).New(spec) : spec, kept: null), steps);
+        WarnOfBgp(spec, steps);
+        if (File.LoadBalancerServices.Pool.Count > 0 && (!spec.RunsContainers || spec is { HasRoutedZones: true, HasBgp: false }))
+            steps.Warn("not rehearsed: the pool of loadBalancerServices needs containers, and either one subnet or bgp");
         var hosts = IPNetwork.Parse($"{spec.Network}.{spec.Subnet}.0/24");
         foreach (var range in $"{Cluster.PodSubnet},{Cluster.ServiceSubnet}".Split(',').Select(text => IPNetwork.Parse(text)))
         {
@@ -82,16 +79,19 @@ public sealed class Rehearsal
 
     /// <summary>A cluster that exists, with the hosts that are to join and leave it.</summary>
     /// <exception cref="ClusterException">The file differs in what cannot be changed.</exception>
-    internal ClusterSpec Existing(ClusterSpec spec, ISteps steps)
+    /// <param name="keepsFlags">False if it has never come up: the settings of its kubelets may be the reason.</param>
+    internal ClusterSpec Existing(ClusterSpec spec, ISteps steps, bool keepsFlags = true)
     {
-        var wanted = WithSettings(NamesHosts ? new NamedHosts(File).Changed(spec) : spec, spec);
+        var wanted = WithSettings(NamesHosts ? new NamedHosts(File).Changed(spec) : spec, keepsFlags ? spec : null);
         if (Fixed(wanted).Except(Fixed(spec)).Concat(Fixed(spec).Except(Fixed(wanted))).FirstOrDefault() is { } line)
             throw new ClusterException($"the cluster \"{spec.Name}\" and the file differ in \"{line.Trim()}\", which cannot be changed", 2)
             {
                 Hint = "choose another --name, or delete this cluster first",
             };
-        if (NamesHosts && File.VirtualAddress is null == spec.ControlPlanesHoldAddress)
-            steps.Warn("not rehearsed: this cluster keeps the endpoint that it was made with, whatever virtualAddress says");
+        wanted = new FileEndpoint(File).Existing(wanted, steps);
+        WarnOfBgp(wanted, steps);
+        if (!keepsFlags)
+            return wanted;
         if ((Cluster.KubeletConfiguration, Cluster.ProxyConfiguration) != (spec.FromFile?.Kubelet, spec.FromFile?.Proxy))
             steps.Warn("not rehearsed: a changed KubeletConfiguration or KubeProxyConfiguration, which only a new cluster takes");
         if (
@@ -113,12 +113,19 @@ public sealed class Rehearsal
             host.KubeletArguments.Where(flag => flag.Key != "register-with-taints");
     }
 
-    /// <summary>The registries' settings and the patches, before a host starts.</summary>
+    private void WarnOfBgp(ClusterSpec spec, ISteps steps)
+    {
+        if (Cluster.Bgp is not null && !spec.HasBgp)
+            steps.Warn("not rehearsed: bgp needs a router, which a cluster has with --routed-zones");
+    }
+
+    /// <summary>The registries' settings, the BGP passwords and the patches, before a host starts.</summary>
     internal void WriteFiles(ClusterHost host, HostPaths paths)
     {
         if (host.Role == HostRole.LoadBalancer)
             return;
-        foreach (var file in host.IsNode ? RegistrySettings.FilesOf(File.Registries, paths.Root) : [])
+        var passwords = File.BgpPasswords.Select(password => password.Copy);
+        foreach (var file in host.IsNode ? RegistrySettings.FilesOf(File.Registries, paths.Root).Concat(passwords) : [])
             AtomicFile.Write(Path.Join(paths.Root, file.Path), file.Text, file.Mode);
         File.SettingsOf(EntryOf(host)).Patches?.KeepOn(paths);
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.LoadBalancer.Backends;
+using Ballast.LoadBalancer.VirtualAddresses;
 using Prometheus;
 
 namespace Ballast.LoadBalancer.Status;
@@ -68,6 +69,22 @@ internal sealed class LoadBalancerMetrics
             .CreateGauge("loadbalancer_virtual_address_held", "1 while this host holds the virtual address.", "address")
             .WithLabels($"{address}");
         registry.AddBeforeCollectCallback(() => held.Set(holds() ? 1 : 0));
+    }
+
+    public static void ExposeBgp(CollectorRegistry registry, BgpMonitor bgp)
+    {
+        var metrics = Prometheus.Metrics.WithCustomRegistry(registry);
+        var answers = metrics.CreateGauge("loadbalancer_bird_up", "1 while this host's BIRD answers.");
+        var up = metrics.CreateGauge("loadbalancer_bgp_session_up", "1 while this host's BGP session is established, by peer.", "peer");
+        registry.AddBeforeCollectCallback(() =>
+        {
+            var sessions = bgp.Sessions;
+            answers.Set(sessions.Count > 0 ? 1 : 0);
+            foreach (var gone in up.GetAllLabelValues().Where(labels => sessions.All(session => session.Peer != labels[0])).ToArray())
+                up.RemoveLabelled(gone);
+            foreach (var session in sessions)
+                up.WithLabels(session.Peer).Set(session.IsEstablished ? 1 : 0);
+        });
     }
 
     public Counter.Child BytesIn { get; }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
+using Ballast.LoadBalancer.VirtualAddresses;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Prometheus;
@@ -11,7 +12,7 @@ namespace Ballast.LoadBalancer.Status;
 
 /// <summary>
 /// Plain HTTP: <c>/</c> for people, <c>/status</c> (JSON), <c>/watch</c> (that JSON as a line for each change), <c>/metrics</c>,
-/// <c>/healthz</c>, <c>/livez</c>, and <c>/readyz</c>, green while any server is ready.
+/// <c>/healthz</c>, <c>/livez</c>, and <c>/readyz</c>, green while any server is ready. <c>/readyz/bgp</c> is the probe of BIRD.
 /// </summary>
 /// <param name="hasDeparted">Whether the balancer is stopping, and has sent its clients away.</param>
 internal sealed class StatusServer(
@@ -26,6 +27,9 @@ internal sealed class StatusServer(
     public const string DepartedHeader = "Ballast-Departed";
 
     private PlainServer? _server;
+
+    /// <summary>Null without BGP.</summary>
+    public BgpMonitor? Bgp { get; init; }
 
     /// <summary>Null until it is started.</summary>
     public IPEndPoint? Endpoint => _server?.Endpoint;
@@ -42,6 +46,9 @@ internal sealed class StatusServer(
             "/status" => context.Response.WriteAsJsonAsync(report.Current),
             "/watch" => WatchAsync(context),
             "/readyz" => AnswerReadyz(context),
+            "/readyz/bgp" when Bgp is not null => Bgp.Problem is { } problem
+                ? Answer(context, problem, StatusCodes.Status500InternalServerError)
+                : Answer(context, "ok"),
             "/healthz" or "/livez" => Answer(context, "ok"),
             "/metrics" => MetricsEndpoint.ServeAsync(context, registry),
             _ => Answer(context, "404 page not found\n", StatusCodes.Status404NotFound),

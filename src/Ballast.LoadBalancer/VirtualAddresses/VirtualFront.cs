@@ -19,20 +19,24 @@ internal sealed class VirtualFront : IDisposable
     /// <param name="listener">Bound to the address, whether or not this host has it.</param>
     /// <param name="beside">This host's own address.</param>
     /// <param name="servers">Those that the listener leads to.</param>
+    /// <param name="route">Null if the host has no BGP.</param>
     /// <param name="log">Logs when the address comes or goes.</param>
     public VirtualFront(
         ProxyListener listener,
         IPAddress beside,
         IEnumerable<Backend> servers,
         HealthMonitor health,
+        RoutePreference? route,
         TimeProvider time,
         ILogger log
     )
     {
         _listener = listener;
         var (address, fitness) = (listener.Endpoint.Address, new FrontFitness(servers, health, time));
-        _candidate = new(address, () => LinuxInterface.For(address, beside), fitness.IsFit, time, log)
+        _candidate = new(address, () => LinuxInterface.For(address, route is null ? beside : null), fitness.IsFit, time, log)
         {
+            OpenRoute = () => route is null ? null : RoutedAddress.For(address),
+            PrefersRoute = route is null ? null : route.IsPreferred,
             Silence = VirtualAddressHolder.ShortSilence,
             Serves = fitness.ReachesServer,
             IsPrompt = fitness.IsPrompt,

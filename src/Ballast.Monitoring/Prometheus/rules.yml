@@ -211,6 +211,14 @@ groups:
           runbook_url: runbooks/load-balancer-lost.md
           drills: balancer-frozen balancer-killed
 
+      - alert: BallastBgpPeeringDown
+        expr: loadbalancer_bgp_session_up == 0 or loadbalancer_bird_up == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no BGP session{{ with $labels.peer }} with {{ . }}{{ end }}."
+          runbook_url: production/bgp.md
+
       - alert: BallastBackendDown
         expr: sum by (cluster, backend) (loadbalancer_backend_state{state="Down"}) > 0
         for: 5m

@@ -11,9 +11,15 @@ namespace Ballast.Proxy.LoadBalancers;
 
 /// <summary>
 /// Competes with the other nodes for the Services' addresses from the pool, as control planes do for their virtual address. The nodes
-/// settle that among themselves on the link, so an address also moves while the control plane is away.
+/// settle that among themselves on the link, so an address also moves while the control plane is away. With BGP, each of
+/// them announces an address that is on none of its links.
 /// </summary>
-internal sealed class PoolAddresses(Candidacies candidacies, Func<IPAddress, LinuxInterface?> open, ComponentContext context)
+internal sealed class PoolAddresses(
+    Candidacies candidacies,
+    Func<IPAddress, LinuxInterface?> open,
+    NetworkTools tools,
+    ComponentContext context
+)
 {
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private readonly Dictionary<IPAddress, (CancellationTokenSource Stop, Task Run)> _running = [];
@@ -33,7 +39,7 @@ internal sealed class PoolAddresses(Candidacies candidacies, Func<IPAddress, Lin
             {
                 _wanted = candidacies.List();
                 if (isFirst)
-                    await DropAsync(candidacies.All().Except(_wanted.Keys), open, _log, cancel);
+                    await DropAsync(candidacies.All().Except(_wanted.Keys), open, tools, _log, cancel);
                 await StopAsync([.. _running.Keys.Where(address => !_wanted.ContainsKey(address) || _running[address].Run.IsFaulted)]);
                 foreach (var address in _wanted.Keys.Except(_running.Keys).ToList())
                     Start(address);
@@ -56,7 +62,7 @@ internal sealed class PoolAddresses(Candidacies candidacies, Func<IPAddress, Lin
             {
                 var set = await tools.RunAsync(["nft", "list", "set", $"{family}", ServiceRules.Table, "pool-ips"], cancel);
                 var addresses = Parsed.Addresses(set.Split([' ', ',', '\t', '\n']));
-                await DropAsync(addresses, address => tools.Inside(() => LinuxInterface.For(address)), log, cancel);
+                await DropAsync(addresses, address => tools.Inside(() => LinuxInterface.For(address)), tools, log, cancel);
             }
             catch (KernelException none) when (none.Message.Contains("No such file", StringComparison.Ordinal))
             {
@@ -68,6 +74,7 @@ internal sealed class PoolAddresses(Candidacies candidacies, Func<IPAddress, Lin
     private static async Task DropAsync(
         IEnumerable<IPAddress> addresses,
         Func<IPAddress, LinuxInterface?> open,
+        NetworkTools tools,
         ILogger log,
         CancellationToken cancel
     )
@@ -79,6 +86,8 @@ internal sealed class PoolAddresses(Candidacies candidacies, Func<IPAddress, Lin
                 using var link = open(address);
                 if (link is { WasLeft: true })
                     await link.RemoveAsync(cancel);
+                using var route = tools.Inside(() => RoutedAddress.For(address));
+                route?.Remove();
             }
             catch (Exception refused) when (refused is UsageException or NetworkInformationException)
             {
@@ -92,6 +101,7 @@ internal sealed class PoolAddresses(Candidacies candidacies, Func<IPAddress, Lin
         var stop = new CancellationTokenSource();
         var candidate = new AddressCandidate(address, () => open(address), () => _wanted.GetValueOrDefault(address), context.Time, _log)
         {
+            OpenRoute = () => tools.Inside(() => RoutedAddress.For(address)),
             Grace = new(() => _isEnding, () => candidacies.SomeNodeHangs),
         };
         _running[address] = (stop, Task.Run(() => candidate.RunAsync(stop.Token), CancellationToken.None));

@@ -67,7 +67,9 @@ internal static class StatusCommand
     private static void Print(ClusterStatus status)
     {
         AnsiConsole.MarkupLineInterpolated($"[bold]{status.Name}[/] ({Kind(status)})  {status.Endpoint}");
-        if (status.VirtualAddress is { } vip)
+        if (status.VirtualAddress is { Bgp: true } routed)
+            Console.WriteLine($"The virtual address {routed.Address} is announced by BGP.");
+        else if (status.VirtualAddress is { } vip)
             Console.WriteLine($"The virtual address {vip.Address} is on {(vip.Holder.Length > 0 ? vip.Holder : "no known host")}.");
         Console.WriteLine();
         Table(

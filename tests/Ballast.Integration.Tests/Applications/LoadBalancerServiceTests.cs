@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Ballast.Admin.Hosts;
@@ -41,7 +40,7 @@ public sealed class LoadBalancerServiceTests(ContainerCluster fixture, ITestOutp
         Assert.Equal(holder, await HardwareOfAsync(pool[0]));
         (await Cluster.BallastAsync("node", "kill", "control-plane-1")).MustSucceed();
         Assert.Equal("one", await web.GetAsync($"http://{pool[0]}"));
-        var gap = await LongestGapAsync(IPAddress.Parse(pool[0]), Cluster.BallastAsync("node", "kill", node));
+        var gap = await ConnectionGap.LongestAsync(new(IPAddress.Parse(pool[0]), 80), Cluster.BallastAsync("node", "kill", node));
         output.WriteLine($"no connection was accepted for {gap.TotalSeconds:0.0} s");
         Assert.InRange(gap, TimeSpan.Zero, Patience.Seconds(3));
         await AnswersAsync(() => web.GetAsync($"http://{pool[0]}"));
@@ -90,25 +89,6 @@ public sealed class LoadBalancerServiceTests(ContainerCluster fixture, ITestOutp
         await connection.GetStream().WriteAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray());
         using var answer = new StreamReader(connection.GetStream());
         Assert.EndsWith("one\n", await answer.ReadToEndAsync().WaitAsync(Patience.Of(Timeout)), StringComparison.Ordinal);
-    }
-
-    /// <summary>Tries ten new connections a second, until one is accepted five seconds or more after the fault.</summary>
-    private static async Task<TimeSpan> LongestGapAsync(IPAddress address, Task<ShellResult> fault)
-    {
-        var (clock, attempts) = (Stopwatch.StartNew(), new List<Task<TimeSpan?>>());
-        for (var left = 50; left > 0 || IsStillAway(); left -= fault.IsCompleted ? 1 : 0)
-        {
-            attempts.Add(TryAsync());
-            await Task.Delay(100);
-        }
-        (await fault).MustSucceed();
-        TimeSpan[] accepted = [TimeSpan.Zero, .. (await Task.WhenAll(attempts)).OfType<TimeSpan>().Order(), clock.Elapsed];
-        return accepted.Zip(accepted[1..], (one, next) => next - one).Max();
-
-        bool IsStillAway() =>
-            clock.Elapsed < Patience.Seconds(10) && !attempts.TakeLast(5).Any(last => last is { IsCompleted: true, Result: not null });
-
-        async Task<TimeSpan?> TryAsync() => await ListeningPort.AnswersAsync(address, 80, CancellationToken.None) ? clock.Elapsed : null;
     }
 
     private async Task ConfigureAsync(string settings)

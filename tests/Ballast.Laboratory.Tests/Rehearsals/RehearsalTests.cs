@@ -54,6 +54,37 @@ public sealed class RehearsalTests : IDisposable
     }
 
     [Fact]
+    public void With_BGP_the_router_stands_in_for_the_peers_and_the_control_planes_announce_the_address()
+    {
+        var spec = New("routedZones: true\nbgp: {asn: 64512, peers: [{address: 10.0.0.1, asn: 64500}]}\n" + Hosts);
+
+        Assert.Equal(("10.214.7.4", null), ($"{spec.Configuration.VirtualAddress}", spec.Front));
+        Assert.Equal(
+            ["a 10.214.7.62 64500", "b 10.214.7.94 64500", "c 10.214.7.126 64500"],
+            spec.Configuration.Bgp!.Peers.Select(peer => $"{peer.Zone} {peer.Address} {peer.Asn}")
+        );
+        _steps.DidNotReceiveWithAnyArgs().Warn("");
+    }
+
+    [Theory]
+    [InlineData("10.0.0.10", true, "10.214.7.1")]
+    [InlineData("10.0.0.9", true, "10.214.7.4")]
+    [InlineData("10.0.0.9", false, "10.214.7.1")]
+    public void Another_virtual_address_is_another_endpoint_unless_an_earlier_release_made_the_cluster(
+        string address,
+        bool isNoted,
+        string wanted
+    )
+    {
+        var made = isNoted ? New(Hosts) : New(Hosts) with { Endpoints = null };
+        var file = Read(Hosts.Replace("10.0.0.10", address, StringComparison.Ordinal)).Rehearsal!;
+
+        var spec = file.Existing(made, _steps);
+
+        Assert.Equal(("https://10.214.7.1:6443", wanted), (spec.Endpoint, new FileEndpoint(file.File).In(spec).VirtualAddress));
+    }
+
+    [Fact]
     public void Hosts_join_and_leave_by_name()
     {
         var changed = Read(Hosts.Replace("name: gpu", "name: other", StringComparison.Ordinal)).Rehearsal!.Existing(New(Hosts), _steps);

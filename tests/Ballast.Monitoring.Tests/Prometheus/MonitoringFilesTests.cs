@@ -66,6 +66,8 @@ public sealed class MonitoringFilesTests : IDisposable
     [InlineData("BallastChangeLogNotProven", 6, 9, "ballast_change_log_last_verdict 0x8 1")]
     [InlineData("BallastBackupNotProven", 6, 9, "ballast_backups 3x9", "ballast_backup_last_verdict 0x8 1")]
     [InlineData("BallastPodNetworkFailing", 2, 3, "kubeproxy_network_failing 1x2 0")]
+    [InlineData("BallastBgpPeeringDown", 2, 3, "loadbalancer_bgp_session_up{peer='10.0.1.1'} 0x2 1")]
+    [InlineData("BallastBgpPeeringDown", 2, 3, "loadbalancer_bird_up 0x2 1")]
     [InlineData("BallastPodSyncFailing", 5, 6, "ballast_pod_sync_failing 1x5 0")]
     [InlineData("BallastAlertmanagerDown", 5, 6, "up{job='alertmanager'} 0x5 1")]
     [InlineData("BallastNotificationsFailing", 7, 14, "alertmanager_notifications_failed_total{job='alertmanager'} 0+1x7 7x7")]

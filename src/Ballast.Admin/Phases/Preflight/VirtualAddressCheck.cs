@@ -21,7 +21,7 @@ internal sealed class VirtualAddressCheck : IPreflightCheck
         )
             findings.Add(new(Name, IsError: true, obstacle));
         // The hosts of "up" are checked from outside their network.
-        if (context is { IsNode: true, Neighbours: null, Cluster.LoadBalancerServices: { Enabled: true } services })
+        if (context is { IsNode: true, Neighbours: null, Bgp: null, Cluster.LoadBalancerServices: { Enabled: true } services })
             findings.AddRange(
                 from range in services.Pool
                 where !range.Contains(context.Host.Address) && Problem(range.First) is not null
@@ -37,28 +37,31 @@ internal sealed class VirtualAddressCheck : IPreflightCheck
     private static Task<string?> ObstacleAsync(PhaseContext context, IPAddress vip, CancellationToken cancel)
     {
         var isNewCluster = context.Discovered is null && !File.Exists(context.Paths.Manifest(HostBalancer.Component));
-        return ObstacleAsync(new(vip, context.Cluster.ApiPort), isNewCluster, context.Time, cancel);
+        return ObstacleAsync(new(vip, context.Cluster.ApiPort), isNewCluster, context.Cluster.Bgp is not null, context.Time, cancel);
     }
 
     /// <summary>Why this host cannot hold a virtual address; null if it can.</summary>
     /// <param name="isNew">No other control plane holds it yet.</param>
-    public static async Task<string?> ObstacleAsync(IPEndPoint served, bool isNew, TimeProvider time, CancellationToken cancel)
+    /// <param name="hasBgp">It then need not be on a link of the host.</param>
+    public static async Task<string?> ObstacleAsync(IPEndPoint served, bool isNew, bool hasBgp, TimeProvider time, CancellationToken cancel)
     {
         var vip = served.Address;
         if (!Environment.IsPrivilegedProcess)
             return $"only root can hold the virtual address {vip}";
-        if (Problem(vip) is { } problem)
-            return $"{problem}: the virtual address must be a free one on a link that all control planes share";
+        if (Problem(vip, hasBgp) is { } problem)
+            return $"{problem}: the virtual address must be a free one on a link that all control planes share, or be announced by bgp";
         return isNew && await IsInUseAsync(served, time, cancel)
             ? $"another machine answers at {vip}: choose a free address, outside the range of DHCP"
             : null;
     }
 
-    private static string? Problem(IPAddress address)
+    private static string? Problem(IPAddress address, bool hasBgp = false)
     {
         try
         {
-            return VirtualAddress.OnThisHost(address) is null ? $"no interface of this host is in the subnet of {address}" : null;
+            return VirtualAddress.OnThisHost(address) is null && !hasBgp
+                ? $"no interface of this host is in the subnet of {address}"
+                : null;
         }
         catch (UsageException own)
         {

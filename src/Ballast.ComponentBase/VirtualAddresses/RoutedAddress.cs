@@ -1,0 +1,77 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using Ballast.ComponentBase.Bgp;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.ComponentBase.VirtualAddresses;
+
+/// <summary>
+/// An address that every candidate announces by BGP, so that the routers choose among them. A host that should not get traffic does not
+/// withdraw, but announces a worse route. So no host needs to know how the others are, and when all are unwell, all stay.
+/// </summary>
+public sealed class RoutedAddress : IDisposable
+{
+    private readonly IPAddress _address;
+    private readonly AddressTable _preferred;
+    private readonly AddressTable _backup;
+    private volatile bool _isPreferred;
+
+    private RoutedAddress(IPAddress address, NetworkInterface preferred, NetworkInterface backup) =>
+        (_address, _preferred, _backup) = (address, TableOf(address, preferred), TableOf(address, backup));
+
+    public bool IsPreferred => _isPreferred;
+
+    /// <summary>Null if this host has no <see cref="BgpInterfaces"/>.</summary>
+    public static RoutedAddress? For(IPAddress address)
+    {
+        var links = NetworkInterface.GetAllNetworkInterfaces().ToLookup(link => link.Name);
+        return links[BgpInterfaces.Preferred].Concat(links[BgpInterfaces.Backup]).ToList() is [var preferred, var backup]
+            ? new(address, preferred, backup)
+            : null;
+    }
+
+    /// <summary>Runs until cancelled, then removes the address, unless <paramref name="grace"/> keeps it.</summary>
+    /// <param name="prefers">Whether this host should get the traffic now.</param>
+    /// <param name="grace">Null if the address is of no use without this process.</param>
+    /// <exception cref="Commands.UsageException">The kernel refuses, as it does when an interface is gone.</exception>
+    public async Task RunAsync(Func<bool> prefers, RestartGrace? grace, TimeProvider time, ILogger log, CancellationToken cancel)
+    {
+        for (var isFirst = true; !cancel.IsCancellationRequested; isFirst = false)
+        {
+            var isPreferred = prefers();
+            // It outlasts a stall of this process, which may have hit all hosts.
+            _backup.Keep(RestartGrace.Period);
+            if (isPreferred)
+                _preferred.Keep(grace is null ? VirtualAddressHolder.Lifetime : RestartGrace.Period);
+            else
+                _preferred.Remove();
+            if (isFirst || isPreferred != _isPreferred)
+                log.LogInformation("Announcing {Address} by BGP, as {Route}", _address, isPreferred ? "preferred" : "a backup");
+            _isPreferred = isPreferred;
+            await Task.Delay(VirtualAddressHolder.KeepEvery, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        if (grace?.IsEnding() == true)
+            return;
+        if (grace is null)
+            await LinuxInterface.ResetConnectionsAsync(_address, CancellationToken.None);
+        Remove();
+        log.LogInformation("Withdrew {Address} from BGP", _address);
+    }
+
+    /// <inheritdoc cref="RunAsync" path="/exception"/>
+    public void Remove()
+    {
+        _isPreferred = false;
+        _backup.Remove();
+        _preferred.Remove();
+    }
+
+    public void Dispose()
+    {
+        _preferred.Dispose();
+        _backup.Dispose();
+    }
+
+    private static AddressTable TableOf(IPAddress address, NetworkInterface link) =>
+        new(new(address, address.GetAddressBytes().Length * 8, link.Name), link.GetIPProperties().GetIPv4Properties().Index);
+}
