@@ -34,50 +34,9 @@ public sealed class ResourceStore(
 
     private IObjectStore Namespaces => catalog.Find(NamespaceResource)!.Objects;
 
-    public async Task<StoredObject> CreateAsync(ResourceRequest request, JsonObject document, CancellationToken cancel)
-    {
-        _preparation.DefaultCreate(request, document);
-        // Here and on updates before the server adds anything: that belongs to nobody.
-        await _ownership.TrackAsync(request, null, document, cancel);
-        var sameNamespace = await NamespaceConditionAsync(request, cancel);
-        await admission.MutateAsync(new(AdmissionOperation.Create, definition, request, document, null), cancel);
-        var gated = _preparation.PrepareCreate(request, document);
-
-        var prefix = document.Name.Length == 0 ? document.Metadata.StringAt("generateName") ?? "" : "";
-        for (var attempt = 1; ; )
-        {
-            if (prefix.Length > 0)
-                document.Name = NameGenerator.Generate(prefix);
-            _preparation.ValidateCreate(request, document, gated);
-            var (commit, again) = await BeginCreateAsync(request, document, sameNamespace, cancel);
-            document = null!; // garbage while the write waits, as in BeginUpdateAsync
-            try
-            {
-                return await commit;
-            }
-            catch (StorageException taken)
-                when (taken.Error == StorageError.KeyExists && prefix.Length > 0 && attempt < NameGenerator.MaxTries)
-            {
-                document = again();
-                attempt++;
-            }
-            catch (StorageException moved) when (moved.Error == StorageError.ConditionFailed)
-            {
-                // The namespace changed since admission saw it, so rerun admission. Webhooks and policies must not mutate twice.
-                document = again();
-                _ = await Namespaces.GetAsync(request.Namespace, ReadConsistency.Linearizable, cancel);
-                sameNamespace = await NamespaceConditionAsync(request, cancel);
-                await admission.MutateAsync(
-                    new(AdmissionOperation.Create, definition, request with { SkipsDynamicAdmission = true }, document, null),
-                    cancel
-                );
-            }
-            catch (StorageException failure)
-            {
-                throw failure.ToStatus(definition.GroupResource, again().Name);
-            }
-        }
-    }
+    // Not async: the state machine would keep the tree alive until the write ends.
+    public Task<StoredObject> CreateAsync(ResourceRequest request, JsonObject document, CancellationToken cancel) =>
+        CreateAsync(request, new Draft(document), cancel);
 
     public async Task<(StoredObject Object, bool Created)> UpdateAsync(
         ResourceRequest request,
@@ -108,8 +67,12 @@ public sealed class ResourceStore(
             }
             try
             {
-                if (current is not null && await await BeginUpdateAsync(request, strategy, current, isNewest, change, cancel) is { } done)
-                    return (done, false);
+                if (current is not null)
+                {
+                    var commit = await BeginUpdateAsync(request, strategy, current, isNewest, change, cancel);
+                    if (await commit is { } done)
+                        return (done, false);
+                }
             }
             catch (StorageException lost) when (lost is { Error: StorageError.Conflict, Current: { } newer })
             {
@@ -170,6 +133,48 @@ public sealed class ResourceStore(
         }
     }
 
+    private async Task<StoredObject> CreateAsync(ResourceRequest request, Draft draft, CancellationToken cancel)
+    {
+        _preparation.DefaultCreate(request, draft.Document);
+        // Here and on updates before the server adds anything: that belongs to nobody.
+        await _ownership.TrackAsync(request, null, draft.Document, cancel);
+        var sameNamespace = await NamespaceConditionAsync(request, cancel);
+        await admission.MutateAsync(new(AdmissionOperation.Create, definition, request, draft.Document, null), cancel);
+        var gated = _preparation.PrepareCreate(request, draft.Document);
+
+        var prefix = draft.Document.Name.Length == 0 ? draft.Document.Metadata.StringAt("generateName") ?? "" : "";
+        for (var attempt = 1; ; )
+        {
+            if (prefix.Length > 0)
+                draft.Document.Name = NameGenerator.Generate(prefix);
+            _preparation.ValidateCreate(request, draft.Document, gated);
+            var transaction = await AdmitCreateAsync(request, draft.Document, cancel);
+            try
+            {
+                return await CommitDraftAsync(transaction with { Conditions = sameNamespace }, draft, cancel);
+            }
+            catch (StorageException taken)
+                when (taken.Error == StorageError.KeyExists && prefix.Length > 0 && attempt < NameGenerator.MaxTries)
+            {
+                attempt++;
+            }
+            catch (StorageException moved) when (moved.Error == StorageError.ConditionFailed)
+            {
+                // The namespace changed since admission saw it, so rerun admission. Webhooks and policies must not mutate twice.
+                _ = await Namespaces.GetAsync(request.Namespace, ReadConsistency.Linearizable, cancel);
+                sameNamespace = await NamespaceConditionAsync(request, cancel);
+                await admission.MutateAsync(
+                    new(AdmissionOperation.Create, definition, request with { SkipsDynamicAdmission = true }, draft.Document, null),
+                    cancel
+                );
+            }
+            catch (StorageException failure)
+            {
+                throw failure.ToStatus(definition.GroupResource, draft.Document.Name);
+            }
+        }
+    }
+
     private async Task<StoredObject> CreateOnUpdateAsync(
         ResourceRequest request,
         Func<JsonObject?, ValueTask<JsonObject>> change,
@@ -184,8 +189,8 @@ public sealed class ResourceStore(
     }
 
     /// <summary>
-    /// Ends when the write has been sent, so that its trees are garbage while it waits: the collector would copy those of all writes in
-    /// flight. The inner result is null if the change leaves the object as the cache has it, which may not be the newest.
+    /// Returns the commit without awaiting it, so that the trees are garbage while it waits, as for a <see cref="Draft"/>. Its result is
+    /// null if the change leaves the object as the cache has it, which may not be the newest.
     /// </summary>
     private async ValueTask<Task<StoredObject?>> BeginUpdateAsync(
         ResourceRequest request,
@@ -340,24 +345,21 @@ public sealed class ResourceStore(
         return found is null ? [] : [new($"namespaces/{name}", found.Version)];
     }
 
-    /// <summary>Returns the write that is under way, and a way to get its document back if it fails.</summary>
-    private async ValueTask<(Task<StoredObject> Commit, Func<JsonObject> Again)> BeginCreateAsync(
-        ResourceRequest request,
-        JsonObject document,
-        IReadOnlyList<WriteCondition> conditions,
-        CancellationToken cancel
-    )
+    private async ValueTask<WriteTransaction> AdmitCreateAsync(ResourceRequest request, JsonObject document, CancellationToken cancel)
     {
         var write = new AdmissionAttributes(AdmissionOperation.Create, definition, request, document, null);
         await admission.ValidateAsync(write, cancel);
         WritePreparation.CheckUnversioned(document);
         ObjectMetadata.Tidy(document);
-        var transaction = TransactionOf(write) with { Conditions = conditions };
-        var key = KeyOf(document.Namespace, document.Name);
-        if (definition.Effects is { } effects)
-            return (CommitCreateWithEffectsAsync(transaction, key, document, effects, cancel), () => document);
-        var created = new StoredObject(key, 0, Documents.Encode(document));
-        return (CommitCreateAsync(transaction, created, cancel), created.ToDocument);
+        return TransactionOf(write);
+    }
+
+    private Task<StoredObject> CommitDraftAsync(WriteTransaction transaction, Draft draft, CancellationToken cancel)
+    {
+        var key = KeyOf(draft.Document.Namespace, draft.Document.Name);
+        return definition.Effects is { } effects
+            ? CommitCreateWithEffectsAsync(transaction, key, draft.Document, effects, cancel)
+            : CommitCreateAsync(transaction, draft.Encode(key), cancel);
     }
 
     private Task<StoredObject> CommitCreateWithEffectsAsync(

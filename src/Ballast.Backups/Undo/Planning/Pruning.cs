@@ -32,16 +32,20 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
             ? $"{item.Id.Namespace}/{item.Document.Labels?["name"]}"
             : null;
 
-    private static UndoStep Delete(ApiObject item, string why, ObjectId? cause = null) =>
+    private static UndoStep Delete(ApiObject item, string why, ObjectId? cause = null)
+    {
         // Skipping it alone would still empty a protected namespace.
-        item.IsProtected
-            ? throw new ClusterException($"--prune would delete {item}, which has the label {ProtectedLabel.Name}")
-            : new(UndoAction.Delete, item)
-            {
-                Live = item,
-                Cause = cause,
-                Note = item.Kind is Kinds.Claim or Kinds.Volume ? $"{why}; {DataNote}" : why,
-            };
+        if (item.IsProtected)
+            throw new ClusterException($"--prune would delete {item}, which has the label {ProtectedLabel.Name}");
+        return new(UndoAction.Delete, item)
+        {
+            Live = item,
+            Cause = cause,
+            Note = item.Kind is Kinds.Claim or Kinds.Volume ? $"{why}; {DataNote}" : why,
+        };
+    }
+
+    private static UndoStep Keep(ApiObject item, string note) => new(UndoAction.Skip, item) { Note = note };
 
     private static JsonObject WithoutOwners(ApiObject item)
     {
@@ -68,13 +72,15 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
     private UndoStep LeftOver(ApiObject item, bool isLaterRelease)
     {
         var why = past.Find(item.Id) is null ? "it did not exist then" : "it was being deleted then";
-        return item.Kind == Kinds.Volume ? new(UndoAction.Skip, item) { Note = $"{why}, but its data could not come back" }
-            : UserOf(item) is { } set ? new(UndoAction.Skip, item) { Note = $"{why}, but {set} uses it" }
-            : item.Controller is { } owner and not "StatefulSet" ? new(UndoAction.Skip, item) { Note = $"{why}; it is left to its {owner}" }
-            : isLaterRelease && (options.Prune || !item.IsProtected)
-                ? Delete(item, "Helm would take this later revision for the deployed one")
-            : options.Prune ? Delete(item, why)
-            : new(UndoAction.Skip, item) { Note = $"{why}; --prune deletes it" };
+        if (item.Kind == Kinds.Volume)
+            return Keep(item, $"{why}, but its data could not come back");
+        if (UserOf(item) is { } set)
+            return Keep(item, $"{why}, but {set} uses it");
+        if (item.Controller is { } owner and not "StatefulSet")
+            return Keep(item, $"{why}; it is left to its {owner}");
+        if (isLaterRelease && (options.Prune || !item.IsProtected))
+            return Delete(item, "Helm would take this later revision for the deployed one");
+        return options.Prune ? Delete(item, why) : Keep(item, $"{why}; --prune deletes it");
     }
 
     /// <summary>The StatefulSet that uses this claim once the plan has run; null if none does, or it is no claim.</summary>
