@@ -26,4 +26,7 @@ public static class MessageCodes
     public const string StillRegistered = "StillRegistered";
     public const string NothingToReset = "NothingToReset";
     public const string ImageChanged = "ImageChanged";
+
+    /// <summary>Its text is the JSON of the plan that a restore asks about. Builds before 0.10.0 only print that plan.</summary>
+    public const string RestorePlan = "RestorePlan";
 }

@@ -234,6 +234,6 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
     private static bool MayPass(HttpOperationException refused) =>
         refused.Code is 409 or 429 or 503 or 504
         || (refused.IsNotFound && refused.Status?.Details?.Kind != "namespaces")
-        || (refused.IsForbidden && refused.StatusMessage.Contains("found", StringComparison.Ordinal))
-        || refused.StatusMessage.Contains("failed calling webhook", StringComparison.Ordinal);
+        || refused.IsReferenceMissing
+        || refused.IsWebhookFailure;
 }

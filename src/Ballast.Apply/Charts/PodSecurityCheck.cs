@@ -71,8 +71,8 @@ internal sealed class PodSecurityCheck(AddOnSet addOns, ChartCluster? cluster)
         }
         catch (HttpOperationException refused)
         {
-            // The Status has no cause for this. Any other refusal is for the release itself to meet.
-            return refused.StatusMessage.Contains("violates PodSecurity", StringComparison.Ordinal);
+            // Any other refusal is for the release itself to meet.
+            return refused.IsPodSecurityViolation;
         }
     }
 }

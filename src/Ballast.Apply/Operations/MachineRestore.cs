@@ -240,12 +240,7 @@ public sealed class MachineRestore(ClusterMachines machines, ISteps steps, TimeP
             var shown = await ballast.RunUnlockedAsync(arguments, steps, time, cancel);
             if (shown.Error?.Code != MessageCodes.NotConfirmed)
                 return shown.ExitCode == 0 ? true : throw ballast.Failure(shown);
-            var plan = shown.Output.Replace(command[^1], from, StringComparison.Ordinal).TrimEnd().Split('\n');
-            var then = $"Then       every other member is replaced with a copy of that of {host.Name}";
-            if (
-                Confirm is not null
-                && !Confirm([.. plan[..^1].Where(line => !line.StartsWith("Leaving", StringComparison.Ordinal)), then, plan[^1]])
-            )
+            if (Confirm is not null && !Confirm(RestorePrompt.LinesOf(shown, host.Name, command[^1], from)))
                 return false;
         }
         var (before, wereHeld) = (await JournalAsync(host, Finished, cancel), _clients?.AreHeld);

@@ -4,9 +4,10 @@ using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Ssh;
 
-/// <summary>Reads the text of builds up to 0.8.0. These are their sentences: they do not follow a rewording in this build.</summary>
+/// <summary>Reads the text of older builds. These are their sentences: they do not follow a rewording in this build.</summary>
 internal static partial class LegacyMessages
 {
+    /// <summary>Builds up to 0.8.0 write no <see cref="CommandMessage"/>.</summary>
     public static IEnumerable<CommandMessage> In(ProcessResult result)
     {
         foreach (var line in result.Error.Split('\n').Where(line => line is ['!', ' ', ..]))
@@ -15,6 +16,15 @@ internal static partial class LegacyMessages
             yield return new(CommandMessage.Error, text, CodeOf(Errors().Match(text)), hint.Success ? hint.Value : null);
         foreach (Match found in Results().Matches(result.Output))
             yield return new(CommandMessage.Result, found.Value, CodeOf(found));
+    }
+
+    /// <summary>Builds before 0.10.0 send no <see cref="MessageCodes.RestorePlan"/>, so what they have printed is edited.</summary>
+    /// <param name="source">What the host was told to restore; <paramref name="from"/> is the user's name for it.</param>
+    /// <param name="then">Takes the place of the line about members that leave.</param>
+    public static string[] RestorePlanIn(string output, string source, string from, string then)
+    {
+        var lines = output.Replace(source, from, StringComparison.Ordinal).TrimEnd().Split('\n');
+        return [.. lines[..^1].Where(line => !line.StartsWith("Leaving", StringComparison.Ordinal)), then, lines[^1]];
     }
 
     /// <summary>Each group is named after one of the <see cref="MessageCodes"/>.</summary>

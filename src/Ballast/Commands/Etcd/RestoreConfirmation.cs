@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Apply.Operations;
 using Ballast.Backups.Restore;
@@ -13,7 +14,16 @@ internal sealed class RestoreConfirmation
     public RestoreConfirmation(Command command) => command.Options.Add(_yes);
 
     /// <exception cref="ClusterException">There is no terminal to prompt on.</exception>
-    public bool Given(ParseResult result, RestorePlan plan) => Given(result, Lines(plan));
+    public bool Given(ParseResult result, RestorePlan plan)
+    {
+        if (!result.GetValue(_yes))
+            JsonMessages.TryWrite(
+                CommandMessage.Result,
+                JsonSerializer.Serialize(plan, JsonSerializerOptions.Web),
+                MessageCodes.RestorePlan
+            );
+        return Given(result, plan.Lines());
+    }
 
     /// <summary>A restore of machines that asks in the same way.</summary>
     public MachineRestore For(ClusterMachines machines, ParseResult result, bool skipHashCheck = false, string? keyFile = null) =>
@@ -37,19 +47,5 @@ internal sealed class RestoreConfirmation
                 Code = MessageCodes.NotConfirmed,
             };
         return Prompt.Confirm("Continue?");
-    }
-
-    private static IEnumerable<string> Lines(RestorePlan plan)
-    {
-        var objects = plan.Objects is { } count ? $": {count} objects" : "";
-        var replaced = plan.Replaced.Select(r => $"{r.Host} ({(r.Revision is { } at ? $"at revision {at}" : "no data")})");
-        yield return $"From       {plan.From}{objects} at revision {plan.Revision}";
-        yield return $"To         {string.Join(", ", plan.Members)}";
-        yield return $"Instead of {string.Join(", ", replaced)}, kept in var/lib/etcd.before-{plan.Id}";
-        if (plan.Leaving.Count > 0)
-            yield return $"Leaving    {string.Join(", ", plan.Leaving)}: give each a new member afterwards, with ballast etcd replace "
-                + "on it";
-        yield return "Everything written since the snapshot will be lost. The API will be unavailable. resourceVersions continue from "
-            + $"{plan.Begins}, so every client lists again.";
     }
 }
