@@ -1,15 +1,16 @@
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using k8s.Models;
 
 namespace Ballast.Admin.ApplySets;
 
 /// <summary>Deletes the members of the set that have left its manifests, in the reverse order of their making.</summary>
-internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests, ISteps steps)
+internal sealed class ApplySetPruning(ResourceDiscovery kinds, ManifestFiles manifests, ISteps steps)
 {
     private static readonly string[] SystemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 
     /// <summary>No later run can bring back what goes with one of these.</summary>
-    private static readonly string[] KindsWithData = ["Namespace", ServedKinds.Definition, "PersistentVolumeClaim", "PersistentVolume"];
+    private static readonly string[] KindsWithData = ["Namespace", ManifestSet.DefinitionKind, "PersistentVolumeClaim", "PersistentVolume"];
 
     public bool PrunesData { get; init; }
 
@@ -72,7 +73,7 @@ internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests
             return leaving;
         var owners = await ClaimOwners.FindAsync(kinds, cancel);
         HashSet<(string Kind, string? Name)> wholes = [];
-        foreach (var (change, _, _) in leaving.Where(member => member.Change.Kind is "Namespace" or ServedKinds.Definition))
+        foreach (var (change, _, _) in leaving.Where(member => member.Change.Kind is "Namespace" or ManifestSet.DefinitionKind))
         {
             if (await DependentAsync(change, applied, cancel) is null)
                 wholes.Add((change.Kind, change.Name));
@@ -83,10 +84,10 @@ internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests
             KindsWithData.Contains(member.Change.Kind)
             || owners.Contains(member.Uid)
             || wholes.Contains(("Namespace", member.Change.Namespace))
-            || wholes.Contains((ServedKinds.Definition, DefinitionOf(member.Served)));
+            || wholes.Contains((ManifestSet.DefinitionKind, DefinitionOf(member.Served)));
     }
 
-    private static string DefinitionOf(ServedKind kind) => $"{kind.Client.Resource.Resource}.{kind.Client.Resource.Group}";
+    private static string DefinitionOf(DiscoveredResource kind) => $"{kind.Resource.Resource}.{kind.Resource.Group}";
 
     /// <summary>Controllers copy labels, as from a Service to its Endpoints. A copy is no member.</summary>
     private static bool IsApplied(PartialObjectMetadata member) =>
@@ -105,7 +106,7 @@ internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests
             return "a release of the file's charts";
         if (leaving.Kind == "Namespace")
             return applied.FirstOrDefault(other => other.Namespace == leaving.Name) is { } inside ? $"{inside.Kind} {inside.Name}" : null;
-        foreach (var item in manifests.Objects.Where(_ => leaving.Kind == ServedKinds.Definition))
+        foreach (var item in manifests.Objects.Where(_ => leaving.Kind == ManifestSet.DefinitionKind))
         {
             if (await kinds.FindAsync(item.Kind, cancel) is { } served && DefinitionOf(served) == leaving.Name)
                 return $"{item.GroupKind} {item.Name}";
@@ -113,5 +114,5 @@ internal sealed class ApplySetPruning(ServedKinds kinds, ManifestFiles manifests
         return null;
     }
 
-    private sealed record Member(ManifestChange Change, string Uid, ServedKind Served);
+    private sealed record Member(ManifestChange Change, string Uid, DiscoveredResource Served);
 }

@@ -1,4 +1,5 @@
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using k8s.Models;
 
 namespace Ballast.Admin.ApplySets;
@@ -7,7 +8,7 @@ namespace Ballast.Admin.ApplySets;
 public static class ClaimOwners
 {
     /// <returns>The names of the claims, by the uids of their owners, of the owners' owners, and so on.</returns>
-    public static async Task<ILookup<string, string>> FindAsync(ServedKinds kinds, CancellationToken cancel)
+    public static async Task<ILookup<string, string>> FindAsync(ResourceDiscovery kinds, CancellationToken cancel)
     {
         var claims = await (await kinds.FindAsync("PersistentVolumeClaim", cancel))!.Client.ListAsync(ListScope.All, cancel);
         HashSet<(string Owner, string Claim)> found = [];
@@ -28,7 +29,7 @@ public static class ClaimOwners
     }
 
     private static async Task<PartialObjectMetadata?> FindAsync(
-        ServedKinds kinds,
+        ResourceDiscovery kinds,
         V1OwnerReference owner,
         string? ns,
         CancellationToken cancel

@@ -17,7 +17,7 @@ internal sealed record ManifestObject(GroupVersionKind Kind, string? Namespace, 
 
     /// <summary>The <see cref="GroupKind"/> that it defines; null unless it is a CustomResourceDefinition.</summary>
     public string? Defines =>
-        GroupKind == ServedKinds.Definition && Source.Value!["spec"] is JsonObject spec && spec["names"] is JsonObject names
+        GroupKind == ManifestSet.DefinitionKind && Source.Value!["spec"] is JsonObject spec && spec["names"] is JsonObject names
             ? $"{names["kind"]}.{spec["group"]}"
             : null;
 }

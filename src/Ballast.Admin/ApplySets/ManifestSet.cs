@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
 using k8s.Models;
@@ -15,6 +16,8 @@ namespace Ballast.Admin.ApplySets;
 /// <param name="steps">Is warned of what is left in place.</param>
 public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps steps, TimeProvider time)
 {
+    public const string DefinitionKind = "CustomResourceDefinition.apiextensions.k8s.io";
+
     internal const string FieldManager = "ballast";
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
@@ -23,13 +26,13 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
     private static readonly string[][] Stages =
     [
         ["Namespace"],
-        [ServedKinds.Definition],
+        [DefinitionKind],
         ["ServiceAccount", "Secret", "ConfigMap", "LimitRange", "ResourceQuota", "PriorityClass.scheduling.k8s.io"],
         ["Role.rbac.authorization.k8s.io", "ClusterRole.rbac.authorization.k8s.io", "StorageClass.storage.k8s.io", "Service"],
         ["RoleBinding.rbac.authorization.k8s.io", "ClusterRoleBinding.rbac.authorization.k8s.io"],
     ];
 
-    private readonly ServedKinds _kinds = new(api);
+    private readonly ResourceDiscovery _kinds = new(api) { RemembersMisses = true };
 
     /// <summary>How long an object may wait for its kind, or for a webhook that is just starting.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(2);
@@ -157,7 +160,7 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
             return new(item.GroupKind, ns, item.Name, ManifestAction.Created);
         if (ns is not null && ChartNamespaces.Contains(ns) && await api.Resources<V1Namespace>().FindAsync(null, ns, cancel) is null)
             return new(item.GroupKind, ns, item.Name, ManifestAction.Created);
-        if (earlier.Exists(c => c is { Kind: ServedKinds.Definition, Action: ManifestAction.Configured } && c.Name == definition?.Name))
+        if (earlier.Exists(c => c is { Kind: DefinitionKind, Action: ManifestAction.Configured } && c.Name == definition?.Name))
             return await UncheckedAsync();
         try
         {
@@ -222,7 +225,7 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
         return document;
     }
 
-    private string? NamespaceOf(ManifestObject item, ServedKind? served)
+    private string? NamespaceOf(ManifestObject item, DiscoveredResource? served)
     {
         var definition = served is null ? manifests.Objects.FirstOrDefault(other => other.Defines == item.GroupKind) : null;
         return served?.IsNamespaced ?? $"{definition?.Source.Value!["spec"]!["scope"]}" != "Cluster" ? item.Namespace ?? "default" : null;

@@ -33,11 +33,11 @@ internal sealed class ClusterObject(JsonObject document, string usualNamespace)
         };
 
     /// <summary>The <see cref="Kind"/> that it defines; null unless it is a CustomResourceDefinition.</summary>
-    public string? Defines => Kind == ServedKinds.Definition ? $"{At("spec", "names")?["kind"]}.{At("spec")?["group"]}" : null;
+    public string? Defines => Kind == ManifestSet.DefinitionKind ? $"{At("spec", "names")?["kind"]}.{At("spec")?["group"]}" : null;
 
     /// <summary>What a definition adds to Helm's <c>.Capabilities.APIVersions</c>.</summary>
     public IEnumerable<string> DefinedVersions =>
-        from version in (Kind == ServedKinds.Definition ? At("spec")?["versions"] as JsonArray : null)?.OfType<JsonObject>() ?? []
+        from version in (Kind == ManifestSet.DefinitionKind ? At("spec")?["versions"] as JsonArray : null)?.OfType<JsonObject>() ?? []
         let groupVersion = $"{At("spec")!["group"]}/{version["name"]}"
         from suffix in (string[])["", $"/{At("spec", "names")?["kind"]}"]
         select groupVersion + suffix;

@@ -1,6 +1,6 @@
-using Ballast.Admin.ApplySets;
 using Ballast.Apply.AddOns;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 
 namespace Ballast.Apply.Charts;
 
@@ -11,10 +11,10 @@ internal sealed class ChartCluster(string kubeconfig) : IDisposable
 
     public ApiClient Api { get; } = ClientFactory.Create(kubeconfig, "ballast");
 
-    public ServedKinds Kinds => field ??= new(Api);
+    public ResourceDiscovery Kinds => field ??= new(Api) { RemembersMisses = true };
 
     /// <summary>The object as it is now, and its kind's client and namespace; null if it does not exist.</summary>
-    public async Task<(ServedKind Kind, string? Namespace, PartialObjectMetadata Live)?> FindAsync(
+    public async Task<(DiscoveredResource Kind, string? Namespace, PartialObjectMetadata Live)?> FindAsync(
         ClusterObject item,
         CancellationToken cancel
     )

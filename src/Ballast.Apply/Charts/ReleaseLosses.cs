@@ -1,6 +1,7 @@
 using Ballast.Admin.ApplySets;
 using Ballast.Apply.AddOns;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using k8s.Models;
 
 namespace Ballast.Apply.Charts;
@@ -25,7 +26,7 @@ internal sealed class ReleaseLosses(ChartCluster cluster)
         {
             if (await cluster.FindAsync(item, cancel) is not var (served, _, live))
                 continue;
-            if (item.Kind is Claim or "PersistentVolume" or "Namespace" or ServedKinds.Definition)
+            if (item.Kind is Claim or "PersistentVolume" or "Namespace" or ManifestSet.DefinitionKind)
                 losses.AddRange([new($"{item}"), .. await InsideAsync(item, cancel)]);
             else if (await IsCustomAsync(served, cancel))
                 losses.Add(new($"{item}", HoldsData: false));
@@ -57,10 +58,10 @@ internal sealed class ReleaseLosses(ChartCluster cluster)
             );
     }
 
-    private async Task<bool> IsCustomAsync(ServedKind kind, CancellationToken cancel) =>
-        await (await cluster.Kinds.FindAsync(ServedKinds.Definition, cancel))!.Client.FindAsync(
+    private async Task<bool> IsCustomAsync(DiscoveredResource kind, CancellationToken cancel) =>
+        await (await cluster.Kinds.FindAsync(ManifestSet.DefinitionKind, cancel))!.Client.FindAsync(
             null,
-            $"{kind.Client.Resource.Resource}.{kind.Client.Resource.Group}",
+            $"{kind.Resource.Resource}.{kind.Resource.Group}",
             cancel
         )
             is not null;

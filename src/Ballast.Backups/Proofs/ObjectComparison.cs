@@ -1,8 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using k8s.Autorest;
-using k8s.Models;
 
 namespace Ballast.Backups.Proofs;
 
@@ -11,7 +12,7 @@ namespace Ballast.Backups.Proofs;
 /// <param name="snapshotRevision">Any later change was made by the server itself.</param>
 internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
 {
-    private readonly Dictionary<string, V1APIResourceList> _discovered = [];
+    private readonly ResourceDiscovery _discovery = new(api) { RemembersMisses = true };
 
     /// <param name="stored">The object as it was stored.</param>
     /// <param name="modRevision">The revision of its last change.</param>
@@ -46,21 +47,10 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
 
     private async Task<string?> PathAsync(string apiVersion, string kind, string? ns, string name, CancellationToken cancel)
     {
-        var root = apiVersion.Contains('/', StringComparison.Ordinal) ? $"apis/{apiVersion}" : $"api/{apiVersion}";
-        if (!_discovered.TryGetValue(root, out var resources))
-        {
-            try
-            {
-                _discovered[root] = resources = await api.GetAsync<V1APIResourceList>(root, cancel);
-            }
-            catch (HttpOperationException e) when (e.IsNotFound)
-            {
-                return null;
-            }
-        }
-        var resource = resources.Resources.FirstOrDefault(r => r.Kind == kind && !r.Name.Contains('/', StringComparison.Ordinal));
-        return resource is null
-            ? null
-            : $"{root}/{(resource.Namespaced ? $"namespaces/{ns}/" : "")}{resource.Name}/{Uri.EscapeDataString(name)}";
+        var version = GroupVersion.Parse(apiVersion);
+        if (await _discovery.FindAsync(version.WithKind(kind), cancel) is not { } served)
+            return null;
+        var space = served.IsNamespaced ? $"namespaces/{ns}/" : "";
+        return $"{ResourceDiscovery.PathOf(version)}/{space}{served.Resource.Resource}/{Uri.EscapeDataString(name)}";
     }
 }

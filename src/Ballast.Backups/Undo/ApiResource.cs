@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Backups.History;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using k8s.Models;
 
 namespace Ballast.Backups.Undo;
@@ -49,11 +50,10 @@ internal sealed class ApiResource(GroupVersion version, V1APIResource served, bo
         var extensions = (await api.Resources<V1APIService>().ListAsync(ListScope.All, cancel)).Items.Where(s =>
             s.Spec.Service is not null
         );
-        var groups = (await api.GetAsync<V1APIGroupList>("apis", cancel)).Groups;
-        var versions = groups
-            .SelectMany(group => group.Versions, (group, version) => new GroupVersion(group.Name, version.Version))
-            .Except(extensions.Select(extension => new GroupVersion(extension.Spec.Group, extension.Spec.Version)))
-            .Prepend(new("", "v1"));
+        var discovery = new ResourceDiscovery(api);
+        var versions = (await discovery.VersionsAsync(cancel)).Except(
+            extensions.Select(extension => new GroupVersion(extension.Spec.Group, extension.Spec.Version))
+        );
         var definitions = await api.MetadataOf(new("apiextensions.k8s.io", "v1", "customresourcedefinitions"))
             .ListDocumentsAsync(null, cancel);
         var stored = definitions.ToDictionary(
@@ -64,12 +64,8 @@ internal sealed class ApiResource(GroupVersion version, V1APIResource served, bo
         List<(ApiResource Resource, string Version)> found = [];
         foreach (var version in versions)
         {
-            var listed = (
-                await api.FindAsync<V1APIResourceList>($"{(version.Group.Length == 0 ? "api" : "apis")}/{version}", cancel)
-            )?.Resources
-                ?? [];
-            foreach (var served in listed.Where(resource => resource.Verbs.Contains("list") && resource.Verbs.Contains("delete")))
-                found.Add((new(version, served, listed.Any(other => other.Name == $"{served.Name}/status")), version.Version));
+            foreach (var served in (await discovery.ResourcesOfAsync(version, cancel)).Where(resource => resource.Can("list", "delete")))
+                found.Add((new(version, served.Description, served.Subresources.Contains("status")), version.Version));
         }
         return
         [

@@ -3,6 +3,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.Cel;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.AdmissionPolicies;
@@ -30,10 +31,10 @@ internal sealed class ObjectTypes(ApiClient client)
                 .GroupBy(r => r.GroupVersion)
         )
         {
-            var served = await ResourcesOfAsync(version.Key, cancel);
+            var served = await new ResourceDiscovery(client).ResourcesOfAsync(version.Key, cancel);
             foreach (var resource in version.Select(r => r.Resource).Distinct().Order(StringComparer.Ordinal))
             {
-                if (kinds.Count < Most && served.FirstOrDefault(s => s.Name == resource) is { } found)
+                if (kinds.Count < Most && served.FirstOrDefault(s => s.Resource.Resource == resource) is { } found)
                     kinds.Add(version.Key.WithKind(found.Kind));
             }
         }
@@ -61,9 +62,6 @@ internal sealed class ObjectTypes(ApiClient client)
 
     private static bool IsOpen(IList<string>? names) => names?.Any(n => n.Contains('*', StringComparison.Ordinal)) != false;
 
-    private async Task<IEnumerable<V1APIResource>> ResourcesOfAsync(GroupVersion version, CancellationToken cancel) =>
-        (await client.FindAsync<V1APIResourceList>(PathOf(version), cancel))?.Resources ?? [];
-
     private async Task<CelType?> FindAsync(GroupVersionKind kind, CancellationToken cancel)
     {
         var schema = SchemaCatalog.BuiltIn.Find(kind) ?? await FindCustomAsync(kind, cancel);
@@ -72,11 +70,9 @@ internal sealed class ObjectTypes(ApiClient client)
 
     private async Task<Schema?> FindCustomAsync(GroupVersionKind kind, CancellationToken cancel)
     {
-        var document = await client.FindAsync<JsonObject>($"openapi/v3/{PathOf(kind.GroupVersion)}", cancel);
+        var document = await client.FindAsync<JsonObject>($"openapi/v3/{ResourceDiscovery.PathOf(kind.GroupVersion)}", cancel);
         var schemas = document?["components"]?["schemas"] as JsonObject ?? [];
         var found = schemas.Select(s => s.Value).OfType<JsonObject>().FirstOrDefault(s => SchemaReader.Read(s).Kinds.Contains(kind));
         return found is null ? null : SchemaReader.ReadCustomResource(found);
     }
-
-    private static string PathOf(GroupVersion version) => version.Group.Length == 0 ? $"api/{version}" : $"apis/{version}";
 }

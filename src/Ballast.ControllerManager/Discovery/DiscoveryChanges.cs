@@ -1,4 +1,5 @@
 using Ballast.Client;
+using Ballast.Client.Discovery;
 
 namespace Ballast.ControllerManager.Discovery;
 

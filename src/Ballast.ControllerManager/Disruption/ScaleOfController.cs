@@ -1,5 +1,6 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Discovery;
 using Ballast.ControllerManager.Ownership;
@@ -18,7 +19,7 @@ internal sealed class NoScaleException(string message) : Exception(message);
 /// <summary>Finds the object whose size counts for a pod: the Deployment above a ReplicaSet, else the controller itself.</summary>
 internal sealed class ScaleOfController(ControllerContext context)
 {
-    private readonly KindLookup _kinds = new(context.Client);
+    private readonly ResourceDiscovery _kinds = new(context.Client);
     private readonly Informer<V1ReplicaSet> _sets = context.Informers.For<V1ReplicaSet>();
     private readonly Informer<V1Deployment> _deployments = context.Informers.For<V1Deployment>();
     private readonly Informer<V1StatefulSet> _stateful = context.Informers.For<V1StatefulSet>();
@@ -59,16 +60,17 @@ internal sealed class ScaleOfController(ControllerContext context)
     /// <summary>Any other kind, custom ones included, by its scale subresource.</summary>
     private async Task<ControllerScale?> OfScaleAsync(string ns, V1OwnerReference controller, CancellationToken cancel)
     {
-        var resource = await _kinds.FindAsync(controller.ApiVersion, controller.Kind, cancel)
+        var resource = (await _kinds.FindAsync(GroupVersion.Parse(controller.ApiVersion).WithKind(controller.Kind), cancel))?.Resource
             ?? throw new NoScaleException($"no matches for kind \"{controller.Kind}\" in version \"{controller.ApiVersion}\"");
         try
         {
-            var scale = await _kinds.GetScaleAsync(resource, ns, controller.Name, cancel);
+            var scale = await context.Client.GetScaleAsync(resource, ns, controller.Name, cancel);
             return scale.Metadata.Uid == controller.Uid ? new(controller.Uid, scale.Spec?.Replicas ?? 0) : null;
         }
         catch (HttpOperationException e) when (e.IsNotFound)
         {
-            return await _kinds.HasScaleAsync(resource, cancel)
+            var served = await _kinds.ResourcesOfAsync(resource.GroupVersion, cancel);
+            return served.Any(now => now.Resource == resource && now.Subresources.Contains("scale"))
                 ? null
                 : throw new NoScaleException($"{resource.GroupResource} does not implement the scale subresource");
         }

@@ -1,5 +1,5 @@
 using Ballast.Client;
-using Ballast.ControllerManager.Discovery;
+using Ballast.Client.Discovery;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.GarbageCollection;

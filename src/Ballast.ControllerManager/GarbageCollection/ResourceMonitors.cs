@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using Ballast.Client.Informers;
-using Ballast.ControllerManager.Discovery;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ControllerManager.GarbageCollection;

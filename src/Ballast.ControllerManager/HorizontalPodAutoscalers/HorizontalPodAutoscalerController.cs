@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.ComponentBase.Flags;
@@ -15,7 +16,7 @@ namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
 public sealed class HorizontalPodAutoscalerController : ObjectController<V2HorizontalPodAutoscaler>
 {
     private readonly AutoscalerMetrics _monitor;
-    private readonly KindLookup _kinds;
+    private readonly ResourceDiscovery _kinds;
     private readonly MetricReader _metrics;
     private readonly Store<V1Pod> _pods;
     private readonly ConcurrentDictionary<ObjectKey, ScalingHistory> _histories = [];
@@ -24,7 +25,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
     public HorizontalPodAutoscalerController(ControllerContext context)
         : base(context, "horizontalpodautoscaler", context.Options.Autoscaling.ConcurrentSyncs)
     {
-        _kinds = new KindLookup(context.Client);
+        _kinds = new ResourceDiscovery(context.Client);
         _monitor = new AutoscalerMetrics(context.Metrics, Items, context.Time);
         _metrics = new MetricReader(new MetricsApi(context.Client, _kinds), context.Options.Autoscaling);
         _pods = context.Informers.For<V1Pod>().Store;
@@ -72,11 +73,11 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         V1Scale scale;
         try
         {
-            resource = await _kinds.FindInGroupAsync(reference.ApiVersion, reference.Kind, cancel)
+            resource = (await _kinds.FindReferencedAsync(reference.ApiVersion, reference.Kind, cancel))?.Resource
                 ?? throw new MetricException(
                     $"no matches for kind \"{reference.Kind}\" in group \"{GroupVersion.Parse(reference.ApiVersion ?? "").Group}\""
                 );
-            scale = await _kinds.GetScaleAsync(resource, ns, reference.Name, cancel);
+            scale = await Context.Client.GetScaleAsync(resource, ns, reference.Name, cancel);
         }
         catch (Exception e) when (IsAnswer(e))
         {
@@ -257,7 +258,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
             await Retry.OnConflictAsync(
                 async c =>
                 {
-                    var latest = await _kinds.GetScaleAsync(resource, scale.Namespace(), scale.Name(), c);
+                    var latest = await Context.Client.GetScaleAsync(resource, scale.Namespace(), scale.Name(), c);
                     return (latest.Spec?.Replicas ?? 0) == (scale.Spec?.Replicas ?? 0)
                         ? await client.UpdateScaleAsync(latest with { Spec = new() { Replicas = replicas } }, c)
                         : throw new MetricException(conflict.StatusMessage, conflict);

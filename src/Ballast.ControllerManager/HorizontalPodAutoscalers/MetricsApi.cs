@@ -2,15 +2,15 @@ using System.Text.Json.Serialization;
 using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using Ballast.ComponentBase.Flags;
-using Ballast.ControllerManager.Discovery;
 using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
 
 /// <summary>The three APIs that metrics come from. Each is served by a third-party adapter, if at all.</summary>
-internal sealed class MetricsApi(ApiClient client, KindLookup kinds)
+internal sealed class MetricsApi(ApiClient client, ResourceDiscovery kinds)
 {
     private static readonly TimeSpan UsualWindow = TimeSpan.FromMinutes(1);
 
@@ -74,7 +74,7 @@ internal sealed class MetricsApi(ApiClient client, KindLookup kinds)
         string path;
         if (described is { Kind: "Namespace", ApiVersion: null or "" or "v1" })
             path = $"namespaces/{ns}/metrics/{name}"; // its own, whichever is named: a reference does not leave the namespace
-        else if (await kinds.FindInGroupAsync(described.ApiVersion, described.Kind, cancel) is { } resource)
+        else if (await kinds.FindReferencedAsync(described.ApiVersion, described.Kind, cancel) is { Resource: var resource })
             path = $"namespaces/{ns}/{resource.GroupResource}/{Uri.EscapeDataString(described.Name)}/{name}";
         else
             throw new MetricException(

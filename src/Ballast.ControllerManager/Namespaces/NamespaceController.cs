@@ -1,7 +1,7 @@
 using Ballast.Client;
 using Ballast.Client.Controllers;
+using Ballast.Client.Discovery;
 using Ballast.Client.Informers;
-using Ballast.ControllerManager.Discovery;
 using k8s.Autorest;
 using k8s.Models;
 

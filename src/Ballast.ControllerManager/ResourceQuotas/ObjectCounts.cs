@@ -1,7 +1,7 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using Ballast.Client.Informers;
-using Ballast.ControllerManager.Discovery;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ControllerManager.ResourceQuotas;

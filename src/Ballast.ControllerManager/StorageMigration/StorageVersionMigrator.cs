@@ -1,6 +1,6 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
-using Ballast.ControllerManager.Discovery;
+using Ballast.Client.Discovery;
 using k8s.Autorest;
 using k8s.Models;
 
