@@ -2,6 +2,7 @@ using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.ResourceQuotas;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client.Informers;
+using Ballast.Client.Nodes;
 using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.Pods;
 using k8s.Models;
@@ -18,6 +19,9 @@ internal sealed class ReplacementFit(ControllerContext context)
 
     /// <summary>A lost node has it, or is about to get it.</summary>
     private static readonly V1Taint Lost = new() { Key = Taints.Unreachable, Effect = Taints.NoSchedule };
+
+    /// <summary>The same for a node that itself reports that it is not ready.</summary>
+    private static readonly V1Taint NotReady = new() { Key = Taints.NotReady, Effect = Taints.NoSchedule };
 
     private readonly Store<V1Node> _nodes = context.Informers.For<V1Node>().Store;
     private readonly Store<V1Pod> _pods = context.Informers.For<V1Pod>().Store;
@@ -41,9 +45,11 @@ internal sealed class ReplacementFit(ControllerContext context)
     {
         var taken = TakenDomains(pod);
         var spread = HardSpread(pod).Select(rule => (rule.TopologyKey, Open: OpenDomains(pod, rule))).ToList();
+        var features = DeclaredFeatures.NeededBy(pod.Spec) ?? [];
         var candidates =
             from node in _nodes.List()
             where node.IsReady && node.Spec?.Unschedulable != true && Selects(pod, node) && Tolerates(pod, node)
+            where features.All(feature => node.Status.DeclaredFeatures?.Contains(feature) == true)
             where !(node.Metadata.Labels ?? NoLabels).Any(label => taken.Contains((label.Key, label.Value)))
             where spread.TrueForAll(rule => rule.Open.Contains(node.GetLabel(rule.TopologyKey)))
             orderby _podsByNode.Count(node.Name())
@@ -67,28 +73,38 @@ internal sealed class ReplacementFit(ControllerContext context)
         ];
     }
 
-    /// <summary>Where one more pod stays within the skew. Unless the rule honours taints, a lost domain counts, with no pods.</summary>
+    /// <summary>
+    /// Where one more pod stays within the skew. Unless the rule honours taints, a lost domain counts. The pods of a node that is not ready
+    /// may stay or go, so they count in the domain that is asked about, and not in the others.
+    /// </summary>
     private HashSet<string?> OpenDomains(V1Pod pod, V1TopologySpreadConstraint rule)
     {
         var peers = Matching(pod, rule.LabelSelector)
-            .Where(other => !other.IsTerminating)
+            .Where(other => !other.IsTerminating && !GoesWith(pod, other))
             .Where(other => (rule.MatchLabelKeys ?? []).All(key => pod.GetLabel(key) is not { } own || other.GetLabel(key) == own))
             .ToLookup(other => other.Spec.NodeName);
         var domains = (
             from node in _nodes.List()
             where HardSpread(pod).All(any => node.GetLabel(any.TopologyKey) is not null)
             where (rule.NodeAffinityPolicy == "Ignore" || Selects(pod, node)) && (rule.NodeTaintsPolicy != "Honor" || Tolerates(pod, node))
-            group node.IsReady ? peers[node.Name()].Count() : 0 by node.GetLabel(rule.TopologyKey)
-        ).ToDictionary(domain => domain.Key, domain => domain.Sum());
-        var least = domains.Count < (rule.MinDomains ?? 1) ? 0 : domains.Values.Min();
-        return [.. domains.Where(domain => domain.Value + 1 - least <= rule.MaxSkew).Select(domain => domain.Key)];
+            group node by node.GetLabel(rule.TopologyKey)
+        ).ToDictionary(domain => domain.Key, domain => (Most: Count(domain), Fewest: Count(domain.Where(node => node.IsReady))));
+        var emptiest = domains.OrderBy(domain => domain.Value.Fewest).Take(2).ToList();
+        return [.. domains.Keys.Where(domain => domains[domain].Most + 1 - Least(domain) <= rule.MaxSkew)];
+
+        int Count(IEnumerable<V1Node> nodes) => nodes.Sum(node => peers[node.Name()].Count());
+
+        int Least(string asked) =>
+            domains.Count < (rule.MinDomains ?? 1)
+                ? 0
+                : emptiest.Min(domain => domain.Key == asked ? domain.Value.Most : domain.Value.Fewest);
     }
 
     /// <summary>Without preemption, which would cost another pod its place.</summary>
     private bool HasRoom(V1Pod pod, V1Node node)
     {
-        var present = _podsByNode[node.Name()].Select(other => PodUsage.Of(other, context.Now)).ToList();
-        var usage = PodUsage.Of(pod, context.Now);
+        var present = _podsByNode[node.Name()].Select(HeldBy).ToList();
+        var usage = HeldBy(pod);
         return usage
             .Where(need => !need.Value.IsZero && (need.Key == "pods" || usage.ContainsKey($"requests.{need.Key}")))
             .All(need =>
@@ -96,6 +112,52 @@ internal sealed class ReplacementFit(ControllerContext context)
                 && present.Aggregate(need.Value, (sum, other) => sum + other.GetValueOrDefault(need.Key)) <= Quantity.Parse(all.ToString())
             );
     }
+
+    /// <summary>
+    /// Unlike for a quota, a pod that terminates holds its requests however overdue it is, and one that is being resized holds the larger
+    /// of the old and the new.
+    /// </summary>
+    private static Dictionary<string, Quantity> HeldBy(V1Pod pod)
+    {
+        var spec = pod.Spec with
+        {
+            Containers = Resized(pod.Spec.Containers, pod.Status?.ContainerStatuses),
+            InitContainers = Resized(pod.Spec.InitContainers ?? [], pod.Status?.InitContainerStatuses),
+            Resources = pod.Spec.Resources is { } own ? Largest(own, pod.Status?.Resources, pod.Status?.AllocatedResources) : null,
+        };
+        return PodUsage.Of(pod with { Spec = spec }, now: DateTime.MinValue);
+    }
+
+    private static List<V1Container> Resized(IList<V1Container> containers, IList<V1ContainerStatus>? statuses) =>
+        [
+            .. from container in containers
+            let status = statuses?.FirstOrDefault(status => status.Name == container.Name)
+            select container with
+            {
+                Resources = Largest(container.Resources, status?.Resources, status?.AllocatedResources),
+            },
+        ];
+
+    private static V1ResourceRequirements? Largest(
+        V1ResourceRequirements? wanted,
+        V1ResourceRequirements? actual,
+        IDictionary<string, ResourceQuantity>? allocated
+    )
+    {
+        if (actual is null)
+            return wanted;
+        var amounts = new[] { wanted?.Requests, actual.Requests, allocated }.SelectMany(list => list?.AsEnumerable() ?? []);
+        return new()
+        {
+            Requests = amounts
+                .GroupBy(a => a.Key, a => a.Value)
+                .ToDictionary(same => same.Key, same => same.MaxBy(a => Quantity.Parse(a.ToString()))!),
+        };
+    }
+
+    /// <summary>The pod itself, or a replica on a dead node, which is judged in the same way.</summary>
+    private bool GoesWith(V1Pod pod, V1Pod other) =>
+        other.GetController()?.Uid == pod.GetController()?.Uid && _nodes.Get("", other.Spec.NodeName ?? "")?.IsDead == true;
 
     private IEnumerable<V1Pod> Matching(V1Pod pod, V1LabelSelector? labels)
     {
@@ -107,7 +169,7 @@ internal sealed class ReplacementFit(ControllerContext context)
 
     private static bool Tolerates(V1Pod pod, V1Node node) =>
         (node.Spec?.Taints ?? [])
-            .Concat(node.IsReady ? [] : [Lost])
+            .Concat(node.IsReady ? [] : [node.Condition("Ready")?.Status == "False" ? NotReady : Lost])
             .Where(taint => taint.Effect is Taints.NoSchedule or Taints.NoExecute)
             .All(taint => Tolerations.Tolerate(pod.Spec.Tolerations, taint));
 
