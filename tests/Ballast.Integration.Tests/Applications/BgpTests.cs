@@ -47,7 +47,7 @@ public sealed class BgpTests(ITestOutputHelper output) : IAsyncLifetime
         await OnlyOurAddressesAreExchangedAsync();
         await LosingAllServersMovesNothingAsync();
         await AnUnwellHostGivesWayAsync(["component", "pause", "load-balancer@{0}"], ["component", "resume", "load-balancer@{0}"]);
-        await AnUnwellHostGivesWayAsync(["node", "partition", "{0}", "--from", "{1}"], ["node", "heal", "{0}"]);
+        await AnUnwellHostGivesWayAsync(["node", "partition", "{0}", "--from", "{1}", "--from", "{2}"], ["node", "heal", "{0}"]);
         await StatusNamesAPeeringThatIsDownAsync();
 
         var service = await ServiceAsync();
@@ -93,12 +93,12 @@ public sealed class BgpTests(ITestOutputHelper output) : IAsyncLifetime
             Task.WhenAll(_spec.ControlPlaneHosts.Select(host => MustAsync("component", signal, $"etcd@{host.Name}")));
     }
 
-    /// <param name="fault">{0} is the host that the router uses, and {1} the other control planes.</param>
+    /// <param name="fault">{0} is the host that the router uses, and {1} and {2} are the other control planes.</param>
     /// <param name="repair">Likewise.</param>
     private async Task AnUnwellHostGivesWayAsync(string[] fault, string[] repair)
     {
         var used = await NextHopAsync(Endpoint);
-        var others = string.Join(',', _spec.ControlPlaneHosts.Select(host => host.Name).Except([used]));
+        var others = _spec.ControlPlaneHosts.Select(host => host.Name).Except([used]).ToList();
         await MustAsync([.. fault.Select(Filled)]);
         await TestCluster.EventuallyAsync(async () => await NextHopAsync(Endpoint) != used, Timeout, $"the route leaves {used}");
         var successor = await NextHopAsync(Endpoint);
@@ -107,7 +107,7 @@ public sealed class BgpTests(ITestOutputHelper output) : IAsyncLifetime
         await HealthyAsync();
         Assert.Equal(successor, await NextHopAsync(Endpoint));
 
-        string Filled(string word) => word.Replace("{0}", used).Replace("{1}", others);
+        string Filled(string word) => word.Replace("{0}", used).Replace("{1}", others[0]).Replace("{2}", others[1]);
     }
 
     private async Task StatusNamesAPeeringThatIsDownAsync()
