@@ -57,7 +57,7 @@ internal sealed class WebhookDead()
                 );
             return false;
         }
-        catch (HttpOperationException refused) when (refused.StatusMessage.Contains("failed calling webhook", StringComparison.Ordinal))
+        catch (HttpOperationException refused) when (refused.IsWebhookFailure)
         {
             return true;
         }
