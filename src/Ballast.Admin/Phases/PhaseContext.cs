@@ -1,9 +1,11 @@
+using System.Net;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Tokens;
 using Ballast.Client;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Admin.Phases;
@@ -110,6 +112,26 @@ public sealed class PhaseContext(
             {
                 Hint = $"check the kubelet's log: {Paths.LogHint("kubelet")}",
             };
+        if (
+            IsControlPlane
+            && Neighbours is null
+            && Bgp is not null
+            && Cluster.VirtualAddress is { } vip
+            && VirtualAddress.OnThisHost(vip) is null
+        )
+            await RoutedAddressAsync(vip, poll, cancel);
+    }
+
+    /// <summary>When the address comes to this host, the connections that it had to another host at that address break.</summary>
+    private async Task RoutedAddressAsync(IPAddress vip, Poll poll, CancellationToken cancel)
+    {
+        if (!await poll.UntilAsync(() => RoutedAddress.IsHere(vip), cancel))
+            throw new ClusterException($"the load balancer of {Host.Name} did not announce {vip} {poll.Within}")
+            {
+                Hint = $"check its log below {Paths.Logs}/pods",
+            };
+        _admin?.Dispose();
+        _admin = null;
     }
 
     public void Dispose() => _admin?.Dispose();

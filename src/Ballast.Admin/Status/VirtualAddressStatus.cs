@@ -3,8 +3,8 @@ using System.Net.NetworkInformation;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Ballast.Admin.Hosts;
-using Ballast.ComponentBase.Bgp;
 using Ballast.ComponentBase.Processes;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Status;
 
@@ -22,8 +22,7 @@ public sealed record VirtualAddressStatus(string Address, string Holder)
     /// <exception cref="IOException">The kernel could not be asked.</exception>
     public static async Task<VirtualAddressStatus> ReadAsync(IPEndPoint vip, IEnumerable<HostStatus> candidates, CancellationToken cancel)
     {
-        var routed = NetworkInterface.GetAllNetworkInterfaces().Where(link => link.Name == BgpInterfaces.Backup);
-        if (routed.Any(link => link.GetIPProperties().UnicastAddresses.Any(unicast => unicast.Address.Equals(vip.Address))))
+        if (RoutedAddress.IsHere(vip.Address))
             return new($"{vip.Address}", "") { Bgp = true };
         var hosts = candidates
             .Where(h => IPAddress.TryParse(h.Address, out _))

@@ -30,24 +30,26 @@ public sealed class RoutedAddress : IDisposable
             : null;
     }
 
+    /// <summary>Whether this host announces it. Its own connections to the address then stay on the host.</summary>
+    public static bool IsHere(IPAddress address) =>
+        NetworkInterface
+            .GetAllNetworkInterfaces()
+            .Where(link => link.Name == BgpInterfaces.Backup)
+            .Any(link => link.GetIPProperties().UnicastAddresses.Any(unicast => unicast.Address.Equals(address)));
+
     /// <summary>Runs until cancelled, then removes the address, unless <paramref name="grace"/> keeps it.</summary>
-    /// <param name="prefers">Whether this host should get the traffic now.</param>
+    /// <param name="prefers">Whether this host should get the traffic now; null while it could do nothing with it.</param>
     /// <param name="grace">Null if the address is of no use without this process.</param>
     /// <exception cref="Commands.UsageException">The kernel refuses, as it does when an interface is gone.</exception>
-    public async Task RunAsync(Func<bool> prefers, RestartGrace? grace, TimeProvider time, ILogger log, CancellationToken cancel)
+    public async Task RunAsync(Func<bool?> prefers, RestartGrace? grace, TimeProvider time, ILogger log, CancellationToken cancel)
     {
-        for (var isFirst = true; !cancel.IsCancellationRequested; isFirst = false)
+        for (bool? before = null; !cancel.IsCancellationRequested; )
         {
-            var isPreferred = prefers();
-            // It outlasts a stall of this process, which may have hit all hosts.
-            _backup.Keep(RestartGrace.Period);
-            if (isPreferred)
-                _preferred.Keep(grace is null ? VirtualAddressHolder.Lifetime : RestartGrace.Period);
-            else
-                _preferred.Remove();
-            if (isFirst || isPreferred != _isPreferred)
+            var now = prefers();
+            Announce(now, grace is null ? VirtualAddressHolder.Lifetime : RestartGrace.Period);
+            if (now != before && now is { } isPreferred)
                 log.LogInformation("Announcing {Address} by BGP, as {Route}", _address, isPreferred ? "preferred" : "a backup");
-            _isPreferred = isPreferred;
+            before = now;
             await Task.Delay(VirtualAddressHolder.KeepEvery, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         if (grace?.IsEnding() == true)
@@ -59,17 +61,26 @@ public sealed class RoutedAddress : IDisposable
     }
 
     /// <inheritdoc cref="RunAsync" path="/exception"/>
-    public void Remove()
-    {
-        _isPreferred = false;
-        _backup.Remove();
-        _preferred.Remove();
-    }
+    public void Remove() => Announce(isPreferred: null, TimeSpan.Zero);
 
     public void Dispose()
     {
         _preferred.Dispose();
         _backup.Dispose();
+    }
+
+    private void Announce(bool? isPreferred, TimeSpan lifetime)
+    {
+        // The backup outlasts a stall of this process, which may have hit all hosts.
+        if (isPreferred is null)
+            _backup.Remove();
+        else
+            _backup.Keep(RestartGrace.Period);
+        if (isPreferred == true)
+            _preferred.Keep(lifetime);
+        else
+            _preferred.Remove();
+        _isPreferred = isPreferred == true;
     }
 
     private static AddressTable TableOf(IPAddress address, NetworkInterface link) =>

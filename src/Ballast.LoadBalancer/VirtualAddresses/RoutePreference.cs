@@ -13,14 +13,17 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 internal sealed class RoutePreference(IEnumerable<Backend> servers, Func<BackendAddress, CancellationToken, Task<bool?>> accepts)
 {
     private Task<bool>? _question;
-    private bool _isPreferred;
+    private bool? _isPreferred;
     private bool _hasServed;
 
     /// <summary>Returns the last verdict without waiting, and starts on the next.</summary>
-    public bool IsPreferred()
+    /// <returns>Null until a server has answered: with the address, a host that joins could no longer find the others through it.</returns>
+    public bool? IsPreferred()
     {
         if (servers.Any(server => server.Health.State == BackendState.Ready))
             (_hasServed, _isPreferred, _question) = (true, true, null);
+        else if (!_hasServed && servers.Any(server => server.Health.State == BackendState.NotReady))
+            _isPreferred = false;
         else if (_hasServed && _question?.IsCompleted != false)
         {
             if (_question is { IsCompletedSuccessfully: true, Result: var isCutOff })

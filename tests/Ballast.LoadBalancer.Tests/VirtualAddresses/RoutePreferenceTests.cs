@@ -14,12 +14,15 @@ public sealed class RoutePreferenceTests
     public void Without_a_ready_server_a_balancer_gives_way_only_if_it_is_cut_off(string unreachable, bool stays)
     {
         var route = new RoutePreference(_servers, (server, _) => Task.FromResult<bool?>(!unreachable.Contains(server.Host)));
+        _servers[0].Failed("refused");
+        Assert.Null(route.IsPreferred());
+        _servers[0].Answered(ready: false, "it is starting");
         Assert.False(route.IsPreferred());
         _servers[0].Answered(ready: true, null);
         Assert.True(route.IsPreferred());
 
         Array.ForEach(_servers, server => server.Failed("no answer"));
-        Assert.Equal([true, stays, stays], [route.IsPreferred(), route.IsPreferred(), route.IsPreferred()]);
+        Assert.Equal((true, stays, stays), (route.IsPreferred(), route.IsPreferred(), route.IsPreferred()));
 
         _servers[0].Answered(ready: true, null);
         Assert.True(route.IsPreferred());
