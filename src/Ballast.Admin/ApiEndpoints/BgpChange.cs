@@ -4,7 +4,7 @@ using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.ApiEndpoints;
 
-/// <summary>Starts, changes or removes the BIRD of a host that has joined. A change stays only if every peer answers.</summary>
+/// <summary>Starts, changes or removes the BIRD of a host that has joined. A change stays only if each new or changed peer answers.</summary>
 /// <param name="wanted">Null for no BIRD.</param>
 public sealed class BgpChange(Host host, BirdConfiguration? wanted, TimeProvider time)
 {
@@ -43,15 +43,19 @@ public sealed class BgpChange(Host host, BirdConfiguration? wanted, TimeProvider
     {
         if (!File.Exists(Previous))
             AtomicFile.Write(Previous, Current, AtomicFile.Secret);
+        var previous = await File.ReadAllTextAsync(Previous, cancel);
         try
         {
             await ConfigureAsync(configuration, cancel);
-            if (HostBird.ProblemOf(await _bird.AwaitSessionsAsync(time, cancel)) is { } problem)
+            var sessions = await _bird.AwaitSessionsAsync(BirdConfiguration.ChangedPeers(previous, configuration), time, cancel);
+            if (HostBird.ProblemOf(sessions) is { } problem)
                 throw new ClusterException(problem);
         }
         catch (Exception failed) when (failed is ClusterException or IOException)
         {
-            await ConfigureAsync(await File.ReadAllTextAsync(Previous, cancel), cancel);
+            await ConfigureAsync(previous, cancel);
+            if (previous.Length == 0)
+                _bird.CleanUp();
             AtomicFile.Delete(Previous);
             throw new ClusterException($"{failed.Message}, so its BGP is as it was before")
             {

@@ -23,7 +23,7 @@ public sealed record BgpPassword(IPAddress Peer, string Source)
         string password;
         try
         {
-            password = ConfigurationFile.ReadText(file).TrimEnd('\r', '\n');
+            password = ConfigurationFile.ReadText(file).Trim();
         }
         catch (IOException unreadable)
         {

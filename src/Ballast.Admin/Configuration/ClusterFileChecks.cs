@@ -26,7 +26,7 @@ internal sealed class ClusterFileChecks(ConfigurationField root, ClusterFile fil
         foreach (var (host, entry) in _hosts)
             OutsideNetworks(entry["address"], new(host.Address, host.Address));
         VirtualAddress();
-        Bgp();
+        new BgpChecks(root[BgpSettings.Field]["peers"], file).Run();
         Pool();
         Ingress();
         Images();
@@ -96,26 +96,6 @@ internal sealed class ClusterFileChecks(ConfigurationField root, ClusterFile fil
         Free(root["virtualAddress"], new(address, address));
         if (_hosts.Exists(h => h.Host.Role == ClusterFileRole.ControlPlane && h.Host.Address.AddressFamily != address.AddressFamily))
             root["virtualAddress"].Refuse("must be in the control planes' subnet, but is of another IP family");
-    }
-
-    private void Bgp()
-    {
-        if (file.Cluster.Bgp is not { Peers: [_, ..] } bgp)
-            return;
-        var peers = root[BgpSettings.Field]["peers"];
-        foreach (var (host, entry) in _hosts.Where(h => h.Host.Role == ClusterFileRole.ControlPlane))
-        {
-            var own = bgp.PeersIn(file.SettingsOf(host).Zone);
-            if (own.Count == 0)
-                peers.Refuse($"none is for the control plane {entry.Path}: add a router of its zone, or one without a zone");
-            else if (file.VirtualAddress is { } address && own.All(peer => peer.Address.AddressFamily != address.AddressFamily))
-                peers.Refuse($"none of those for {entry.Path} is of the IP family of virtualAddress, so it could not announce that");
-        }
-        foreach (var zone in peers.Items().Select(peer => peer["zone"]).Where(zone => zone.IsSet && _hosts.Count > 0))
-        {
-            if (!_hosts.Exists(h => file.SettingsOf(h.Host).Zone == zone.Text()))
-                zone.Warn("has no effect: no host is in that zone");
-        }
     }
 
     private void Pool()

@@ -37,7 +37,7 @@ internal sealed class WaitNodePhase : IPhase
     private static async Task AwaitBgpAsync(PhaseContext context, CancellationToken cancel)
     {
         var bird = new HostBird(context.Paths);
-        var sessions = bird.IsSetUp ? await bird.AwaitSessionsAsync(context.Time, cancel) : [];
+        var sessions = bird.IsSetUp ? await bird.AwaitSessionsAsync(peers: null, context.Time, cancel) : [];
         if (HostBird.ProblemOf(sessions) is not { } problem)
             return;
         if (!sessions.Any(session => session.IsEstablished))

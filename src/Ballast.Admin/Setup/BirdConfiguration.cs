@@ -29,6 +29,8 @@ public sealed partial record BirdConfiguration(BgpSettings Bgp, IReadOnlyList<st
     /// <summary>BIRD's own timers would leave a dead host's route for four minutes, and keep a host out for up to five.</summary>
     public const string Timers = "hold time 9; connect delay time 1; connect retry time 5; error wait time 1, 10; graceful restart off;";
 
+    private const string Own = BirdControl.OwnAddresses;
+
     /// <summary>That of a node; null if it needs no BIRD. Workers announce only the pool.</summary>
     public static BirdConfiguration? Of(ClusterConfiguration cluster, bool isControlPlane, string? zone)
     {
@@ -54,34 +56,40 @@ public sealed partial record BirdConfiguration(BgpSettings Bgp, IReadOnlyList<st
             log stderr all;
             router id {{RouterId(host)}};
             protocol device {}
-            filter own {
+            define {{Own}} = [
               {{string.Join("\n  ", OwnAddresses())}}
-            }
+            ];
             {{Direct("own_preferred", BgpInterfaces.Preferred, 240)}}
             {{Direct("own_backup", BgpInterfaces.Backup, 230)}}
             # A router inside our AS would take a longer path for a loop, and one outside it gets no local preference.
-            filter to_internal { if proto = "own_backup" then bgp_local_pref = 50; accept; }
-            filter to_external { if proto = "own_backup" then { {{Prepend(Bgp.Asn)}} } accept; }
+            {{Export("to_internal", backup: "bgp_local_pref = 50;")}}
+            {{Export("to_external", backup: Prepend(Bgp.Asn))}}
             {{(Bgp.Bfd ? Bfd : "# BFD is off.")}}
             {{string.Join('\n', Bgp.Peers.Select(peer => Session(peer, host, passwordIn)))}}
 
             """;
 
+    /// <summary>The peers whose sessions differ between two files, so that BIRD starts them anew.</summary>
+    public static IReadOnlyList<string> ChangedPeers(string earlier, string now) =>
+        [
+            .. from session in SessionBlock().Matches(now)
+            where !earlier.Contains(session.Value, StringComparison.Ordinal)
+            select session.Groups[1].Value,
+        ];
+
     private IEnumerable<string> OwnAddresses() =>
         [
-            .. Endpoints.Distinct().Order(StringComparer.Ordinal).Select(address => $"if net.ip = {address} then accept;"),
-            .. Pool.Select(range => $"if net.ip >= {range.First} && net.ip <= {range.Last} then accept;"),
-            "reject;",
+            .. Endpoints.Distinct().Order(StringComparer.Ordinal).Select(address => $"{address}, # endpoint"),
+            .. Pool.Select(range => $"{range.First} .. {range.Last},"),
+            "0.0.0.0 # A set cannot be empty.",
         ];
 
     private static string Direct(string name, string link, int preference) =>
-        $$"""
-            protocol direct {{name}} {
-              interface "{{link}}";
-              ipv4 { preference {{preference}}; import filter own; import keep filtered; };
-              ipv6 { preference {{preference}}; import filter own; import keep filtered; };
-            }
-            """;
+        $$"""protocol direct {{name}} { interface "{{link}}"; ipv4 { preference {{preference}}; }; ipv6 { preference {{preference}}; }; }""";
+
+    /// <summary>Not on import: BIRD would withdraw all routes for a moment when that filter changes.</summary>
+    private static string Export(string name, string backup) =>
+        $$"""filter {{name}} { if net.ip !~ {{Own}} then reject; if proto = "own_backup" then { {{backup}} } accept; }""";
 
     /// <summary>Often enough to lose against a host that is a few routers further away.</summary>
     private static string Prepend(uint asn) => string.Join(' ', Enumerable.Repeat($"bgp_path.prepend({asn});", 5));
@@ -118,6 +126,9 @@ public sealed partial record BirdConfiguration(BgpSettings Bgp, IReadOnlyList<st
             ? $"{host}"
             : $"{BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(host.GetAddressBytes())) | 1}";
 
-    [GeneratedRegex(@"^  if net\.ip = (\S+) then", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^  (\S+), # endpoint$", RegexOptions.Multiline)]
     private static partial Regex EndpointRule();
+
+    [GeneratedRegex("^protocol bgp '(.*?)' {.*?^}", RegexOptions.Multiline | RegexOptions.Singleline)]
+    private static partial Regex SessionBlock();
 }

@@ -20,6 +20,8 @@ public sealed class HostBird(HostPaths paths)
 
     public bool IsSetUp => File.Exists(paths.Manifest(Component));
 
+    public bool HasBfd => File.ReadAllText(ConfigurationFile).Contains(BirdConfiguration.Bfd, StringComparison.Ordinal);
+
     public BirdControl Control => new(Socket);
 
     /// <exception cref="ClusterException">A password cannot be read.</exception>
@@ -35,10 +37,15 @@ public sealed class HostBird(HostPaths paths)
             AtomicFile.Write(paths.Manifest(Component), Pod(host).Render(), AtomicFile.Secret);
     }
 
-    /// <summary>Waits until all sessions are established, or it is time to give up.</summary>
-    /// <returns>The sessions at the end.</returns>
+    /// <summary>Waits until the sessions are established, or it is time to give up.</summary>
+    /// <param name="peers">Those that count; null for all. One session must be up in any case.</param>
+    /// <returns>The sessions at the end, or only those that count if they are all up.</returns>
     /// <exception cref="ClusterException">BIRD does not answer.</exception>
-    public async Task<IReadOnlyList<BgpSession>> AwaitSessionsAsync(TimeProvider time, CancellationToken cancel)
+    public async Task<IReadOnlyList<BgpSession>> AwaitSessionsAsync(
+        IReadOnlyList<string>? peers,
+        TimeProvider time,
+        CancellationToken cancel
+    )
     {
         // Routers turn a neighbour away for some seconds after its session has ended.
         var poll = new Poll(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(45), time);
@@ -47,7 +54,10 @@ public sealed class HostBird(HostPaths paths)
             try
             {
                 var sessions = await Control.SessionsAsync(cancel);
-                if ((sessions.Count > 0 && sessions.All(session => session.IsEstablished)) || !await poll.NextAsync(cancel))
+                List<BgpSession> awaited = [.. sessions.Where(session => peers?.Contains(session.Peer) != false)];
+                if (sessions.Any(session => session.IsEstablished) && awaited.TrueForAll(session => session.IsEstablished))
+                    return awaited;
+                if (!await poll.NextAsync(cancel))
                     return sessions;
             }
             catch (IOException silent)

@@ -14,25 +14,31 @@ internal static class BgpProblems
             return [];
         try
         {
-            var down = (await bird.Control.SessionsAsync(cancel)).Where(session => !session.IsEstablished);
+            var sessions = (await bird.Control.SessionsAsync(cancel)).ToLookup(session => session.IsEstablished);
+            var withoutBfd = bird.HasBfd ? await bird.Control.WithoutBfdAsync(cancel) : [];
+            var filtered = await bird.Control.FilteredAsync(cancel);
             return
             [
-                .. down.Select(session => new HostProblem(
-                    host,
-                    $"the BGP peering of {host} with {session.Peer} is down",
-                    session.State,
-                    log
-                )),
-                .. await bird.Control.FilteredAsync(cancel) is [_, ..] filtered
-                    ? [NotAnnounced(host, filtered)]
-                    : Array.Empty<HostProblem>(),
+                .. sessions[false].Select(down => Silenced($"the BGP peering of {host} with {down.Peer} is down", down.State)),
+                .. sessions[true].Select(up => up.Peer).Intersect(withoutBfd).Select(peer => WithoutBfd(host, peer)),
+                .. filtered.Count > 0 ? [NotAnnounced(host, filtered)] : Array.Empty<HostProblem>(),
             ];
         }
         catch (IOException silent)
         {
-            return [new(host, $"{host} announces nothing by BGP", silent.Message, log)];
+            return [Silenced($"{host} announces nothing by BGP", silent.Message)];
         }
+
+        HostProblem Silenced(string summary, string evidence) => new(host, summary, evidence, log) { HasLostPeering = true };
     }
+
+    private static HostProblem WithoutBfd(string host, string peer) =>
+        new(
+            host,
+            $"BFD between {host} and {peer} is not up",
+            "that router would notice the host's death only after 9 s",
+            "turn BFD on at the router, or set bgp.bfd to false"
+        );
 
     private static HostProblem NotAnnounced(string host, IReadOnlyList<string> addresses) =>
         new(host, $"{host} does not announce {NodeProblems.Some(addresses)}", "its BIRD knows another pool", "ballast apply -f FILE");

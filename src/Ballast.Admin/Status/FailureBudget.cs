@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.LoadBalancers;
+using Ballast.Admin.Setup;
 
 namespace Ballast.Admin.Status;
 
@@ -52,12 +53,20 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     public static FailureBudget Of(ClusterStatus status)
     {
         var budget = new FailureBudget(
-            [Etcd(status), ApiServers(status), .. ElectedIn(status).Select(name => Candidates(status, name)), .. LoadBalancers(status)],
+            [
+                Etcd(status),
+                ApiServers(status),
+                .. ElectedIn(status).Select(name => Candidates(status, name)),
+                .. LoadBalancers(status),
+                .. Bgp(status),
+            ],
             [.. status.Hosts.Select(host => Loss(status, host))]
         );
         if (Outage(status) is { } outage)
             return budget with { Summary = outage };
-        var mayFail = budget.Parts.Where(p => p.Name is "etcd" or "kube-apiserver" || Elected.Contains(p.Name)).Min(p => p.MayFail);
+        var mayFail = budget
+            .Parts.Where(p => p.Name is "etcd" or "kube-apiserver" or "BGP" || Elected.Contains(p.Name))
+            .Min(p => p.MayFail);
         string[] single = [.. status.Hosts.Where(h => !Loss(status, h).Survives || IsLastCandidate(status, h)).Select(h => h.Name)];
         var hosts = mayFail switch
         {
@@ -147,6 +156,20 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
             );
     }
 
+    private static IEnumerable<PartBudget> Bgp(ClusterStatus status)
+    {
+        var (members, healthy) = (status.Hosts.Count(h => h.Role == "control-plane"), Announcers(status).Count());
+        if (status.VirtualAddress is { Bgp: true })
+            yield return new("BGP", members, healthy, Math.Max(0, healthy - 1), "one with its peerings up is enough for clients");
+    }
+
+    /// <summary>The control planes that are known to announce the endpoint. The pod of BIRD is Ready while all its peerings are up.</summary>
+    private static IEnumerable<HostStatus> Announcers(ClusterStatus status) =>
+        from host in status.Hosts
+        where host is { Role: "control-plane", State: "running" } && host.Runs(HostBird.Component)
+        where !status.HostProblems.Any(problem => problem.HasLostPeering && problem.Host == host.Name)
+        select host;
+
     private static IEnumerable<HostStatus> Fronts(ClusterStatus status) => status.Hosts.Where(h => h.Role == "load-balancer");
 
     /// <summary>One of several must be able to take the address that they share.</summary>
@@ -211,6 +234,11 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
             effects.Add(
                 left == 0 ? "no API server is left" : $"API servers {left} of {status.Hosts.Count(h => h.Role == "control-plane")}"
             );
+            if (left > 0 && status.VirtualAddress is { Bgp: true } && Announcers(status).ToList() is [var only] && only == host)
+            {
+                survives = false;
+                effects.Add("no other host is known to announce the endpoint");
+            }
             effects.AddRange(
                 ElectedIn(status)
                     .Where(name => Leader(status, name) == host.Name)

@@ -8,6 +8,8 @@ public sealed record HostProblem(string Host, string Summary, string Evidence, s
 {
     internal string Check { get; init; } = HealthChecks.Nodes;
 
+    internal bool HasLostPeering { get; init; }
+
     public Problem AsProblem() => new(Check, Summary, Evidence, Command);
 
     public override string ToString() => AsProblem().Sentence;

@@ -6,8 +6,8 @@ namespace Ballast.Apply.Facts;
 
 /// <summary>How a host's BIRD differs from the file's <c>bgp</c>.</summary>
 /// <param name="IsWanted">False if it is to go.</param>
-/// <param name="Announced">What one that is to go still announces.</param>
-internal sealed record BgpFacts(bool IsWanted, IReadOnlyList<string> Announced)
+/// <param name="Announced">What one that is to go still announces; null if it does not answer.</param>
+internal sealed record BgpFacts(bool IsWanted, IReadOnlyList<string>? Announced)
 {
     /// <returns>Null if the host is as the file says.</returns>
     /// <param name="hasOldPassword">Whether the host is about to get another.</param>
@@ -18,15 +18,15 @@ internal sealed record BgpFacts(bool IsWanted, IReadOnlyList<string> Announced)
         return change.IsNeeded ? new(IsWanted: false, await AnnouncedAsync(new(paths), cancel)) : null;
     }
 
-    private static async Task<IReadOnlyList<string>> AnnouncedAsync(HostBird bird, CancellationToken cancel)
+    private static async Task<IReadOnlyList<string>?> AnnouncedAsync(HostBird bird, CancellationToken cancel)
     {
         try
         {
-            return await bird.Control.AddressesAsync(cancel);
+            return bird.IsSetUp ? await bird.Control.AddressesAsync(cancel) : [];
         }
         catch (IOException)
         {
-            return []; // A BIRD that does not run announces nothing, and status reports it.
+            return null;
         }
     }
 }

@@ -16,11 +16,15 @@ internal sealed class BgpPlanner(Survey survey, IReadOnlyList<SurveyedHost> runn
 
     private bool IsStale => survey.Cluster?.HasOtherBgp == true;
 
+    /// <summary>The file gives them no peer any more, which may be a slip in the name of a zone.</summary>
+    private IEnumerable<SurveyedHost> Spared =>
+        _differing.Where(host => IsInFile && !survey.PrunesData && host.Facts!.Bgp is { IsWanted: false, Announced: not [] });
+
     public IEnumerable<PlanStep> Steps()
     {
         if (!IsInFile && WhyKept() is not null)
             yield break;
-        foreach (var host in _differing.OrderBy(host => host.Role == ClusterFileRole.Worker))
+        foreach (var host in _differing.Except(Spared).OrderBy(host => host.Role == ClusterFileRole.Worker))
             yield return new(
                 host.Name,
                 StepAction.ConfigureBgp,
@@ -33,17 +37,22 @@ internal sealed class BgpPlanner(Survey survey, IReadOnlyList<SurveyedHost> runn
             yield return new("", StepAction.StoreBgp, IsInFile ? "Store the file's bgp" : "Remove bgp");
     }
 
-    public IEnumerable<string> Warnings() =>
-        !IsInFile && (IsStale || _differing.Count > 0) && WhyKept() is { } why
-            ? [$"bgp is in the cluster, but not in the file: {why}"]
-            : [];
+    public IEnumerable<string> Warnings()
+    {
+        if (!IsInFile && (IsStale || _differing.Count > 0) && WhyKept() is { } why)
+            yield return $"bgp is in the cluster, but not in the file: {why}";
+        foreach (var host in Spared)
+            yield return $"{host.Name} announces addresses by BGP, but the file gives it no peer or no pool: --prune stops its BIRD";
+    }
 
     private string? WhyKept() =>
         !survey.PrunesData ? "--prune removes it"
-        : _differing.SelectMany(host => host.Facts!.Bgp!.Announced).Distinct().ToList() is [_, ..] announced
+        : _differing.SelectMany(host => host.Facts!.Bgp!.Announced ?? []).Distinct().ToList() is [_, ..] announced
             ? $"it stays while it announces {string.Join(", ", announced)}"
-        : survey.Hosts.FirstOrDefault(host => host is { IsNode: true, Facts: not { IsEmpty: true } and not { Endpoint: not null } })
-            is { } absent
-            ? $"it stays, because {absent.Name} may still need it"
+        : survey.Hosts.FirstOrDefault(IsUnknown) is { } unknown ? $"it stays, because {unknown.Name} may still need it"
         : null;
+
+    /// <summary>The node or its BIRD has not answered.</summary>
+    private static bool IsUnknown(SurveyedHost host) =>
+        host.IsNode && host.Facts is null or { IsEmpty: false, Endpoint: null } or { Bgp.Announced: null };
 }

@@ -7,20 +7,28 @@ namespace Ballast.ComponentBase.Bgp;
 /// <param name="socket">Full path of its control socket.</param>
 public sealed partial class BirdControl(string socket)
 {
+    /// <summary>The constant of its configuration that lists the addresses that it may export.</summary>
+    public const string OwnAddresses = "OWN_ADDRESSES";
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <exception cref="IOException">It does not answer.</exception>
     public async Task<IReadOnlyList<BgpSession>> SessionsAsync(CancellationToken cancel) =>
         SessionsIn(await AskAsync("show protocols", cancel));
 
-    /// <summary>The addresses that it offers to its peers.</summary>
+    /// <summary>The addresses that it was given.</summary>
     /// <inheritdoc cref="SessionsAsync" path="/exception"/>
     public async Task<IReadOnlyList<string>> AddressesAsync(CancellationToken cancel) => AddressesIn(await AskAsync("show route", cancel));
 
-    /// <summary>The addresses that it was given, and that its configuration does not allow.</summary>
+    /// <summary>Those of them that it may not export.</summary>
     /// <inheritdoc cref="SessionsAsync" path="/exception"/>
     public async Task<IReadOnlyList<string>> FilteredAsync(CancellationToken cancel) =>
-        AddressesIn(await AskAsync("show route filtered", cancel));
+        AddressesIn(await AskAsync($"show route where net.ip !~ {OwnAddresses}", cancel));
+
+    /// <summary>The peers whose BFD session is not up. Only for a BIRD that has BFD.</summary>
+    /// <inheritdoc cref="SessionsAsync" path="/exception"/>
+    public async Task<IReadOnlyList<string>> WithoutBfdAsync(CancellationToken cancel) =>
+        [.. BfdNotUp().Matches(await AskAsync("show bfd sessions", cancel)).Select(session => session.Groups[1].Value)];
 
     /// <summary>Has it read its configuration again. The sessions that have not changed stay up.</summary>
     /// <exception cref="IOException">It does not answer, or refuses the file.</exception>
@@ -59,4 +67,8 @@ public sealed partial class BirdControl(string socket)
 
     [GeneratedRegex(@"^([0-9a-f.:]+)/\d+ ", RegexOptions.Multiline)]
     private static partial Regex Route();
+
+    /// <summary>The columns begin with IP address, Interface and State.</summary>
+    [GeneratedRegex(@"^([0-9a-f.:]+) +\S+ +(Down|AdminDown|Init) ", RegexOptions.Multiline)]
+    private static partial Regex BfdNotUp();
 }

@@ -25,8 +25,8 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
     /// <summary>As <see cref="RoutedAddress.For"/>.</summary>
     public Func<RoutedAddress?> OpenRoute { get; init; } = () => null;
 
-    /// <summary>As in <see cref="RoutedAddress.RunAsync"/>; by default, while it is fit.</summary>
-    public Func<bool?>? PrefersRoute { get; init; }
+    /// <summary>As in <see cref="RoutedAddress.RunAsync"/>.</summary>
+    public Func<bool?> PrefersRoute { get; init; } = () => null;
 
     /// <inheritdoc cref="VirtualAddressHolder.Silence"/>
     public TimeSpan Silence { get; init; } = VirtualAddressHolder.DefaultSilence;
@@ -71,7 +71,7 @@ public sealed class AddressCandidate(IPAddress address, Func<LinuxInterface?> op
                 if (route is not null)
                 {
                     searches = 1;
-                    await route.RunAsync(PrefersRoute ?? (() => isFit()), Grace, time, log, cancel);
+                    await route.RunAsync(PrefersRoute, Grace, time, log, cancel);
                     return;
                 }
             }

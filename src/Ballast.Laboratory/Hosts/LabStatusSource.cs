@@ -88,7 +88,7 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
     {
         var endpoint = _spec.ServedEndpoints[0];
         if (endpoint.VirtualAddress is { } routed && _spec.HasRoutedZones)
-            return new(routed, "") { Bgp = true };
+            return new(routed, "") { Bgp = Files.Any(host => new HostBird(host.Paths).IsSetUp) };
         var holders = hosts.Where(h =>
             h.State == "running" && h.Role == (endpoint.VirtualAddress is null ? "load-balancer" : "control-plane")
         );

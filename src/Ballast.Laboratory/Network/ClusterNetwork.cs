@@ -97,12 +97,12 @@ internal sealed class ClusterNetwork(ClusterSpec spec)
             plug_in() { # HOST SETUP-COMMAND: its port is the last thing that is made
               if [ ! -e {{Names}}/{{Switch}}-$1 ] || ! echo "$ports" | grep -q " $1@.* master switch "; then
                 [ ! -e {{Names}}/{{Switch}}-$1 ] || ip netns del {{Switch}}-$1
-                ! echo "$ports" | grep -q " $1@" || ip -n {{Switch}} link del $1 || :
+                ! echo "$ports" | grep -q " $1@" || ip -n {{Switch}} link del dev $1 || :
                 ip netns add {{Switch}}-$1
-                ip -n {{Switch}} link add $1 type veth peer name eth0 netns {{Switch}}-$1
+                ip -n {{Switch}} link add name $1 type veth peer name eth0 netns {{Switch}}-$1
                 nsenter --net={{Names}}/{{Switch}}-$1 sh -ec "$2"
               fi
-              ip -n {{Switch}} link set $1 master switch up
+              ip -n {{Switch}} link set dev $1 master switch up
             }
             {{(spec.HasRoutedZones ? $"plug_in {RoutedZones.RouterName} '{new HostInterfaces(spec).OfRouter()}'" : "")}}
             {{string.Join('\n', hosts.Select(h => $"plug_in {h.Host.Name} '{new HostInterfaces(spec).Of(h.Host)}'"))}}
@@ -131,7 +131,7 @@ internal sealed class ClusterNetwork(ClusterSpec spec)
     }
 
     /// <summary>Pulls a host's cable: its neighbours hear nothing more from it, not even that a connection is closed.</summary>
-    public void Unplug(ClusterHost host) => Must($"ip -n {Switch} link set {host.Name} down");
+    public void Unplug(ClusterHost host) => Must($"ip -n {Switch} link set dev {host.Name} down");
 
     /// <summary>Deletes a host's namespace. Its processes must have exited.</summary>
     public void Remove(ClusterHost host) => Must($"[ ! -e {Names}/{NamespaceOf(host)} ] || ip netns del {NamespaceOf(host)}");

@@ -51,11 +51,15 @@ internal sealed class LabRouter(ClusterSpec spec, ClusterDirectory directory)
         var network = new ClusterNetwork(spec);
         AtomicFile.Folder(Path.GetDirectoryName(Paths.NetworkNamespace)!);
         AtomicFile.Link(Paths.NetworkNamespace, $"{ClusterNetwork.Names}/{network.NamespaceOf(_host)}");
-        // This machine is on every link, and would otherwise ask the hosts for these addresses by ARP.
-        ClusterNetwork.Must(
-            $"ip -n {network.NamespaceOf(_host)} route replace {spec.MachineAddress} dev eth0\n"
-                + string.Concat(RoutedZones.Announced(spec).Select(range => $"ip route replace {range} via {_host.Address}\n"))
-        );
+        // The router and this machine are on every link, and would otherwise find these addresses by ARP, announced or not.
+        var (onRouter, ranges) = ($"ip -n {network.NamespaceOf(_host)} route replace", RoutedZones.Announced(spec).ToList());
+        string[] routes =
+        [
+            $"{onRouter} {spec.MachineAddress} dev eth0",
+            .. ranges.Select(range => $"{onRouter} blackhole {range}"),
+            .. ranges.Select(range => $"ip route replace {range} via {_host.Address}"),
+        ];
+        ClusterNetwork.Must(string.Join('\n', routes));
         string[] command = ["env", "-C", Paths.BirdState, "bird", "-f", "-c", Bird.ConfigurationFile, "-s", Path.GetFileName(Bird.Socket)];
         if (!new Daemon(HostBird.Component, command).EnsureRunning(Paths) && hasChanged)
             await new BirdControl(Bird.Socket).ReloadAsync(cancel);

@@ -36,7 +36,7 @@ internal sealed class VirtualFront : IDisposable
         _candidate = new(address, () => LinuxInterface.For(address, route is null ? beside : null), fitness.IsFit, time, log)
         {
             OpenRoute = () => route is null ? null : RoutedAddress.For(address),
-            PrefersRoute = route is null ? null : route.IsPreferred,
+            PrefersRoute = () => route?.IsPreferred(),
             Silence = VirtualAddressHolder.ShortSilence,
             Serves = fitness.ReachesServer,
             IsPrompt = fitness.IsPrompt,

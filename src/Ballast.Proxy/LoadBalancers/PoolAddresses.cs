@@ -102,6 +102,7 @@ internal sealed class PoolAddresses(
         var candidate = new AddressCandidate(address, () => open(address), () => _wanted.GetValueOrDefault(address), context.Time, _log)
         {
             OpenRoute = () => tools.Inside(() => RoutedAddress.For(address)),
+            PrefersRoute = () => _wanted.GetValueOrDefault(address) && !candidacies.IsCutOff,
             Grace = new(() => _isEnding, () => candidacies.SomeNodeHangs),
         };
         _running[address] = (stop, Task.Run(() => candidate.RunAsync(stop.Token), CancellationToken.None));

@@ -54,6 +54,8 @@ internal static class ConfigCommand
                     throw new ClusterException("name one file: ballast config validate cluster.yaml", 2);
                 var file = ClusterFile.Read(given, ClusterFile.UseOf(given), InitCommand.Components);
                 RegistrySettings.FilesOf(file.Registries);
+                foreach (var password in file.BgpPasswords)
+                    BgpPassword.Read(password.Source);
                 if (file.Monitoring is { } monitoring)
                     AlertmanagerConfiguration.Render(monitoring);
                 var unknown = new ComponentChecks().UnknownFlags(file);

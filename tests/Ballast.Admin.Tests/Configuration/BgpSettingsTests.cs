@@ -47,6 +47,7 @@ public sealed class BgpSettingsTests : IDisposable
     [InlineData("{asn: 1, peers: [{address: 10.0.1.1, asn: 2, password: x}]}", "passwordFile")]
     [InlineData("{asn: 1, peers: [{address: 10.0.2.1, asn: 2, zone: b}]}", "none is for the control plane hosts[0]")]
     [InlineData("{asn: 1, peers: [{address: '2001:db8::1', asn: 2}]}", "IP family of virtualAddress")]
+    [InlineData("{asn: 1, peers: [{address: 10.0.2.21, asn: 2}]}", "is an address of the cluster")]
     public void What_cannot_work_is_refused(string bgp, string words) =>
         Assert.Contains(words, Assert.Throws<ClusterException>(() => Read($"bgp: {bgp}")).Message, StringComparison.Ordinal);
 
@@ -57,7 +58,7 @@ public sealed class BgpSettingsTests : IDisposable
     [Fact]
     public void A_host_gets_the_peers_and_passwords_of_its_zone_and_a_worker_needs_them_only_for_a_pool()
     {
-        File.WriteAllText(Path.Combine(_folder.Path, "secret"), "s3cret\r\n", new UTF8Encoding(encoderShouldEmitUTF8Identifier: true));
+        File.WriteAllText(Path.Combine(_folder.Path, "secret"), "s3cret \r\n", new UTF8Encoding(encoderShouldEmitUTF8Identifier: true));
         var (file, pooled) = (Read(Right), Read(Right + "loadBalancerServices: {pool: [10.9.1.0/24]}"));
 
         Assert.Equal(["10.0.1.1", "2001:db8::1"], PeersOf(file, host: 0));
@@ -97,6 +98,29 @@ public sealed class BgpSettingsTests : IDisposable
         await File.WriteAllTextAsync(path, text, Cancel);
 
         Assert.Null((await new ProcessSpec(InstalledPrograms.Find("bird")!, "-p", "-c", path).RunAsync(Cancel)).Failure);
+    }
+
+    [Fact]
+    public void A_pool_that_a_host_cannot_announce_gets_a_warning() =>
+        Assert.Contains(
+            "hosts[1] has none in the IP family of 10.9.1.1",
+            Assert.Single(
+                Read("bgp: {asn: 1, peers: [{address: 10.0.1.1, asn: 2, zone: a}]}\nloadBalancerServices: {pool: [10.9.1.1]}").Warnings
+            ),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public void Only_a_peer_whose_session_changes_has_to_answer()
+    {
+        var bird = BirdConfiguration.Of(Read(Right).Cluster, isControlPlane: true, "a")!;
+        var before = bird.Render(IPAddress.Loopback, _ => "old");
+
+        Assert.Equal(["10.0.1.1", "2001:db8::1"], BirdConfiguration.ChangedPeers("", before));
+        Assert.Equal(
+            ["10.0.1.1"],
+            BirdConfiguration.ChangedPeers(before, (bird with { Endpoints = [] }).Render(IPAddress.Loopback, _ => "new"))
+        );
     }
 
     [Fact]

@@ -33,6 +33,31 @@ public sealed class FailureBudgetTests
     }
 
     [Fact]
+    public void So_is_the_last_control_plane_that_announces_the_endpoint()
+    {
+        var cluster = Cluster(controlPlanes: 3);
+        var hosts = cluster.Hosts.Select(h =>
+            h with
+            {
+                Components = [.. h.Components, new("bird", 0, h.Name == "control-plane-1" ? "waiting" : "running", 0)],
+            }
+        );
+        HostProblem down = new("control-plane-2", "", "", "") { HasLostPeering = true };
+
+        var budget = FailureBudget.Of(
+            cluster with
+            {
+                Hosts = [.. hosts],
+                VirtualAddress = new("", "") { Bgp = true },
+                HostProblems = [down],
+            }
+        );
+
+        Assert.Equal(((3, 1, 0), 0), (Part(budget, "BGP"), budget.MayFail));
+        Assert.Equal(["load-balancer", "control-plane-3"], budget.SinglePoints);
+    }
+
+    [Fact]
     public void Three_stacked_control_planes_may_lose_one()
     {
         var budget = FailureBudget.Of(Cluster(controlPlanes: 3));

@@ -6,6 +6,8 @@ namespace Ballast.Apply.Tests.Plans;
 
 public sealed class BgpPlannerTests
 {
+    private static readonly ClusterConfiguration WithBgp = new() { Bgp = new(64512, [new BgpPeer(IPAddress.Parse("10.0.0.1"), 64500)]) };
+
     private static Survey Differing => Scene.Running("w1 cp1").WithCluster(cluster => cluster with { HasOtherBgp = true });
 
     private static Survey Unwanted => Differing.Facts("cp1", facts => facts with { Bgp = new(IsWanted: false, []) });
@@ -24,7 +26,7 @@ public sealed class BgpPlannerTests
                 }
             ) with
         {
-            Configuration = new() { Bgp = new(64512, [new BgpPeer(IPAddress.Parse("10.0.0.1"), 64500)]) },
+            Configuration = WithBgp,
         };
 
         Assert.Matches("^Install w2; ConfigureBgp cp1 w1; StoreBgp ; AddEndpoint .*JoinWorker w2", survey.Steps);
@@ -45,6 +47,23 @@ public sealed class BgpPlannerTests
 
         Assert.Equal(("", $"{Prefix} while it announces 10.9.1.1"), Outcome(announcing.Pruned));
         Assert.Equal(("", $"{Prefix}, because w1 may still need it"), Outcome(Unwanted.Dead("w1").Pruned));
+        var silent = Unwanted.Facts("cp1", facts => facts with { Bgp = new(IsWanted: false, Announced: null) });
+        Assert.Equal(("", $"{Prefix}, because cp1 may still need it"), Outcome(silent.Pruned));
+    }
+
+    [Fact]
+    public void A_worker_that_has_lost_its_peer_keeps_announcing_until_prune()
+    {
+        var survey = Scene.Running("w1 cp1").Facts("w1", facts => facts with { Bgp = new(IsWanted: false, ["10.9.1.1"]) }) with
+        {
+            Configuration = WithBgp,
+        };
+
+        Assert.Equal(
+            ("", "w1 announces addresses by BGP, but the file gives it no peer or no pool: --prune stops its BIRD"),
+            Outcome(survey)
+        );
+        Assert.Equal("ConfigureBgp w1", survey.Pruned.Steps);
     }
 
     private static (string Steps, string Warning) Outcome(Survey survey) => (survey.Steps, Assert.Single(survey.Plan.Warnings));

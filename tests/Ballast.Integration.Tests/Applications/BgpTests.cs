@@ -51,6 +51,7 @@ public sealed class BgpTests(ITestOutputHelper output) : IAsyncLifetime
         await StatusNamesAPeeringThatIsDownAsync();
 
         var service = await ServiceAsync();
+        await AWorkerThatIsCutOffGivesWayAsync($"{service}");
         await ALostHostCostsSecondsAsync(new(IPAddress.Parse(Endpoint), 6443));
         await ALostHostCostsSecondsAsync(new(service, 80));
     }
@@ -123,6 +124,8 @@ public sealed class BgpTests(ITestOutputHelper output) : IAsyncLifetime
             Timeout,
             "the metric shows the IPv4 session down, and the IPv6 one up"
         );
+        await OnAsync("router", "nft", "flush chain ip wall c; add rule ip wall c udp dport 3784 ip saddr " + worker + " drop");
+        await StatusSaysAsync("BFD between worker-1 and");
         await OnAsync("router", "nft", "delete table ip wall");
         await HealthyAsync();
     }
@@ -152,6 +155,16 @@ public sealed class BgpTests(ITestOutputHelper output) : IAsyncLifetime
         );
         await TestCluster.EventuallyAsync(async () => (await NextHopAsync(addresses[0]))[0] == 'w', Timeout, "a worker is preferred");
         return IPAddress.Parse(addresses[0]);
+    }
+
+    /// <summary>The router still reaches it.</summary>
+    private async Task AWorkerThatIsCutOffGivesWayAsync(string service)
+    {
+        var used = await NextHopAsync(service);
+        await MustAsync(["node", "partition", used, .. _spec.Hosts.Where(host => host.Name != used).Select(host => $"--from={host.Name}")]);
+        await TestCluster.EventuallyAsync(async () => await NextHopAsync(service) != used, Timeout, $"the route leaves {used}");
+        await MustAsync("node", "heal", used);
+        await HealthyAsync();
     }
 
     private async Task ALostHostCostsSecondsAsync(IPEndPoint server)

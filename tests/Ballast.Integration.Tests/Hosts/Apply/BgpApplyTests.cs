@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
@@ -46,7 +47,8 @@ public sealed class BgpApplyTests
         await laptop.MustAsync("echo s3cret >password");
         Assert.Matches("ConfigureBgp cp1, StoreBgp, AddEndpoint.*JoinControlPlane cp3", await laptop.ApplyAsync());
         Assert.Contains($"server: https://{Address}:6443", await laptop.KubectlAsync("config view"), StringComparison.Ordinal);
-        Assert.Contains("announced by BGP", await laptop.MustAsync("ballast status -f cluster.yaml"), StringComparison.Ordinal);
+        var status = (await laptop.RunAsync("ballast status -f cluster.yaml")).Output.Split('\n');
+        Assert.Equal([$"The virtual address {Address} is announced by BGP."], status.Where(line => Regex.IsMatch(line, "BGP|✗.*bird")));
         Assert.Equal("", await machines[1].MustAsync("ip route show 192.0.2.0/24"));
 
         await laptop.DescribeAsync(machines, $"virtualAddress: {Address}\n{Rest}");
