@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
@@ -47,8 +46,9 @@ public sealed class BgpApplyTests
         await laptop.MustAsync("echo s3cret >password");
         Assert.Matches("ConfigureBgp cp1, StoreBgp, AddEndpoint.*JoinControlPlane cp3", await laptop.ApplyAsync());
         Assert.Contains($"server: https://{Address}:6443", await laptop.KubectlAsync("config view"), StringComparison.Ordinal);
-        var status = (await laptop.RunAsync("ballast status -f cluster.yaml")).Output.Split('\n');
-        Assert.Equal([$"The virtual address {Address} is announced by BGP."], status.Where(line => Regex.IsMatch(line, "BGP|✗.*bird")));
+        var status = (await laptop.RunAsync("ballast status -f cluster.yaml")).Output;
+        Assert.Matches($"(?s)The virtual address {Address} is announced by BGP.*\nBGP +3 +3 +2 ", status);
+        Assert.DoesNotMatch("✗.*(BGP|BFD|bird)", status);
         Assert.Equal("", await machines[1].MustAsync("ip route show 192.0.2.0/24"));
 
         await laptop.DescribeAsync(machines, $"virtualAddress: {Address}\n{Rest}");
