@@ -4,7 +4,7 @@ using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.ApiEndpoints;
 
-/// <summary>Starts, changes or removes the BIRD of a host that has joined. A change stays only if each new or changed peer answers.</summary>
+/// <summary>Starts, changes or removes a joined host's BIRD. A change stays only if each new or changed peer answers.</summary>
 /// <param name="wanted">Null for no BIRD.</param>
 public sealed class BgpChange(Host host, BirdConfiguration? wanted, TimeProvider time)
 {

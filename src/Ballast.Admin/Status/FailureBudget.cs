@@ -163,7 +163,7 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
             yield return new("BGP", members, healthy, Math.Max(0, healthy - 1), "one with its peerings up is enough for clients");
     }
 
-    /// <summary>The control planes that are known to announce the endpoint. The pod of BIRD is Ready while all its peerings are up.</summary>
+    /// <summary>The control planes known to announce the endpoint. BIRD's pod is Ready while all its peerings are up.</summary>
     private static IEnumerable<HostStatus> Announcers(ClusterStatus status) =>
         from host in status.Hosts
         where host is { Role: "control-plane", State: "running" } && host.Runs(HostBird.Component)

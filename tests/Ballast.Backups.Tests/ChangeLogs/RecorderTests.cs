@@ -156,6 +156,10 @@ public sealed class RecorderTests : LoggedEtcd
     {
         await BackUpAsync();
         await using var leader = await RunAsync(spoolBytes: 1);
+        // The first segment, of what etcd had already, would fill the spool.
+        await LogAsync("start");
+        await UntilAsync(() => Task.FromResult(Directory.GetFiles(PathOf("a")) is []));
+        Warnings.Clear();
         IsTargetAway = true;
         await LogAsync("pods/1", folder: "a");
         await PutAsync("pods/2", "");
@@ -172,6 +176,7 @@ public sealed class RecorderTests : LoggedEtcd
     {
         await BackUpAsync();
         await using var leader = await RunAsync();
+        await LogAsync("under-the-old-key");
         File.Move(TestBackups.KeyFile(PathOf("")), Store.KeyFile!, overwrite: true);
         await UntilAsync(() => Task.FromResult(!Warnings.IsEmpty));
         await LogAsync("pods/1");

@@ -27,6 +27,8 @@ public sealed partial class ForgedMetricTests
                     "ballast_pod_sync_failing",
                     "kubeproxy_network_failing",
                     "loadbalancer_backend_state",
+                    "loadbalancer_bgp_session_up",
+                    "loadbalancer_bird_up",
                 ],
                 metrics.Where(name => !Regex.IsMatch(name, $"^({job["metric_relabel_configs"][0]["regex"]})$"))
             );
