@@ -33,6 +33,6 @@ public sealed record ApplyOptions(string ProgramFolder, IComponents Components)
 /// <param name="Target">A folder on this machine, or a bucket.</param>
 /// <param name="Backup">Its name; null for the newest that is proven.</param>
 /// <param name="KeyFile">Null for that of the cluster's file.</param>
-/// <param name="Rehearse">Quarantine the copy even if no node of the original answers.</param>
+/// <param name="IsTest">Quarantine the copy even if no node of the original answers.</param>
 /// <param name="To">See <see cref="PointInTime.FindAsync"/>.</param>
-public sealed record RestoreOptions(string Target, string? Backup, string? KeyFile, bool Rehearse = false, RecoveryTarget? To = null);
+public sealed record RestoreOptions(string Target, string? Backup, string? KeyFile, bool IsTest = false, RecoveryTarget? To = null);

@@ -123,7 +123,7 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
             {
                 try
                 {
-                    if (await (dryRun ? RehearseAsync(item, done, cancel) : SendAsync(item, dryRun, cancel)) is { } change)
+                    if (await (dryRun ? DryRunAsync(item, done, cancel) : SendAsync(item, dryRun, cancel)) is { } change)
                         done.Add(change);
                     else
                         waiting.Add((item, NotServed(item)));
@@ -149,7 +149,7 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
     }
 
     /// <summary>The API cannot check an object before its namespace and its definition are there.</summary>
-    private async Task<ManifestChange?> RehearseAsync(ManifestObject item, List<ManifestChange> earlier, CancellationToken cancel)
+    private async Task<ManifestChange?> DryRunAsync(ManifestObject item, List<ManifestChange> earlier, CancellationToken cancel)
     {
         var served = await _kinds.FindAsync(item.GroupKind, cancel);
         var ns = NamespaceOf(item, served);

@@ -10,7 +10,7 @@ public enum ClusterFileUse
     Machines,
 
     /// <summary><c>up -f</c>.</summary>
-    Rehearsal,
+    Laboratory,
 }
 
 /// <summary>
@@ -98,7 +98,7 @@ public sealed record ClusterFile
     public static ClusterFileUse UseOf(string path) =>
         ConfigurationFile.Read(path).Documents.Any(document => document["hosts"].IsSet)
             ? ClusterFileUse.Machines
-            : ClusterFileUse.Rehearsal;
+            : ClusterFileUse.Laboratory;
 
     internal static ClusterFile Read(ConfigurationFile file, string folder, ClusterFileUse use, ComponentDocuments? components = null) =>
         new ClusterFileReader(file, folder, use, components ?? ComponentDocuments.Unchecked).Read();

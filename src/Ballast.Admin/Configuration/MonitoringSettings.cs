@@ -41,8 +41,8 @@ public sealed record MonitoringSettings
             alerts.Refuse("needs a receiver: webhook, mail or configFile");
         else if (settings is { ConfigFile: not null } and not { Webhook: null, Mail: null, Heartbeat: null })
             alerts["configFile"].Refuse("cannot be combined with webhook, mail or heartbeat: put those into that file");
-        foreach (var field in new[] { alerts, docs }.Where(field => field.IsSet && use == ClusterFileUse.Rehearsal))
-            field.Warn("has no effect: a rehearsal runs Prometheus, but sends no alerts");
+        foreach (var field in new[] { alerts, docs }.Where(field => field.IsSet && use == ClusterFileUse.Laboratory))
+            field.Warn("has no effect: up runs Prometheus, but sends no alerts");
         return settings;
     }
 }

@@ -1,4 +1,4 @@
-## A cluster for "ballast apply -f". "ballast up -f" rehearses it on this machine.
+## A cluster for "ballast apply -f". "ballast up -f" runs it on this machine.
 ## A line with one # is a setting that you can turn on.
 ##
 ## For your editor: ballast config schema > cluster.schema.json, and begin this file with

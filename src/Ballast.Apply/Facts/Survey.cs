@@ -92,11 +92,11 @@ internal sealed record SurveyedHost(string Name, string Address, ClusterFileRole
 /// <param name="Authorities">The hashes of its cluster CAs.</param>
 internal sealed record RestoreFacts(string Name, IReadOnlyList<string> Authorities)
 {
-    public bool IsRehearsal { get; init; }
+    public bool IsTest { get; init; }
 
     /// <summary>Why the original may still run; null if nothing says so.</summary>
     public string? SignOfLife { get; init; }
 
     /// <summary>Null if the copy needs no quarantine.</summary>
-    public string? WhyQuarantined => IsRehearsal ? "this is a rehearsal" : SignOfLife;
+    public string? WhyQuarantined => IsTest ? "this is a test restore" : SignOfLife;
 }

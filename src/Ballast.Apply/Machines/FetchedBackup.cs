@@ -55,7 +55,7 @@ internal sealed class FetchedBackup : IDisposable
         try
         {
             await fetched.OpenAsync(store, point, key, cancel);
-            fetched.Facts = fetched.Facts with { IsRehearsal = from.Rehearse };
+            fetched.Facts = fetched.Facts with { IsTest = from.IsTest };
             fetched.Pki = Usable(fetched.Pki, hasEtcdHosts: file.Cluster.ExternalEtcd is not null);
             return fetched;
         }

@@ -37,7 +37,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             survey = await WithClusterAsync(survey with { Hosts = await InspectAsync(fleet.Hosts, cancel) }, cancel);
             survey = survey with { Hosts = [.. survey.Hosts.Zip(fleet.Hosts, (host, way) => Named(host, way, survey.Cluster))] };
             survey = survey with { Hosts = await new PortSurvey(_file, fleet, inputs.Options.Parallel).RunAsync(survey, cancel) };
-            if (survey is { Cluster: null, Restore: { IsRehearsal: false } backup })
+            if (survey is { Cluster: null, Restore: { IsTest: false } backup })
                 survey = survey with { Restore = backup with { SignOfLife = await SignOfLifeAsync(survey, cancel) } };
             if (survey.Prune)
                 survey = await WithOthersAsync(survey, cancel);

@@ -114,7 +114,7 @@ internal sealed class HostChecks(Survey survey, Roster roster)
         {
             if (host.Facts?.Unfinished >= Unfinished.RestoreInit && survey.Restore is null)
                 yield return $"{host.Name}: a restore was begun on it: run the command with --restore-from again";
-            if (host.Facts is { IsFinished: true } && survey.Restore is { IsRehearsal: true })
+            if (host.Facts is { IsFinished: true } && survey.Restore is { IsTest: true })
                 yield return $"{host.Name}: it belongs to a cluster, and --rehearse needs empty machines: take it out of the file";
             if (host.Facts?.Unfinished == Unfinished.Init && survey.Restore is not null)
                 yield return $"{host.Name}: a new cluster was begun on it; to restore a backup instead, run on it: ballast reset --force";

@@ -45,7 +45,7 @@ internal sealed class FinalCheck(Inputs inputs, Fleet fleet, Plan plan, IApplyPr
         // Only what this run has started is worth waiting for, and nothing is whole while a host is down.
         var health = await _plane.AskAsync(new AwaitHealth(plan is { Steps: [_, ..], Skipped: [] } ? UntilHealthy : TimeSpan.Zero), cancel);
         // After a real disaster, a cluster that starts no pod is no success.
-        if (health.IsQuarantined && inputs.Options.Restore is not { Rehearse: true })
+        if (health.IsQuarantined && inputs.Options.Restore is not { IsTest: true })
             _problems.Add(Quarantined);
         else if (health.IsQuarantined)
             progress.Warn("", Quarantined);

@@ -4,7 +4,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 using Ballast.ComponentBase;
-using Ballast.Laboratory.Rehearsals;
+using Ballast.Laboratory.ClusterFiles;
 
 namespace Ballast.Laboratory.Clusters;
 
@@ -64,7 +64,7 @@ public sealed record ClusterOptions
     public string? ControlPlaneEndpoint { get; init; }
 
     /// <summary>What a file says beyond these options; null for nothing.</summary>
-    public Rehearsal? Rehearsal { get; init; }
+    public DescribedCluster? Described { get; init; }
 
     /// <summary>Stacked: one on each control plane. External: three, whatever the number of control planes.</summary>
     public int EtcdMembers => Topology == Topology.Stacked ? ControlPlanes : 3;

@@ -3,8 +3,8 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
+using Ballast.Laboratory.ClusterFiles;
 using Ballast.Laboratory.Network;
-using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Laboratory.Clusters;
 

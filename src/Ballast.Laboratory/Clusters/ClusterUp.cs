@@ -39,7 +39,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             steps.Warn(warning);
         if (!directory.Exists)
             options.CheckEndpoint();
-        if (options.Rehearsal is { NamesHosts: true } && given.FirstOrDefault(Counts.Contains) is { } count)
+        if (options.Described is { NamesHosts: true } && given.FirstOrDefault(Counts.Contains) is { } count)
             throw new ClusterException($"{count} cannot be combined with a file that has hosts: add or remove them there", 2);
         using var held = directory.Lock();
         var before = directory.Exists ? directory.Load() : null;
@@ -64,7 +64,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             cancel
         );
         foreach (var host in spec.Hosts)
-            options.Rehearsal?.WriteFiles(host, directory.Paths(host));
+            options.Described?.WriteFiles(host, directory.Paths(host));
         using var hosts = PhasesOf(spec.Settled);
         await steps.RunAsync("Write certificates, kubeconfigs and manifests", token => WriteFilesAsync(spec.Settled, hosts, token), cancel);
         await steps.RunAsync("Start the hosts", token => StartHostsAsync(spec.Settled, hosts, token), cancel);
@@ -135,7 +135,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         {
             LoadBalancer = given.Contains("--load-balancer") ? options.LoadBalancer : spec.LoadBalancer,
         };
-        scaled = options.Rehearsal?.Existing(scaled, steps, keepsFlags: directory.WasFormed) ?? scaled;
+        scaled = options.Described?.Existing(scaled, steps, keepsFlags: directory.WasFormed) ?? scaled;
         foreach (var host in scaled.LeavingHosts.Except(spec.LeavingHosts))
             RefuseToDeleteVolumes(host);
         return scaled;
@@ -159,7 +159,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         var wanted = options.DualStack ? PodRuntime.Containerd : options.Runtime;
         var runtime = await new ContainerSupport(steps).ChooseAsync(wanted, obstacle, directory.Path, cancel);
         var spec = ClusterSpec.Create(options, SubnetClaims.OfThisMachine().Claim(directory.Path), network).Running(runtime);
-        spec = options.Rehearsal?.New(spec, steps) ?? spec;
+        spec = options.Described?.New(spec, steps) ?? spec;
         await RefuseForeignListenersAsync(spec, cancel);
         if (options.Tracing)
             spec = ClusterTracing.Enable(spec, directory);
@@ -231,7 +231,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
         foreach (
             var (option, has, asked, differs) in new (string, object, object?, bool)[]
             {
-                ("--topology", spec.Topology, options.Topology, (options.Rehearsal?.Topology ?? spec.Topology) != options.Topology),
+                ("--topology", spec.Topology, options.Topology, (options.Described?.Topology ?? spec.Topology) != options.Topology),
                 ("--encrypt-secrets", spec.EncryptSecrets, options.EncryptSecrets, spec.EncryptSecrets != options.EncryptSecrets),
                 ("--dual-stack", spec.DualStack, options.DualStack, spec.DualStack != options.DualStack),
                 ("--routed-zones", spec.HasRoutedZones, options.RoutedZones, spec.HasRoutedZones != options.RoutedZones),

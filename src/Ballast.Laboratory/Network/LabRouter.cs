@@ -25,7 +25,7 @@ internal sealed class LabRouter(ClusterSpec spec, ClusterDirectory directory)
     {
         var zones = spec.Hosts.Except(spec.Fronts).DistinctBy(host => host.Zone).OrderBy(RoutedZones.BlockOf).ToList();
         if (zones.Count > 1 && zones.Exists(host => host.Zone.Length == 0))
-            throw new ClusterException("up can rehearse bgp only if all hosts have a zone, or none has", 2);
+            throw new ClusterException("up can apply bgp only if all hosts have a zone, or none has", 2);
         return file with
         {
             Peers =

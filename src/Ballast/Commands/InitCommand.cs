@@ -139,16 +139,16 @@ internal static class InitCommand
                         .. phase is null ? result.GetValue(skip)!.SelectMany(p => p.Split(',', StringSplitOptions.RemoveEmptyEntries)) : [],
                     ],
                 };
-                var rehearsal = result.GetValue(dryRun) || file.DryRun;
+                var isDryRun = result.GetValue(dryRun) || file.DryRun;
                 await new HostInit(self, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(
                     init,
                     certificateKey,
                     phase,
-                    rehearsal,
+                    isDryRun,
                     Timeout(result, wait),
                     cancel
                 );
-                if (rehearsal)
+                if (isDryRun)
                     return 0;
                 if (phase is null)
                     Print(init, self, certificateKey);

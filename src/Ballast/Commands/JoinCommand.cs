@@ -78,14 +78,14 @@ internal static class JoinCommand
                         Hint = "run the command that a control plane prints: ballast token create --print-join-command",
                     };
                 }
-                var rehearsal = result.GetValue(dryRun) || file.DryRun;
+                var isDryRun = result.GetValue(dryRun) || file.DryRun;
                 await new HostJoin(self, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(
                     join,
-                    rehearsal,
+                    isDryRun,
                     InitCommand.Timeout(result, wait),
                     cancel
                 );
-                if (!rehearsal)
+                if (!isDryRun)
                 {
                     Console.WriteLine(
                         join.Witness ? $"{self.Name} is now a witness. See it on a control plane: ballast status"

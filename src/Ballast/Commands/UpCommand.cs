@@ -5,9 +5,9 @@ using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Flags;
+using Ballast.Laboratory.ClusterFiles;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Network;
-using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Commands;
 
@@ -80,7 +80,7 @@ internal static class UpCommand
         };
         var file = new Option<FileInfo?>("-f", "--file")
         {
-            Description = "A cluster's file to rehearse, or one with these settings. Flags override it.",
+            Description = "A cluster file to try on this machine, or one with these settings. Flags override it.",
             HelpName = "FILE",
         };
         var prune = new Option<bool>("--prune")

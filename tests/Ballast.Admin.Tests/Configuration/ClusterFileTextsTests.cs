@@ -44,9 +44,9 @@ public sealed partial class ClusterFileTextsTests
                 var value in field!["enum"]?.AsArray().OfType<JsonNode>()
                     ?? new[] { field["minimum"], field["maximum"], field["default"] }.OfType<JsonNode>()
             )
-                Read($"{name}: {value}", ClusterFileUse.Rehearsal);
+                Read($"{name}: {value}", ClusterFileUse.Laboratory);
             if (field["maximum"] is { } most)
-                Assert.Throws<ClusterException>(() => Read($"{name}: {(int)most + 1}", ClusterFileUse.Rehearsal));
+                Assert.Throws<ClusterException>(() => Read($"{name}: {(int)most + 1}", ClusterFileUse.Laboratory));
         }
         Assert.Equal(
             Enum.GetValues<ClusterFileRole>().Select(role => (Read(ClusterFileTexts.Example).File.Hosts[0] with { Role = role }).RoleName),

@@ -14,15 +14,15 @@ public sealed class MonitoringSettingsTests
     [InlineData("", null)]
     public void The_switch_of_up_keeps_its_meaning(string value, bool? runs)
     {
-        var (up, machines) = (Read(value, ClusterFileUse.Rehearsal), Read(value));
+        var (up, machines) = (Read(value, ClusterFileUse.Laboratory), Read(value));
         Assert.Equal((runs, 0), (up.Laboratory.Monitoring, up.Warnings.Count));
         Assert.Equal((null, runs == true ? 1 : 0), (machines.Monitoring, machines.Warnings.Count));
     }
 
     [Fact]
-    public void A_rehearsal_runs_Prometheus_and_says_that_it_pages_nobody()
+    public void Up_runs_Prometheus_and_says_that_it_pages_nobody()
     {
-        var file = Read("{alerts: {webhook: 'https://pager.example/s3cr3t'}}", ClusterFileUse.Rehearsal);
+        var file = Read("{alerts: {webhook: 'https://pager.example/s3cr3t'}}", ClusterFileUse.Laboratory);
         Assert.True(file.Laboratory.Monitoring);
         Assert.Contains("sends no alerts", Assert.Single(file.Warnings), StringComparison.Ordinal);
         Assert.DoesNotContain("s3cr3t", $"{file}", StringComparison.Ordinal);

@@ -32,7 +32,7 @@ public sealed class InitPhasesTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_rehearsal_lists_every_file_that_the_phases_write_and_writes_nothing()
+    public async Task A_dry_run_lists_every_file_that_the_phases_write_and_writes_nothing()
     {
         await RunAsync(null, dryRun: true);
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path));

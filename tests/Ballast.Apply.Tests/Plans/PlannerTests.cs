@@ -189,10 +189,10 @@ public sealed class PlannerTests
             New.Facts("cp1", f => f with { Unfinished = Unfinished.RestoreData, Authorities = [Scene.Ca] }),
             "with --restore-from again"
         ),
-        ["a rehearsal with a worker of the original"] = (
+        ["a test restore with a worker of the original"] = (
             New.Host("w1", _ => Five.Hosts[3]) with
             {
-                Restore = new("snapshot-2", [Scene.Ca]) { IsRehearsal = true },
+                Restore = new("snapshot-2", [Scene.Ca]) { IsTest = true },
             },
             "--rehearse needs empty machines"
         ),

@@ -1,8 +1,8 @@
 using System.Net;
 using Ballast.Admin;
+using Ballast.Laboratory.ClusterFiles;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Network;
-using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Laboratory.Tests.Network;
 

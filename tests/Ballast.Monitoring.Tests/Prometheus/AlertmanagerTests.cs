@@ -71,7 +71,7 @@ public sealed class AlertmanagerTests : IDisposable
 
     private string Render(string alerts) =>
         AlertmanagerConfiguration.Render(
-            ClusterFile.Read(Write("cluster.yaml", $"monitoring: {{alerts: {{{alerts}}}}}"), ClusterFileUse.Rehearsal).Monitoring!
+            ClusterFile.Read(Write("cluster.yaml", $"monitoring: {{alerts: {{{alerts}}}}}"), ClusterFileUse.Laboratory).Monitoring!
         );
 
     private string Write(string name, string text)

@@ -9,7 +9,7 @@ using Ballast.Kubelet.Probes;
 namespace Ballast.Kubelet.Runtimes.Hollow;
 
 /// <summary>
-/// Runs nothing: pods are up as soon as they are asked for and gone as soon as they are told to. For rehearsals and for clusters of
+/// Runs nothing: pods are up as soon as they are asked for and gone as soon as they are told to. For tests and for clusters of
 /// thousands of pods on one machine. Annotations control a pod's simulated behavior.
 /// </summary>
 /// <remarks>State is kept in memory only; a restarted kubelet starts its hollow pods again, with the addresses they had.</remarks>

@@ -6,7 +6,7 @@ using Ballast.Backups;
 using Ballast.Backups.Copies;
 using Ballast.Backups.Targets;
 using Ballast.Commands.Etcd;
-using Ballast.Laboratory.Rehearsals.Upgrades;
+using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Commands.Upgrade;
 

@@ -1,4 +1,4 @@
-using Ballast.Laboratory.Rehearsals.Upgrades;
+using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Commands.Upgrade;
 

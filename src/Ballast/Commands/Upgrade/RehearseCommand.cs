@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Upgrades;
-using Ballast.Laboratory.Rehearsals.Upgrades;
+using Ballast.Laboratory.Rehearsals;
 
 namespace Ballast.Commands.Upgrade;
 

@@ -27,7 +27,7 @@ public sealed class EtcdHostRestoreTests
         await RecoverAsync(laptop, second, machines[2], plane);
         foreach (var machine in machines)
             await laptop.WipeAsync(machine);
-        await RehearseAsync(laptop, second, plane);
+        await TestRestoreAsync(laptop, second, plane);
         laptop.Site.HasPassed = true;
     }
 
@@ -64,7 +64,7 @@ public sealed class EtcdHostRestoreTests
         await laptop.KubectlAsync("get secrets kept restored recovered");
     }
 
-    private static async Task RehearseAsync(SshDatacenter laptop, DebianMachine member, DebianMachine plane)
+    private static async Task TestRestoreAsync(SshDatacenter laptop, DebianMachine member, DebianMachine plane)
     {
         const string Restore = "--restore-from backups --backup-key backup.key --rehearse";
         await KillWhileReplacingAsync(laptop, $"apply {Restore}", member);

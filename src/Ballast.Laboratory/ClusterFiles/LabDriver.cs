@@ -1,0 +1,128 @@
+using Ballast.Admin;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
+using Ballast.Apply.AddOns;
+using Ballast.Apply.Agent;
+using Ballast.Apply.Plans;
+using Ballast.Apply.Steps;
+using Ballast.Client;
+using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Waiting;
+using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Network;
+using k8s.Models;
+
+namespace Ballast.Laboratory.ClusterFiles;
+
+/// <summary>Provisions the hosts of <c>up</c>. Each one's arrival or departure is saved in the spec, so a rerun resumes.</summary>
+/// <param name="upgrade">Gives all hosts the wanted configuration, unless they have it.</param>
+internal sealed class LabDriver(ClusterDirectory directory, string program, Func<Task> upgrade, ISteps steps, TimeProvider time)
+    : IHostDriver
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
+
+    public IAgent ControlPlane { get; set; } = null!;
+
+    public required IComponents Components { get; init; }
+
+    private string Kubeconfig => directory.OperatorKubeconfig(directory.Load().Settled);
+
+    public IAgent this[string host] => AgentOf(Named(host));
+
+    public IAgent AgentOf(ClusterHost host) =>
+        new HostAgent(directory.Paths(host), program, new Substeps(steps.Warn), time) { Kubeconfig = Kubeconfig, Components = Components };
+
+    public Task<string> KubeconfigAsync(CancellationToken cancel) => Task.FromResult(Kubeconfig);
+
+    public Task LoadImagesAsync(string host, string archive, CancellationToken cancel) =>
+        Components.LoadAsync(KubeletDaemon.CriSocket(directory.Paths(Named(host)))!, archive, cancel);
+
+    public Task ProvisionAsync(StepAction action, ForEachStep each, CancellationToken cancel) =>
+        action switch
+        {
+            StepAction.JoinControlPlane or StepAction.JoinWitness or StepAction.JoinWorker or StepAction.JoinEtcd => JoinAsync(
+                each,
+                cancel
+            ),
+            StepAction.UpgradeControlPlane or StepAction.UpgradeEtcd => each(_ => upgrade()),
+            StepAction.StoreEtcdMembers => each(_ =>
+                SaveAsync(directory.Load() with { Topology = directory.Load().WantedTopology }, cancel)
+            ),
+            _ => throw new InvalidOperationException($"the hosts of up need no {action}"),
+        };
+
+    /// <summary>Saves them in the spec. Load balancers in front go with the endpoint that they have served.</summary>
+    public async Task FollowEndpointsAsync(CancellationToken cancel)
+    {
+        if (directory.Load() is not { Endpoints: { } endpoints } spec)
+            return;
+        using var api = ClientFactory.Create(Kubeconfig, "ballast");
+        var stored = await ClusterObjects.ConfigurationAsync(api, cancel);
+        endpoints = endpoints with { Served = [stored.Endpoint, .. stored.AdditionalEndpoints] };
+        List<ClusterHost> retired = endpoints.Served.Contains(spec.FirstEndpoint) ? [] : [.. spec.Fronts];
+        directory.Save(
+            spec with
+            {
+                Endpoints = endpoints with { FormerFronts = [.. endpoints.FormerFronts.Union(retired.Select(h => h.Name))] },
+            }
+        );
+        await Task.WhenAll(retired.Select(front => directory.Processes(front).KillAsync(time, cancel)));
+        foreach (var front in retired)
+            await ReleaseAsync(front.Name, cancel);
+    }
+
+    public async Task ReleaseAsync(string host, CancellationToken cancel)
+    {
+        var gone = Named(host);
+        // Otherwise status would keep naming its faults, and a later host of that name would inherit them.
+        if (directory.Load() is { HasNetwork: true } before && new ClusterNetwork(before) is { Faults.All.Count: > 0 } network)
+            network.Change(faults => faults.Heal(host), directory.HostOf);
+        var (spec, root) = (directory.Load().Without(gone), directory.Paths(gone).Root);
+        await SaveAsync(spec, cancel);
+        if (spec.HasNetwork)
+            new ClusterNetwork(spec).Remove(gone);
+        // The delete must not reach a volume's data through its mount.
+        MountTable.UnmountBelow(root);
+        if (Directory.Exists(root))
+            Directory.Delete(root, recursive: true);
+    }
+
+    private async Task JoinAsync(ForEachStep each, CancellationToken cancel)
+    {
+        List<ClusterHost> joined = [];
+        await each(async step =>
+            joined.Add(
+                await ChangeLock.HoldAsync(Kubeconfig, "ballast up", steps, time, (fence, token) => AddAsync(step, fence, token), cancel)
+            )
+        );
+        // Later steps label these Nodes and move pods to them. One that stays NotReady is reported when up ends.
+        using var api = ClientFactory.Create(Kubeconfig, "ballast");
+        var poll = new Poll(TimeSpan.FromMilliseconds(200), Timeout, time);
+        foreach (var host in joined.Where(host => host.IsNode))
+            await poll.UntilAsync(
+                async () => await api.Resources<V1Node>().FindAsync(null, host.Name, cancel) is { IsReady: true },
+                cancel
+            );
+    }
+
+    private async Task<ClusterHost> AddAsync(PlanStep step, WriteFence fence, CancellationToken cancel)
+    {
+        var (spec, host) = (directory.Load(), Named(step.Host));
+        if (spec.HasNetwork)
+            new ClusterNetwork(spec).PlugIn([(host, directory.Paths(host))]);
+        using var phases = new ClusterPhases(spec, [host], directory, program, steps, time, Timeout, fence);
+        await phases.RunAsync(cancel);
+        await SaveAsync(spec.Joined(host), cancel);
+        return host;
+    }
+
+    private async Task SaveAsync(ClusterSpec spec, CancellationToken cancel)
+    {
+        directory.Save(spec);
+        foreach (var front in spec.Fronts.Where(front => spec.Endpoints?.FormerFronts.Contains(front.Name) != true))
+            await new FrontChange(spec.Settled, front, directory, program, time).RunAsync(cancel);
+    }
+
+    private ClusterHost Named(string name) => directory.Load().Hosts.First(host => host.Name == name);
+}
