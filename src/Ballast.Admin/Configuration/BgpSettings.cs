@@ -107,6 +107,8 @@ public sealed record BgpSettings(uint Asn, IReadOnlyList<BgpPeer> Peers)
         var text = field.Required("64512");
         if (!uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var asn) || asn is 0 or uint.MaxValue)
             field.Refuse($"is \"{text}\", but should be a number from 1 to {uint.MaxValue - 1}");
+        else if (asn == 23456)
+            field.Refuse("is 23456, which old routers show in place of a larger number (AS_TRANS): give the real one");
         return asn;
     }
 

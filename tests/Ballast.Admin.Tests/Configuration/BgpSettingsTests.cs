@@ -41,6 +41,7 @@ public sealed class BgpSettingsTests : IDisposable
     [Theory]
     [InlineData("{peers: [{address: 10.0.1.1, asn: 1}]}", "bgp.asn: is required")]
     [InlineData("{asn: 1.10, peers: [{address: 10.0.1.1, asn: 1}]}", "should be a number from 1 to 4294967294")]
+    [InlineData("{asn: 1, peers: [{address: 10.0.1.1, asn: 23456}]}", "AS_TRANS")]
     [InlineData("{asn: 1}", "bgp.peers: is required")]
     [InlineData("{asn: 1, peers: [{address: router, asn: 2}]}", "should be an IP address")]
     [InlineData("{asn: 1, peers: [{address: 10.0.1.1, asn: 2}, {address: 10.0.1.1, asn: 2, zone: a}]}", "listed twice")]
