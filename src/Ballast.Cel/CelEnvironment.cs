@@ -5,6 +5,10 @@ using Ballast.Cel.Syntax;
 namespace Ballast.Cel;
 
 /// <summary>The variables, functions and types available to expressions. Immutable; start from <see cref="Kubernetes"/>.</summary>
+/// <remarks>
+/// The package <c>Cel</c> 0.3.3 has no type checker, no costs and none of Kubernetes' libraries, and cannot abort an evaluation. The parser
+/// uses no library either, because upstream's error messages are part of the API.
+/// </remarks>
 public sealed class CelEnvironment
 {
     private readonly Dictionary<string, List<Overload>> _functions;

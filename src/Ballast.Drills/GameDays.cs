@@ -6,6 +6,7 @@ using Ballast.Drills.Workloads;
 namespace Ballast.Drills;
 
 /// <summary>Runs a drill whenever it is due, until it is cancelled. Times that pass during a drill are not made up for.</summary>
+/// <remarks>It is a process outside the cluster, and not a controller, because it has to outlive a cold start to repair it.</remarks>
 public sealed class GameDays(BackupSchedule schedule, ISteps steps, TimeProvider time)
 {
     /// <summary>The wall clock may be set while we wait.</summary>

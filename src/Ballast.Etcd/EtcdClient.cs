@@ -4,6 +4,10 @@ namespace Ballast.Etcd;
 /// A client of one etcd cluster. Connections are opened on demand and shared by all calls; disposing it fails in-flight calls.
 /// Safe for concurrent use.
 /// </summary>
+/// <remarks>
+/// Each write is one call. Several in one transaction would share a revision, and a watch that resumes from the first would miss the
+/// others. An HTTP/2 client of our own would save 18 % of a merge patch, for a thousand lines that every write depends on.
+/// </remarks>
 public sealed class EtcdClient : IDisposable
 {
     private readonly EndpointPool? _pool;

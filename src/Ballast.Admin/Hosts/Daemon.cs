@@ -7,6 +7,7 @@ namespace Ballast.Admin.Hosts;
 /// A program that is to run on a host as long as the host does. On a machine of its own systemd supervises it; elsewhere a small shell
 /// script in a session of its own restarts it whenever it exits. The script outlives the command that started it, and its terminal.
 /// </summary>
+/// <remarks>A supervisor of our own would be one more process on each host, and nothing would supervise it.</remarks>
 /// <param name="Name"><c>kubelet</c>.</param>
 /// <param name="Command">The program and its arguments.</param>
 public sealed record Daemon(string Name, IReadOnlyList<string> Command)

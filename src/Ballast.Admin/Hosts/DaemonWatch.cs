@@ -3,6 +3,10 @@ namespace Ballast.Admin.Hosts;
 /// <summary>
 /// Tells a daemon that runs from one that is started over and over. One look cannot: its supervisor hides every exit within a second.
 /// </summary>
+/// <remarks>
+/// A Node cannot tell either: it stays Ready for 50 s after its kubelet has died, and for ever if that crashes after each heartbeat.
+/// Watching the process needs no help from the kubelet, so it works for an older build too.
+/// </remarks>
 /// <param name="daemon"><c>kubelet</c>.</param>
 internal sealed class DaemonWatch(HostPaths paths, string daemon, TimeProvider time)
 {

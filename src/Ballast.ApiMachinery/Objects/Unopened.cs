@@ -8,8 +8,12 @@ namespace Ballast.ApiMachinery.Objects;
 /// <summary>
 /// A parsed object or list stays text until something looks into it. Such a part can be compared, copied and written as bytes.
 /// System.Text.Json does not tell which parts those are, so its private fields are read. On a runtime that has other fields, every part
-/// counts as opened: that is slower, and gives the same results. See docs/decisions/0066-unopened-text.md.
+/// counts as opened: that is slower, and gives the same results. A test fails then.
 /// </summary>
+/// <remarks>
+/// Managed fields are half of an object, and each write would otherwise open them twice. A tree of our own would not fit the strategies and
+/// plugins, and keeping trees in the cache would take several times the memory of the text.
+/// </remarks>
 public static class Unopened
 {
     private static readonly bool CanTell = Probe();

@@ -11,6 +11,10 @@ namespace Ballast.ApiMachinery.Protobuf;
 /// (<c>readOnly: false</c>), the others are always there (<c>status: {}</c>, <c>rules: null</c>), times are in UTC, and fields and keys
 /// are in upstream's order. Objects that mean the same then have the same bytes, whether they came as JSON or as protobuf.
 /// </summary>
+/// <remarks>
+/// Without this, an object that a Go client reads and writes back would count as changed. One table, <c>fields.txt</c>, drives this, the
+/// encoder and the decoder: generated classes would be megabytes of code, with a conversion for each.
+/// </remarks>
 public sealed class TypedForm
 {
     // Each "{}" that a client sends can grow into a dozen fields. An object that gains more than this would not fit into etcd.

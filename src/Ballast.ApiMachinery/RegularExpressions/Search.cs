@@ -8,6 +8,11 @@ namespace Ballast.ApiMachinery.RegularExpressions;
 /// Pike's algorithm: all ways through a pattern ("threads") advance together, one character at a time. At most one thread is at each
 /// instruction, so memory depends only on the pattern, and time is linear in the text.
 /// </summary>
+/// <remarks>
+/// A tenant can choose both the pattern and the text, and neither of .NET's engines can be kept to a budget. One backtracks. The other does
+/// its work while it compiles, where it cannot be cancelled: 100 patterns like <c>\pL{900}</c> take 16 s and 1.2 GB. RE2 itself counts no
+/// steps either. The price is that there is no DFA, so a long text matches more slowly.
+/// </remarks>
 internal ref struct Search
 {
     private const int StepsBetweenCharges = 1 << 16;

@@ -15,6 +15,10 @@ namespace Ballast.ApiServer.CustomResources;
 /// Keeps the catalog in sync with the CRDs: accepted ones are served as soon as this server sees them, and deleted ones are dropped. A CRD
 /// with no relevant changes keeps its definitions and their caches.
 /// </summary>
+/// <remarks>
+/// Each served version is a definition of its own over the same storage prefix, so the handlers need not know about versions. The cache
+/// keeps objects as they are stored, so a dead conversion webhook cannot keep it from filling.
+/// </remarks>
 /// <param name="builtIn">Served beside them; if both claim a resource, the built-in one is served.</param>
 /// <param name="catalog">Receives the definitions.</param>
 /// <param name="storage">Holds their caches, which are closed when a CRD is removed.</param>

@@ -24,6 +24,10 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Groups;
 
 /// <summary>The resources that come with the server, in discovery's order.</summary>
+/// <remarks>
+/// This list decides what is served, and not the package KubernetesClient, whose models are those of the newest version. A server leaves
+/// out the fields that <c>merge-semantics.txt</c> marks as newer than its own.
+/// </remarks>
 public static class BuiltInResources
 {
     /// <param name="catalog">Where handlers find the stores of other resources once the server runs.</param>

@@ -10,8 +10,12 @@ namespace Ballast.ApiServer.Server;
 
 /// <summary>
 /// Gives the Node of this server's own host its label back, when its kubelet has registered it again and asks for that. A kubelet may not
-/// set the label, and its word is no proof. That an API server runs there is one (decision 44).
+/// set the label, and its word is no proof. That an API server runs there is one.
 /// </summary>
+/// <remarks>
+/// Any kubelet can create the taint, or a mirror pod of an API server. A list of control planes would be lost by a restore too, and a host
+/// that returns as a worker would inherit the role.
+/// </remarks>
 internal sealed class ControlPlaneRole(string node, IResourceCatalog catalog, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan CheckEvery = TimeSpan.FromSeconds(2);

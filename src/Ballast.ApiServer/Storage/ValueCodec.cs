@@ -12,6 +12,9 @@ namespace Ballast.ApiServer.Storage;
 /// JSON → protobuf, if asked for → write mark → encryption, if configured → etcd
 /// </code>
 /// </summary>
+/// <remarks>
+/// Patches, selectors, CEL and the cache all work on JSON. So that is the default for writes too: it needs no conversion on the way back.
+/// </remarks>
 /// <param name="root">What every key of the resource starts with: <c>/registry/pods/</c>.</param>
 /// <param name="resource">Selects the encryption providers.</param>
 /// <param name="format">Shared by all resources.</param>

@@ -12,6 +12,8 @@ namespace Ballast.Client.Informers;
 /// <remarks>
 /// Recent values are in a table of fixed size, where a new one displaces an old one. A value gets in when it is seen for the second time:
 /// most are seen once, such as uids, or very often.
+/// Fields are compared byte for byte, because whoever can write a pod could craft the collision of a hash. They are not dropped, because
+/// controllers write back what they have cached. So nobody may change a cached object in place, at any depth.
 /// </remarks>
 internal sealed class SharedParts
 {

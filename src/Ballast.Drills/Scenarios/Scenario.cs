@@ -7,6 +7,10 @@ using Ballast.Drills.Stages;
 namespace Ballast.Drills.Scenarios;
 
 /// <summary>One failure, and what it may cost.</summary>
+/// <remarks>
+/// Faults come from outside, and the components have no failpoints, so the build that passes is the build that ships. Limits follow from
+/// the timeouts involved, with room for two busy cores. No flag changes them, so "passed" means the same everywhere.
+/// </remarks>
 public abstract class Scenario
 {
     private protected Scenario(string name, string description) => (Name, Description) = (name, description);

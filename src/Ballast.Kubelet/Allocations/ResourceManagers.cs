@@ -18,6 +18,10 @@ namespace Ballast.Kubelet.Allocations;
 /// All of a node's <see cref="IResourceManager"/>s. Releasing works from their checkpoints, so it also covers pods that were deleted while
 /// the kubelet was down.
 /// </summary>
+/// <remarks>
+/// The checkpoints are upstream's, with its checksums, so that one kubelet can replace the other under running pods. One that cannot be
+/// read is skipped: if the kubelet stopped instead, the control plane's static pods would have none.
+/// </remarks>
 internal sealed class ResourceManagers
 {
     private readonly PodEnvironment _environment;

@@ -11,6 +11,7 @@ using Wire = ContainerdWire;
 namespace Ballast.Kubelet.Containerd;
 
 /// <summary>containerd's own API, for what CRI cannot do. It is served on the same socket.</summary>
+/// <remarks>These services are the same from 1.6 to 2.x, unlike the output of <c>ctr</c>. 1.6 has no transfer service.</remarks>
 /// <param name="cri">The connection to share.</param>
 /// <param name="lease">Keeps what these calls create from the garbage collector; null for none.</param>
 internal sealed class ContainerdClient(CriConnection cri, string? lease = null)

@@ -12,6 +12,7 @@ namespace Ballast.Kubelet.Containerd;
 /// Pulls images for a containerd that has no route to any registry. <c>ctr</c> downloads them itself and hands them over on the socket, so
 /// it can run in another network namespace.
 /// </summary>
+/// <remarks>A registry client of our own would have to read <c>hosts.toml</c> exactly as containerd does.</remarks>
 /// <param name="connection">The connection to containerd.</param>
 /// <param name="netns">The path of the namespace.</param>
 /// <param name="hostRoot">The folder that has the host's <c>etc</c>.</param>

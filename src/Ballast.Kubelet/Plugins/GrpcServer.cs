@@ -20,7 +20,11 @@ namespace Ballast.Kubelet.Plugins;
 /// <exception cref="RpcException">The call is refused.</exception>
 internal delegate Task<IMessage?> GrpcHandler(string method, byte[] request, CancellationToken cancel);
 
-/// <summary>Serves gRPC calls on a Unix socket, with Kestrel alone (decision 57). Only root can reach the socket.</summary>
+/// <summary>Serves gRPC calls on a Unix socket, with Kestrel alone. Only root can reach the socket.</summary>
+/// <remarks>
+/// Grpc.AspNetCore would need a web host with routing for each socket. One server for all sockets would let whoever may read the pod
+/// resources API register devices.
+/// </remarks>
 internal sealed class GrpcServer(string socket, GrpcHandler handle, ILoggerFactory logs) : IHttpApplication<HttpContext>
 {
     // A message comes behind a byte that says whether it is compressed, and four with its length.

@@ -8,6 +8,10 @@ namespace Ballast.Laboratory.Network;
 /// Lets this machine reach a cluster's Services. Their range is routed to one gateway address that every worker has. The machine uses
 /// whichever worker answers its ARP request first, and asks again when that one falls silent. No process is involved.
 /// </summary>
+/// <remarks>
+/// A multipath route would need a sysctl of the whole machine, and a kube-proxy on the machine would change its firewall. The machine's DNS
+/// stays as it is, because all clusters are <c>cluster.local</c>, and <c>resolv.conf</c> usually belongs to another program.
+/// </remarks>
 /// <param name="spec">A cluster that runs containers.</param>
 public sealed class ServiceAccess(ClusterSpec spec)
 {

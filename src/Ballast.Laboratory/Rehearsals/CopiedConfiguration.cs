@@ -7,6 +7,7 @@ using k8s.Models;
 namespace Ballast.Laboratory.Rehearsals;
 
 /// <summary>What the copy takes of a configuration: the version, the networks, and the flags that name nothing outside.</summary>
+/// <remarks>The file system is shared, so on a control plane a path would lead to the real audit log, or to etcd's data.</remarks>
 internal static partial class CopiedConfiguration
 {
     private const string Key = $"configmaps/kube-system/{ClusterObjects.ConfigurationName}";

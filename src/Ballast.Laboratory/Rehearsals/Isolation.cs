@@ -13,6 +13,7 @@ namespace Ballast.Laboratory.Rehearsals;
 /// mounts     an empty /run: none of the machine's daemons' sockets, and none of the records of up
 /// </code>
 /// </summary>
+/// <remarks>The kernel isolates, and not a setting, because that covers every way in which an object can name a host.</remarks>
 internal sealed class Isolation
 {
     /// <summary>The working folder may itself be below /run. The shell stays, as the first process, to reap orphans.</summary>

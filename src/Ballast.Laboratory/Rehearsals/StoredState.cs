@@ -7,6 +7,7 @@ using k8s;
 namespace Ballast.Laboratory.Rehearsals;
 
 /// <summary>An object in etcd, as the API server's <c>/debug/stored</c> describes it.</summary>
+/// <remarks>Ordinary lists would stop at the first unreadable value, omit kinds that are no longer served, and need webhooks.</remarks>
 /// <param name="Key">Below the store's prefix.</param>
 /// <param name="Resource"><c>deployments.apps</c>.</param>
 /// <param name="Name"><c>shop/web</c>.</param>

@@ -12,6 +12,10 @@ using Ballast.Monitoring.Doctor;
 namespace Ballast.Monitoring.Dashboard;
 
 /// <summary><c>ballast dashboard</c>: one live, read-only page about a cluster.</summary>
+/// <remarks>
+/// It has to work without the API, so it is not a pod, and has a password in place of a TokenReview. It shows commands and never runs them,
+/// so a stolen session cannot change the cluster.
+/// </remarks>
 /// <param name="serving">Where to listen, and with which certificate.</param>
 /// <param name="password">What people sign in with.</param>
 /// <param name="listening">Called once the page can be opened.</param>

@@ -10,6 +10,7 @@ public enum Severity
     Ok,
 
     /// <summary>A common default or a legitimate choice that production clusters should reconsider.</summary>
+    /// <remarks>Never a warning, because a tool that fails on every new cluster gets ignored.</remarks>
     Advice,
 
     /// <summary>The check could not see what it needs.</summary>

@@ -11,6 +11,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Ballast.TestClusters.Hosting;
 
 /// <summary>What the components of one cluster share: a folder, a CA, a clock and a log.</summary>
+/// <remarks>
+/// The clock runs, because with one that stands still every retry in the components would wait for the test. Metrics stay global to the
+/// process: a load context for each cluster would compile all code again.
+/// </remarks>
 internal sealed class ClusterEnvironment : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Ballast.TestClusters.Injection;
 
 /// <summary>Does to the test's requests what its faults say. It outlives restarts of the API server.</summary>
+/// <remarks>It is a hook behind authorization, because a proxy in front would hide the client's certificate.</remarks>
 internal sealed class FaultInjector
 {
     private static readonly string[] OwnAgents = ["kube-controller-manager", "kube-scheduler", "kubelet", Hosting.AdminClient.UserAgent];

@@ -9,6 +9,7 @@ namespace Ballast.ApiServer.Storage.Caching;
 /// so that the revision of the last event is the revision every cache has reached, also those of resources that nobody changes. (etcd's
 /// progress notifications are not used for that: before 3.4.25 and 3.5.8 they can overtake events.)
 /// </summary>
+/// <remarks>One watch also costs etcd less than one for each resource. Other programs' keys are received and dropped.</remarks>
 internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, TimeProvider time, ILogger<WatchFeed> log)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
