@@ -14,7 +14,7 @@ public sealed class DocsOnAClusterTests(ClusterFixture fixture) : ClusterTest(fi
     public async Task What_only_looks_succeeds(string program)
     {
         var commands = ConsoleCommand
-            .All.Where(c => c.Program == program && OnlyLooks(c))
+            .All.Where(c => c.Program == program && !c.IsStep && OnlyLooks(c))
             .DistinctBy(c => string.Join(' ', c.Arguments))
             .ToArray();
         Assert.NotEmpty(commands);

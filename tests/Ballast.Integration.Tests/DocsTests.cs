@@ -37,7 +37,7 @@ public sealed class DocsTests
     public void Every_ballast_command_has_its_words_and_flags()
     {
         var commands = ConsoleCommand.All.Where(c => c.Program == "ballast").ToArray();
-        Assert.NotEmpty(commands);
+        Assert.Contains(commands, c => c.IsStep);
         Assert.Empty(commands.Select(Wrong).OfType<string>());
     }
 

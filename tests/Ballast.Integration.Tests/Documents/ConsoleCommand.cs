@@ -8,6 +8,9 @@ namespace Ballast.Integration.Tests.Documents;
 /// <param name="Arguments">As the shell would split them.</param>
 public sealed partial record ConsoleCommand(string Where, string Program, IReadOnlyList<string> Arguments)
 {
+    /// <summary>Whether it is in a list of steps, where it may depend on the earlier ones.</summary>
+    public bool IsStep { get; private init; }
+
     /// <summary>The words that are no flags: <c>node kill control-plane-1</c>.</summary>
     public IEnumerable<string> Words => Arguments.Where(a => !a.StartsWith('-'));
 
@@ -41,14 +44,18 @@ public sealed partial record ConsoleCommand(string Where, string Program, IReadO
     {
         var name = Path.GetRelativePath(Root(), file);
         var inConsole = false;
-        foreach (var (number, line) in File.ReadLines(file).Index())
+        foreach (var (number, indented) in File.ReadLines(file).Index())
         {
+            var line = indented.TrimStart();
             if (line.StartsWith("```", StringComparison.Ordinal))
                 inConsole = line == "```console";
             else if (inConsole && line.StartsWith("$ ", StringComparison.Ordinal))
             {
                 foreach (var command in Parse($"{name}:{number + 1}", line[2..]))
-                    yield return command;
+                    yield return command with
+                    {
+                        IsStep = line != indented,
+                    };
             }
         }
     }
