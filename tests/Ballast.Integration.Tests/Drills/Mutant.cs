@@ -13,8 +13,8 @@ internal sealed record Mutant(string Project, string Source, string Original, st
             ["TCP checks only"] = new(
                 "Ballast.LoadBalancer",
                 "Health/ReadyzProbe.cs",
-                "using var response = await _http.GetAsync",
-                "if (await AcceptsAsync(address, cancel) == true) return null; using var response = await _http.GetAsync"
+                "using var response = await _http.GetAsync(new",
+                "if (await AcceptsAsync(address, cancel) == true) return null; using var response = await _http.GetAsync(new"
             ),
             ["fenced pods not stopped"] = new(
                 "Ballast.Kubelet",

@@ -6,6 +6,7 @@ namespace Ballast.Integration.Tests.Drills;
 public sealed class MutantTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "Smoke")]
     public void Every_sabotage_still_fits_its_source() => Assert.All(Mutant.All.Values, mutant => mutant.Mutate());
 
     [Fact]
