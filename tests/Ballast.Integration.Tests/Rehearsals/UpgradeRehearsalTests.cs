@@ -88,7 +88,9 @@ public sealed class UpgradeRehearsalTests : IDisposable
         var run = await RehearseAsync(await BackupOfAsync(format));
 
         Assert.True(run.Code == 0, run.Error + run.Output);
-        Assert.EndsWith("nothing would break.", Assert.Single(run.Lines), StringComparison.Ordinal);
+        Assert.EndsWith("nothing would break.", run.Lines[^1], StringComparison.Ordinal);
+        // Up to 0.9.0, a cluster with hollow pods had no StorageClass.
+        Assert.All(run.Lines.Skip(1).SkipLast(1), row => Assert.Matches(@"^note +change +storageclasses\S+ local-path +is created", row));
     }
 
     [Theory]
