@@ -58,7 +58,9 @@ public sealed class UpgradeRehearsalTests : IDisposable
     {
         await using var cluster = await UpAsync(FreePort(), "healthy.yaml", "troubled.yaml");
         const string Pods = "jsonpath={range .items[*]}{.metadata.uid} {.status.containerStatuses[0].containerID}{end}";
-        var pods = await cluster.KubectlAsync("get", "pods", "-A", "-o", Pods);
+        // The cluster's own CronJob adds a pod every minute.
+        string[] listPods = ["get", "pods", "-A", "-l", "!batch.kubernetes.io/job-name", "-o", Pods];
+        var pods = await cluster.KubectlAsync(listPods);
         (await cluster.EtcdctlAsync("put", "/registry/limitranges/default/torn", "garbage")).MustSucceed();
 
         var run = await RehearseAsync("--name", cluster.Name, "--data-dir", cluster.DataDirectory, "-o", "json");
@@ -76,7 +78,7 @@ public sealed class UpgradeRehearsalTests : IDisposable
         (await cluster.EtcdctlAsync("del", "/registry/limitranges/default/torn")).MustSucceed();
         await TestCluster.EventuallyAsync(async () => await cluster.KubectlAsync("get", "--raw", "/readyz") == "ok", Limit, "it is ready");
         Assert.Contains("v1.36.2", await cluster.KubectlAsync("get", "--raw", "/version"), StringComparison.Ordinal);
-        Assert.Equal(pods, await cluster.KubectlAsync("get", "pods", "-A", "-o", Pods));
+        Assert.Equal(pods, await cluster.KubectlAsync(listPods));
         LeavesNothing();
     }
 
