@@ -6,7 +6,7 @@ namespace Ballast.Architecture.Tests;
 public sealed partial class ReleaseGateTests
 {
     private const string Checkout = """
-        mkdir -p eng docs/reference
+        mkdir -p eng docs/internals
         cp "$0"/eng/release eng
         echo '<Version>1.2.0</Version>' >Directory.Build.props
         cat >eng/test <<'END'
@@ -16,7 +16,7 @@ public sealed partial class ReleaseGateTests
         END
         chmod +x eng/test
         printf 'old tests 1 0 0 0\ndone tests 2 0 0 0\nbad tests 3\n  1 0 1\nskips tests 4 0 1 0\ncrash tests 5 0 0 1\n' >eng/release-shards
-        printf '| `%s` | %s | %s | | |\n' old passed 1.1.0 done passed 1.2.0 bad - - skips - - crash - - >docs/reference/release-gate.md
+        printf '| `%s` | %s | %s | | |\n' old passed 1.1.0 done passed 1.2.0 bad - - skips - - crash - - >docs/internals/release-gate.md
         export GIT_CONFIG_GLOBAL=/dev/null; unset $(git rev-parse --local-env-vars)
         git init -qb main; git add -A; git -c user.name=test -c user.email=test@example.com commit -qm all
 
@@ -57,7 +57,7 @@ public sealed partial class ReleaseGateTests
         Assert.Equal(
             Regex.Matches(Shards, @"(?m)^[a-z]\S*").Select(shard => shard.Value),
             Regex
-                .Matches(File.ReadAllText(Path.Combine(Repository.Root.FullName, "docs/reference/release-gate.md")), @"(?m)(?<=^\| `)[^`]+")
+                .Matches(File.ReadAllText(Path.Combine(Repository.Root.FullName, "docs/internals/release-gate.md")), @"(?m)(?<=^\| `)[^`]+")
                 .Select(row => row.Value)
         );
 
