@@ -246,6 +246,13 @@ public static class ClusterObjects
                 if (!await poll.NextAsync(cancel))
                     throw new ClusterException($"the kubelet of {node} did not register its node {poll.Within}");
             }
+            catch (Exception lost)
+                when (lost is HttpRequestException { InnerException: IOException } || (lost is HttpOperationException e && e.Code >= 500))
+            {
+                // After a restore, the endpoint leads to API servers without etcd until it has ejected them. The patch is idempotent.
+                if (!await poll.NextAsync(cancel))
+                    throw;
+            }
         }
     }
 }
