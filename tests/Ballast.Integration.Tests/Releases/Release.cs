@@ -18,6 +18,12 @@ internal sealed record Release(string Format)
     /// <summary>Where its cluster was, so that the files are opened as they were written.</summary>
     public string Home => $"/tmp/ballast-format-{Format}";
 
+    /// <summary>The uid that the ConfigMap <c>undone</c> had before it was deleted; null before 0.10.0.</summary>
+    public string? UndoneUid => File.Exists(FileOf("undone-uid.txt")) ? File.ReadAllText(FileOf("undone-uid.txt")) : null;
+
+    /// <summary>Whether it has installed the chart of <c>cluster.yaml</c>.</summary>
+    public bool HasChart => Formats.SkipWhile(format => format != "6-0.10.0").Contains(Format);
+
     public string FileOf(string name) => Path.Combine(Records, $"format-{Format}", name);
 
     /// <summary>The lines <c>COMMAND: WORDS</c> of a record.</summary>

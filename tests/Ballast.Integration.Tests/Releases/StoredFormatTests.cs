@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.Admin.Prerequisites;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Releases;
@@ -19,8 +20,9 @@ public sealed class StoredFormatTests
     [MemberData(nameof(Earlier))]
     public async Task An_earlier_release_starts_with_all_its_objects(string format)
     {
-        await using var cluster = await OpenAsync(new Release(format));
-        await HasAllObjectsAsync(cluster);
+        var release = new Release(format);
+        await using var cluster = await OpenAsync(release);
+        await HasAllObjectsAsync(cluster, release);
     }
 
     [Theory]
@@ -40,7 +42,7 @@ public sealed class StoredFormatTests
     {
         var release = new Release(format);
         await using var cluster = await OpenAsync(release);
-        await HasAllObjectsAsync(cluster);
+        await HasAllObjectsAsync(cluster, release);
 
         (await cluster.BallastAsync(Timeout, "upgrade", "apply", "--yes")).MustSucceed();
         var (backups, key) = ($"{release.Home}/backups", $"{release.Home}/backup.key");
@@ -56,10 +58,23 @@ public sealed class StoredFormatTests
             await RestoreAsync(cluster, snapshot, key);
         else
             await RestoreToEndOfLogAsync(cluster, release, snapshot, key);
-        await HasAllObjectsAsync(cluster);
+        await HasAllObjectsAsync(cluster, release);
+
+        if (release.HasChart)
+            await KnowsItsChartAsync(cluster, release);
 
         (await cluster.BallastAsync("etcd", "snapshot", "schedule", "0 0 1 1 *", "--target", backups, "--key", key)).MustSucceed();
         await PrintsAllReleasedFieldsAsync(cluster, release);
+    }
+
+    /// <summary>A release that this build took for another's, or for changed, would be refused or run its hooks again.</summary>
+    private static async Task KnowsItsChartAsync(TestCluster cluster, Release release)
+    {
+        Assert.Equal("released", await cluster.KubectlAsync("get", "configmap/notes", "-n", "notes", "-o", "jsonpath={.data.text}"));
+        if (InstalledPrograms.Find("helm") is null)
+            TestContext.Current.AddWarning("without helm, the plan for the recorded chart is not checked");
+        else
+            Assert.Contains("Nothing to change.", (await cluster.UpAgainAsync("-f", release.FileOf("../cluster.yaml"))).Lines);
     }
 
     private static async Task RestoreAsync(TestCluster cluster, string snapshot, string key) =>
@@ -98,7 +113,7 @@ public sealed class StoredFormatTests
         }
     }
 
-    private static async Task HasAllObjectsAsync(TestCluster cluster)
+    private static async Task HasAllObjectsAsync(TestCluster cluster, Release release)
     {
         Assert.Equal("grüß dich AP8=", await GetAsync("configmap/settings", "{.data.greeting} {.binaryData.bytes}"));
         Assert.Equal("c2VjcmV0", await GetAsync("secret/password", "{.data.password}"));
@@ -107,6 +122,8 @@ public sealed class StoredFormatTests
         await cluster.KubectlAsync("rollout", "status", "deployment/web", "--timeout=120s");
         // A new default in the template would roll every workload.
         Assert.Single((await cluster.KubectlAsync("get", "replicasets", "-o", "name")).Trim().Split('\n'));
+        if (release.UndoneUid is { } uid)
+            Assert.Equal($"{uid} back", await GetAsync("configmap/undone", "{.metadata.uid} {.data.state}"));
 
         Task<string> GetAsync(string name, string fields) => cluster.KubectlAsync("get", name, "-o", $"jsonpath={fields}");
     }
