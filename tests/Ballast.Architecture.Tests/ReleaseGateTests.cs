@@ -42,6 +42,10 @@ public sealed partial class ReleaseGateTests
 
     [Theory]
     [InlineData("eng/release done", "ran 2 0 0 0", 0)]
+    [InlineData("eng/release skips", "unproven", 1)]
+    [InlineData("eng/release --allow-unproven skips", "unproven", 0)]
+    [InlineData("eng/release --allow-unproven bad", "failed", 1)]
+    [InlineData("eng/release --names", """["old","done","bad","skips","crash"]""", 0)]
     [InlineData("eng/release dne", "there is no shard \"dne\"", 2)]
     [InlineData("touch New.cs; eng/release done", "the work tree has changes", 2)]
     public async Task A_named_shard_runs_again_on_a_commit(string command, string words, int code)
