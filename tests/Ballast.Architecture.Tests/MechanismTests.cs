@@ -18,4 +18,14 @@ public sealed class MechanismTests
             from Match match in Regex.Matches(source.Text, pattern)
             select $"{project.Name}/{source.Path} has \"{match.Value}\": use Ballast.ComponentBase/{homes[0]}"
         );
+
+    /// <summary>A port is free again once its listener has closed, and any outgoing connection may take it.</summary>
+    [Fact]
+    public void No_test_finds_a_port_by_closing_a_listener() =>
+        Repository.AssertNone(
+            from project in Repository.Projects("tests")
+            from source in project.Sources
+            where Regex.IsMatch(source.Text, @"using var (\w+) = new TcpListener.*\n.*\n *return .*\1\.LocalEndpoint")
+            select $"{project.Name}/{source.Path} returns the port of a closed listener: use TestPort.Reserve"
+        );
 }

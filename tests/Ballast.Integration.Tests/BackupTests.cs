@@ -1,7 +1,9 @@
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Ballast.Admin.Hosts;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Testing;
 
 namespace Ballast.Integration.Tests;
 
@@ -98,7 +100,7 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
             "the change log has metrics"
         );
         var host = new HostPaths(Cluster.HostFolder("control-plane-1"));
-        var (address, done) = (OnCallTests.FreePortOn(HostIdentity.Read(host).Address), new TaskCompletionSource());
+        var (address, done) = (new IPEndPoint(HostIdentity.Read(host).Address, TestPort.Reserve()), new TaskCompletionSource());
         var dashboard = Cluster.BallastKilledWhenAsync(done.Task, OnCallTests.DashboardOn(host, address));
         using var http = Readyz.TrustingClient(host.Pki("ca.crt"));
         try

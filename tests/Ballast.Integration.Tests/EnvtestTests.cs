@@ -28,7 +28,7 @@ public sealed class EnvtestTests : IDisposable
         await using var etcd = await EtcdCluster.StartAsync();
         using var pki = new TestPki(_folder);
         pki.Write("admin", pki.Client("admin", "system:masters"));
-        var port = TestApiServer.FreePort();
+        var port = TestPort.Reserve();
         using var server = Process.Start($"{assets}/kube-apiserver", Flags(etcd.Members[0].ClientUrl, port));
         try
         {

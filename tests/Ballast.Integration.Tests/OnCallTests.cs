@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Ballast.Admin.Hosts;
 using Ballast.ComponentBase.Linux;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts;
+using Ballast.Testing;
 
 namespace Ballast.Integration.Tests;
 
@@ -24,7 +24,7 @@ public sealed class OnCallTests(ITestOutputHelper output)
     {
         await using var cluster = await TestCluster.UpAsync("--workers", "1");
         var survivor = new HostPaths(cluster.HostFolder("control-plane-3"));
-        var address = FreePortOn(HostIdentity.Read(survivor).Address);
+        var address = new IPEndPoint(HostIdentity.Read(survivor).Address, TestPort.Reserve());
         var done = new TaskCompletionSource();
         var dashboard = cluster.BallastKilledWhenAsync(done.Task, DashboardOn(survivor, address));
         using var http = Readyz.TrustingClient(survivor.Pki("ca.crt"));
@@ -232,12 +232,5 @@ public sealed class OnCallTests(ITestOutputHelper output)
     {
         using var stream = new StreamReader(await http.GetStreamAsync("/stream", Cancel));
         return JsonNode.Parse((await stream.ReadLineAsync(Cancel))!["data: ".Length..])!["sections"]!;
-    }
-
-    internal static IPEndPoint FreePortOn(IPAddress address)
-    {
-        using var listener = new TcpListener(address, 0);
-        listener.Start();
-        return (IPEndPoint)listener.LocalEndpoint;
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Ballast.Admin.Status;
 using Ballast.Etcd;
+using Ballast.Testing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.Admin.Tests.Status;
@@ -51,7 +52,7 @@ public sealed class ProbeTests
     [Fact]
     public async Task An_etcd_member_that_is_late_is_unknown_and_one_that_is_away_is_not()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        using var listener = new TcpListener(IPAddress.Loopback, TestPort.Reserve());
         listener.Start();
         var member = new Uri($"http://{listener.LocalEndpoint}");
         using var etcd = new EtcdClient(new EtcdOptions([member]) { ReadTimeout = TimeSpan.FromMinutes(1) }, TimeProvider.System);

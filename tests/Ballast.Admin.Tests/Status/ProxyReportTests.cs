@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Ballast.Admin.Status;
 using Ballast.ComponentBase.Serving;
-using Ballast.Testing.ApiServer;
+using Ballast.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Admin.Tests.Status;
@@ -30,7 +30,7 @@ public sealed class ProxyReportTests
     [InlineData("""{"healthy": false, "reason": "no\u001bmodule"}""", "kube-proxy@w1 is not ready: no module")]
     public async Task What_a_proxy_knows_counts_before_the_API_hears_of_it(string report, string? problem)
     {
-        var (port, details) = (TestApiServer.FreePort(), JsonNode.Parse(report)!.AsObject());
+        var (port, details) = (TestPort.Reserve(), JsonNode.Parse(report)!.AsObject());
         await using var proxy = await PlainServer.StartAsync(
             new(IPAddress.Loopback, port),
             http => PlainServer.AnswerAsync(http, (bool)details["healthy"]!, details),
@@ -45,9 +45,9 @@ public sealed class ProxyReportTests
     [Fact]
     public async Task A_refused_port_is_a_problem_only_together_with_the_kubelets()
     {
-        using var kubelet = new TcpListener(IPAddress.Loopback, 0);
+        using var kubelet = new TcpListener(IPAddress.Loopback, TestPort.Reserve());
         kubelet.Start();
-        var reports = new ProxyReports(TestApiServer.FreePort(), ((IPEndPoint)kubelet.LocalEndpoint).Port);
+        var reports = new ProxyReports(TestPort.Reserve(), ((IPEndPoint)kubelet.LocalEndpoint).Port);
         Assert.Empty(await reports.ProblemsAsync(Hosts, Cancel));
 
         kubelet.Stop();

@@ -55,7 +55,7 @@ public sealed class StaticManifestTests : IDisposable
     {
         Write("policies/keep.yaml", $"{Policy}---\n{Binding}");
         Write("policies/notes.txt", "not a manifest");
-        Write("webhooks/hook.yml", Webhook.Replace("PORT", $"{TestApiServer.FreePort()}"));
+        Write("webhooks/hook.yml", Webhook.Replace("PORT", $"{TestPort.Reserve()}"));
         Write(
             "admission.yaml",
             $$"""

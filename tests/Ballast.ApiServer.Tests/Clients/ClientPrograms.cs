@@ -18,20 +18,23 @@ public sealed class ClientPrograms
     private static readonly TimeSpan FetchTimeout = TimeSpan.FromMinutes(5);
 
     private readonly string _cache = Path.Combine(Path.GetTempPath(), "ballast-test-clients");
-    private readonly Lazy<Task<string>> _debianKubectl;
-    private readonly Lazy<Task<string>> _javaScript;
-
-    public ClientPrograms()
-    {
-        _debianKubectl = new(FetchKubectlAsync);
-        _javaScript = new(InstallJavaScriptAsync);
-    }
+    private readonly Lock _gate = new();
+    private Task<string>? _debianKubectl;
+    private Task<string>? _javaScript;
 
     /// <summary>The program's path: <c>machine</c>'s own, or <c>debian</c>'s.</summary>
-    public async Task<string> KubectlAsync(string whose) => whose == "debian" ? await _debianKubectl.Value : "kubectl";
+    public async Task<string> KubectlAsync(string whose) =>
+        whose == "debian" ? await Share(ref _debianKubectl, FetchKubectlAsync) : "kubectl";
 
     /// <summary>A folder with the JavaScript client and the scripts that use it.</summary>
-    public Task<string> JavaScriptFolderAsync() => _javaScript.Value;
+    public Task<string> JavaScriptFolderAsync() => Share(ref _javaScript, InstallJavaScriptAsync);
+
+    /// <summary>A download that has failed fails only the tests that were waiting for it.</summary>
+    private Task<string> Share(ref Task<string>? shared, Func<Task<string>> fetch)
+    {
+        lock (_gate)
+            return shared = shared is { IsFaulted: false, IsCanceled: false } ? shared : fetch();
+    }
 
     private Task<string> FetchKubectlAsync() =>
         FetchOnceAsync(

@@ -54,7 +54,7 @@ public sealed class SideBySideTests
                 Storage = o.Storage with { Protobuf = storeProtobuf, EncryptionConfig = keys.Path },
             }
         );
-        var (folder, port) = (Path.GetDirectoryName(server.KubeconfigPath), TestApiServer.FreePort());
+        var (folder, port) = (Path.GetDirectoryName(server.KubeconfigPath), TestPort.Reserve());
         var flags =
             $"--etcd-servers={etcd.Members[0].ClientUrl.GetLeftPart(UriPartial.Authority)} --encryption-provider-config={keys.Path} "
             + $"--bind-address=127.0.0.1 --secure-port={port} --advertise-address=192.0.2.1 --endpoint-reconciler-type=none "

@@ -4,6 +4,7 @@ using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Overrides;
 using Ballast.ComponentBase.Commands;
 using Ballast.Etcd;
+using Ballast.Testing;
 using Ballast.Testing.ApiServer;
 using Ballast.Testing.Etcd;
 using static Ballast.ApiServer.Tests.Storage.StorageTesting;
@@ -58,7 +59,7 @@ public sealed class EtcdOverrideTests
     public async Task A_server_is_ready_without_the_etcd_of_Events()
     {
         await using var main = await EtcdCluster.StartAsync();
-        string[] overrides = [$"/events#http://127.0.0.1:{TestApiServer.FreePort()}"];
+        string[] overrides = [$"/events#http://127.0.0.1:{TestPort.Reserve()}"];
         await using var server = await TestApiServer.StartAsync(main, options => options with { EtcdServersOverrides = overrides });
         Assert.StartsWith("test-", await server.NamespaceAsync(), StringComparison.Ordinal);
     }

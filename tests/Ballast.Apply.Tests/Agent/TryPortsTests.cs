@@ -1,6 +1,5 @@
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
-using Ballast.Apply.Tests.Ssh;
 using Ballast.Testing;
 
 namespace Ballast.Apply.Tests.Agent;
@@ -16,7 +15,7 @@ public sealed class TryPortsTests : IDisposable
     {
         var (marker, cancel) = (Path.Combine(_folder.Path, "listening"), TestContext.Current.CancellationToken);
         var agent = new HostAgent(new(_folder.Path), "ballast", null!, TimeProvider.System);
-        HostPort[] ports = [new("127.0.0.1", TestSshd.FreePort())];
+        HostPort[] ports = [new("127.0.0.1", TestPort.Reserve())];
 
         var holding = new HoldPorts(ports, marker).AnswerAsync(agent, cancel);
         await Eventually.TrueAsync(() => File.Exists(marker), "it listens");

@@ -188,7 +188,7 @@ public sealed class SshHostTests(TestSshd sshd) : IClassFixture<TestSshd>, IAsyn
 
         await RefusedAsync(SshFailure.Unreachable, "cp1 does not answer over SSH (Connection timed out", config: "ConnectTimeout 1");
         Assert.InRange(watch.Elapsed, TimeSpan.FromSeconds(1), Patience.Seconds(9));
-        await RefusedAsync(SshFailure.Unreachable, "Connection refused", new("127.0.0.1") { Port = TestSshd.FreePort() });
+        await RefusedAsync(SshFailure.Unreachable, "Connection refused", new("127.0.0.1") { Port = TestPort.Reserve() });
     }
 
     [Theory]

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using Ballast.Apply.Ssh;
 using Ballast.ComponentBase.Processes;
 using Ballast.Testing;
@@ -50,15 +48,11 @@ public sealed class TestSshd : IAsyncLifetime
           -o KexAlgorithms=curve25519-sha256 -o MaxStartups=100
         """;
 
-    // Bound until sshd listens, so that no outgoing connection takes the port meanwhile. Both allow its reuse.
-    private readonly Socket _reservation = Reserve();
     private Process? _sshd;
-
-    public TestSshd() => Port = ((IPEndPoint)_reservation.LocalEndPoint!).Port;
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-sshd-").FullName;
 
-    public int Port { get; }
+    public int Port { get; } = TestPort.Reserve();
 
     public string HostKey => File.ReadAllText(Path.Combine(Folder, "host.pub")).Trim();
 
@@ -87,13 +81,6 @@ public sealed class TestSshd : IAsyncLifetime
         return new() { ConfigFile = $"{folder}/config" };
     }
 
-    public static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
-
     public async ValueTask InitializeAsync()
     {
         _sshd = new ProcessSpec("unshare", "--mount", "sh", "-ec", Start, "sh", Folder, $"{Port}").Start();
@@ -102,7 +89,6 @@ public sealed class TestSshd : IAsyncLifetime
             () => _sshd.HasExited || (File.Exists(log) && File.ReadAllText(log).Contains("Server listening", StringComparison.Ordinal)),
             "sshd listens"
         );
-        _reservation.Dispose();
         if (_sshd.HasExited)
             Assert.Fail(
                 $"sshd does not start: {await _sshd.StandardError.ReadToEndAsync()}{(File.Exists(log) ? File.ReadAllText(log) : "")}"
@@ -114,14 +100,6 @@ public sealed class TestSshd : IAsyncLifetime
         _sshd!.Kill(entireProcessTree: true);
         await _sshd.WaitForExitAsync();
         _sshd.Dispose();
-        _reservation.Dispose();
         Directory.Delete(Folder, recursive: true);
-    }
-
-    private static Socket Reserve()
-    {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return socket;
     }
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Ballast.ComponentBase.Processes;
 using Ballast.Drills.Workloads;
 using Ballast.Testing;
@@ -18,7 +17,7 @@ public sealed class DatabaseClientTests
     public async Task Only_what_the_server_has_committed_without_a_notice_is_acknowledged()
     {
         Assert.SkipUnless(Directory.Exists(Versions) && Environment.IsPrivilegedProcess, "it needs root, and Debian's postgresql");
-        var server = FreePort();
+        var server = new IPEndPoint(IPAddress.Loopback, TestPort.Reserve());
         var folder = await AsPostgresAsync("mktemp -d -p /tmp");
         using var client = new DatabaseClient("secret");
         Assert.True(Outage.Explains(await Assert.ThrowsAsync<NpgsqlException>(() => QueryAsync("select 1"))));
@@ -58,13 +57,6 @@ public sealed class DatabaseClientTests
         Task<List<string>> QueryAsync(string sql) => client.QueryAsync(server, sql, Cancel);
 
         Task WaitingAsync(int count) => Eventually.TrueAsync(async () => (await QueryAsync($"select pid {Waiting}")).Count == count);
-    }
-
-    private static IPEndPoint FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return (IPEndPoint)listener.LocalEndpoint;
     }
 
     private static async Task<string> AsPostgresAsync(string script)

@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Releases;
+using Ballast.Testing;
 
 namespace Ballast.Integration.Tests.Rehearsals;
 
@@ -27,7 +28,7 @@ public sealed class UpgradeRehearsalTests : IDisposable
     public async Task A_healthy_cluster_passes_in_silence_and_nothing_outside_is_called()
     {
         var (snapshot, keys) = (Path.Combine(_folder, "backup.db"), Path.Combine(_folder, "encryption.yaml"));
-        var port = FreePort();
+        var port = TestPort.Reserve();
         await using (var cluster = await UpAsync(port, "healthy.yaml", "guarded.yaml"))
         {
             (await cluster.BallastAsync("etcd", "snapshot", "save", snapshot)).MustSucceed();
@@ -56,7 +57,7 @@ public sealed class UpgradeRehearsalTests : IDisposable
     [Trait("Category", "Long")]
     public async Task What_would_break_is_named_and_the_cluster_itself_is_not_touched()
     {
-        await using var cluster = await UpAsync(FreePort(), "healthy.yaml", "troubled.yaml");
+        await using var cluster = await UpAsync(TestPort.Reserve(), "healthy.yaml", "troubled.yaml");
         const string Pods = "jsonpath={range .items[*]}{.metadata.uid} {.status.containerStatuses[0].containerID}{end}";
         // The cluster's own CronJob adds a pod every minute.
         string[] listPods = ["get", "pods", "-A", "-l", "!batch.kubernetes.io/job-name", "-o", Pods];
@@ -148,13 +149,6 @@ public sealed class UpgradeRehearsalTests : IDisposable
         Assert.Contains("nothing was restored: not permitted", refused.Error, StringComparison.Ordinal);
         Assert.Contains("is not cut off from the network", inside.Error, StringComparison.Ordinal);
         LeavesNothing();
-    }
-
-    private static int FreePort()
-    {
-        using var probe = new TcpListener(IPAddress.Loopback, 0);
-        probe.Start();
-        return ((IPEndPoint)probe.LocalEndpoint).Port;
     }
 
     private static async Task<TestCluster> UpAsync(int hooks, params string[] manifests)

@@ -30,12 +30,7 @@ internal sealed class DockerRegistry : IAsyncDisposable
     /// <summary>Its certificate, which nobody trusts.</summary>
     public string Certificate => _folder["tls.crt"];
 
-    public static string FreeAddress()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return listener.LocalEndpoint.ToString()!;
-    }
+    public static string FreeAddress() => $"127.0.0.1:{TestPort.Reserve()}";
 
     public async Task StartAsync(bool withTls = false, bool withPassword = false)
     {

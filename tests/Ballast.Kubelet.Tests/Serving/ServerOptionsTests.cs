@@ -5,7 +5,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Ballast.Kubelet.Tests.Api;
 using Ballast.Testing;
-using Ballast.Testing.ApiServer;
 
 namespace Ballast.Kubelet.Tests.Serving;
 
@@ -16,7 +15,7 @@ public sealed class ServerOptionsTests : WholeKubelet
     [Fact]
     public async Task Health_and_nothing_else_is_served_in_plain_HTTP()
     {
-        var endpoint = new IPEndPoint(IPAddress.Loopback, TestApiServer.FreePort());
+        var endpoint = new IPEndPoint(IPAddress.Loopback, TestPort.Reserve());
         Run(change: o => o with { Server = new() { Healthz = endpoint } });
         await UntilListeningAsync(endpoint.Port);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://{endpoint}") };
@@ -28,7 +27,7 @@ public sealed class ServerOptionsTests : WholeKubelet
     [Fact]
     public async Task Health_is_open_without_credentials_and_checks_those_that_are_given()
     {
-        var port = TestApiServer.FreePort();
+        var port = TestPort.Reserve();
         var review = new
         {
             status = new
@@ -68,7 +67,7 @@ public sealed class ServerOptionsTests : WholeKubelet
     [InlineData(true)]
     public async Task TLS_12_has_the_chosen_cipher_suite_or_is_refused(bool requiresTls13)
     {
-        var port = TestApiServer.FreePort();
+        var port = TestPort.Reserve();
         Run(change: o =>
             o with
             {
@@ -85,7 +84,7 @@ public sealed class ServerOptionsTests : WholeKubelet
     [Fact]
     public async Task What_is_only_read_refuses_other_methods()
     {
-        var port = TestApiServer.FreePort();
+        var port = TestPort.Reserve();
         var review = new
         {
             status = new

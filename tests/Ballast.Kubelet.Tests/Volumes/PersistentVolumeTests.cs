@@ -6,7 +6,6 @@ using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Tests.Api;
 using Ballast.Kubelet.Tests.Cri;
 using Ballast.Testing;
-using Ballast.Testing.ApiServer;
 using Google.Protobuf;
 using Grpc.Core;
 using k8s;
@@ -168,7 +167,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
     public async Task The_driver_says_how_full_its_volume_is()
     {
         await StopAsync();
-        var port = TestApiServer.FreePort();
+        var port = TestPort.Reserve();
         using var client = new KubeletClient(Folder["ca.crt"]);
         Run(_runtime, o => o with { Port = port, ClientCAFile = Folder["ca.crt"] });
         await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using Ballast.LoadBalancer.Proxy;
+using Ballast.Testing;
 
 namespace Ballast.LoadBalancer.Tests.Fixtures;
 
@@ -24,7 +25,7 @@ internal sealed class FakeApiServer : IAsyncDisposable
     public FakeApiServer(string name, TestAuthority authority)
     {
         (Name, _authority) = (name, authority);
-        _listener = new(IPAddress.Loopback, 0);
+        _listener = new(IPAddress.Loopback, Port);
         Start();
     }
 
@@ -32,7 +33,7 @@ internal sealed class FakeApiServer : IAsyncDisposable
 
     public string Address => $"127.0.0.1:{Port}";
 
-    public int Port { get; private set; }
+    public int Port { get; } = TestPort.Reserve();
 
     public bool Ready { get; set; } = true;
 
@@ -53,7 +54,6 @@ internal sealed class FakeApiServer : IAsyncDisposable
         _running.TrySetResult();
         _listener = new(IPAddress.Loopback, Port);
         _listener.Start();
-        Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
         _tasks.Add(AcceptAsync(_listener, _alive.Token));
     }
 

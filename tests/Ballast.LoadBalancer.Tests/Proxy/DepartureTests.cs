@@ -35,7 +35,7 @@ public sealed class DepartureTests
     [Fact]
     public async Task A_connection_that_is_held_back_is_not_refused_and_reaches_the_next_listener()
     {
-        using var leaving = new TcpListener(IPAddress.Loopback, 0);
+        using var leaving = new TcpListener(IPAddress.Loopback, TestPort.Reserve());
         leaving.Start();
         var endpoint = (IPEndPoint)leaving.LocalEndpoint;
         PacketFilter.HoldBackConnections(leaving.Server);

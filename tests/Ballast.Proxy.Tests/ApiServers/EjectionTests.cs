@@ -34,11 +34,11 @@ public sealed class EjectionTests(Lab lab) : LabTest(lab), IAsyncLifetime
         await Api.PutAsync<V1Service>("kubernetes", "spec: {clusterIPs: [10.96.0.1, 'fd02::1'], ports: [{port: 443}]}");
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _sockets.ForEach(socket => socket.Dispose());
         await _balancer.DisposeAsync();
-        Dispose();
+        await base.DisposeAsync();
     }
 
     [Theory]

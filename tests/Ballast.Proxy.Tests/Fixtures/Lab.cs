@@ -21,7 +21,8 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
     private readonly Dictionary<string, NetworkNamespace> _namespaces = [];
     private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("ballast-lab-");
     private CancellationTokenSource _stop = new();
-    private Task _proxies = Task.CompletedTask;
+    private Task[] _proxies = [];
+    private Func<ProxyOptions, ProxyOptions>? _usual;
 
     internal TestApi Api { get; } = new();
 
@@ -76,6 +77,7 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         await AddNodeAsync(1, 0, "a", "b");
         await AddNodeAsync(2, SecondSubnet, "c");
         await Api.PutAsync<V1ServiceCIDR>("kubernetes", "spec: {cidrs: [10.96.0.0/16, 'fd02::/112']}", ns: null);
+        _usual = Configure;
         Start();
         foreach (var pod in new[] { "10.244.2.2:8080", "[fd01:2::2]:8080" })
             await Eventually.TrueAsync(
@@ -88,7 +90,7 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
     internal void Start(int nodes = 2)
     {
         _stop = new();
-        _proxies = Task.WhenAll(Enumerable.Range(1, nodes).Select(n => Task.Run(() => RunProxyAsync($"node-{n}"))));
+        _proxies = [.. Enumerable.Range(1, nodes).Select(n => Task.Run(() => RunProxyAsync($"node-{n}")))];
     }
 
     /// <summary>Waits until what a node says of the pod network begins like this: "STATUS REASON: MESSAGE".</summary>
@@ -102,10 +104,28 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
             TimeSpan.FromMinutes(1)
         );
 
+    /// <summary>Throws what has ended a proxy, once.</summary>
     internal async Task StopAsync()
     {
+        (var proxies, _proxies) = (_proxies, []);
         await _stop.CancelAsync();
-        await _proxies;
+        await Task.WhenAll(proxies);
+    }
+
+    /// <summary>Gives the next test running proxies, whatever this one has left. Throws as <see cref="StopAsync"/>.</summary>
+    internal async Task RecoverAsync(bool hasFailed)
+    {
+        if (!hasFailed && !_proxies.Any(proxy => proxy.IsCompleted))
+            return;
+        try
+        {
+            await StopAsync();
+        }
+        finally
+        {
+            (Configure, Api.Server.Intercept) = (_usual!, null);
+            Start();
+        }
     }
 
     public async ValueTask DisposeAsync()

@@ -4,7 +4,7 @@ namespace Ballast.Proxy.Tests.Fixtures;
 public abstract class LabTest(Lab lab) : LabTest<Lab>(lab);
 
 /// <inheritdoc cref="LabTest"/>
-public abstract class LabTest<TLab> : IClassFixture<TLab>, IDisposable
+public abstract class LabTest<TLab> : IClassFixture<TLab>, IAsyncDisposable
     where TLab : Lab
 {
     protected const string Refused = NetworkNamespace.Refused;
@@ -25,11 +25,12 @@ public abstract class LabTest<TLab> : IClassFixture<TLab>, IDisposable
 
     private protected TestApi Api => Lab.Api;
 
-    public void Dispose()
+    public virtual async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
         var errors = string.Join('\n', Lab.Errors.Distinct());
         Lab.Errors.Clear();
+        await Lab.RecoverAsync(hasFailed: TestContext.Current.TestState?.Result == TestResult.Failed);
         Assert.True(errors.Length == 0, errors);
     }
 }

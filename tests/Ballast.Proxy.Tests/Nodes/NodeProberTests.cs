@@ -75,7 +75,7 @@ public sealed class NodeProberTests : IDisposable
     {
         var probes = NodeProbes.OnNetwork(() => new(SocketType.Stream, ProtocolType.Tcp), new FakeTimeProvider());
         var cancel = TestContext.Current.CancellationToken;
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        using var listener = new TcpListener(IPAddress.Loopback, TestPort.Reserve());
         listener.Start();
         var target = (IPEndPoint)listener.LocalEndpoint;
         var asked = probes.IsReady(target, cancel);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Ballast.Proxy.Serving;
+using Ballast.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Proxy.Tests.Serving;
@@ -12,7 +13,7 @@ public sealed class HealthCheckPortsTests
     {
         var cancel = TestContext.Current.CancellationToken;
         var address = IPAddress.Parse("127.0.0.56");
-        using var squatter = new TcpListener(address, 0);
+        using var squatter = new TcpListener(address, TestPort.Reserve());
         squatter.Start();
         var port = ((IPEndPoint)squatter.LocalEndpoint).Port;
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://{address}:{port}") };

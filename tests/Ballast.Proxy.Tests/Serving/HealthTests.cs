@@ -4,7 +4,6 @@ using Ballast.Client;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Tests.Fixtures;
 using Ballast.Testing;
-using Ballast.Testing.ApiServer;
 using k8s.Models;
 
 namespace Ballast.Proxy.Tests.Serving;
@@ -12,7 +11,7 @@ namespace Ballast.Proxy.Tests.Serving;
 public sealed class HealthTests(Lab lab) : LabTest(lab)
 {
     private static readonly IPAddress Address = IPAddress.Loopback;
-    private readonly int _port = TestApiServer.FreePort();
+    private readonly int _port = TestPort.Reserve();
 
     [Fact]
     public async Task A_node_is_not_ready_for_pods_before_its_policies_are_in_the_kernel()
@@ -60,7 +59,7 @@ public sealed class HealthTests(Lab lab) : LabTest(lab)
     [Fact]
     public async Task Load_balancers_learn_of_local_endpoints_and_of_a_node_that_is_about_to_go()
     {
-        var port = TestApiServer.FreePort();
+        var port = TestPort.Reserve();
         await RebootAsync();
         await Api.PutAsync<V1Service>("web", $"spec: {{clusterIP: 10.96.0.1, externalTrafficPolicy: Local, healthCheckNodePort: {port}}}");
         await Api.EndpointsAsync("web", A);
@@ -104,6 +103,19 @@ public sealed class HealthTests(Lab lab) : LabTest(lab)
         await Api.DeleteAsync<V1Service>("late");
         Assert.True(Lab.Errors.TryDequeue(out var error));
         Assert.StartsWith("No health check for default/late", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_proxy_that_could_not_listen_fails_only_one_test()
+    {
+        using (var squatter = new TcpListener(Address, _port))
+        {
+            squatter.Start();
+            await RebootAsync();
+            await Eventually.TrueAsync(async () => await Record.ExceptionAsync(() => Lab.RecoverAsync(hasFailed: false)) is not null);
+        }
+        await RebootAsync();
+        await AnswersAsync("/livez", 200);
     }
 
     /// <summary>Starts the proxy of node-1 on a kernel without rules, while the API answers requests for one resource like this.</summary>

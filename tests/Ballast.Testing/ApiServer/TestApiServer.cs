@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -58,7 +57,7 @@ public sealed class TestApiServer : IAsyncDisposable
     )
     {
         var pki = new TestPki(Directory.CreateTempSubdirectory("ballast-apiserver-").FullName);
-        var port = FreePort();
+        var port = TestPort.Reserve();
         var options = new ApiServerOptions
         {
             EtcdServers = [.. etcd.Members.Select(m => m.ClientUrl.ToString())],
@@ -176,12 +175,5 @@ public sealed class TestApiServer : IAsyncDisposable
             """
         );
         return path;
-    }
-
-    public static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using Ballast.Etcd;
 using Ballast.Testing.Files;
 
@@ -77,7 +75,7 @@ public sealed class EtcdCluster : IAsyncDisposable
     /// <summary>Adds a learner to a cluster without TLS, starts it, and waits until it answers.</summary>
     public async Task<EtcdTestMember> AddLearnerAsync(CancellationToken cancel, Uri? advertised = null)
     {
-        var urls = FreePorts(2).Select(port => new Uri($"http://127.0.0.1:{port}")).ToList();
+        var urls = Enumerable.Range(0, 2).Select(_ => new Uri($"http://127.0.0.1:{TestPort.Reserve()}")).ToList();
         var learner = new EtcdTestMember($"etcd-{_members.Count + 1}", _folder.FullName, urls[0], urls[1], null, null)
         {
             Joins = true,
@@ -130,15 +128,14 @@ public sealed class EtcdCluster : IAsyncDisposable
     {
         var folder = DataFolder.Create("ballast-etcd-");
         var certificates = tls ? EtcdCertificates.Create(folder.FullName) : null;
-        var ports = FreePorts(2 * count);
         var scheme = tls ? "https" : "http";
         var members = Enumerable
             .Range(0, count)
             .Select(i => new EtcdTestMember(
                 string.Create(CultureInfo.InvariantCulture, $"etcd-{i + 1}"),
                 folder.FullName,
-                new Uri($"{scheme}://127.0.0.1:{ports[2 * i]}"),
-                new Uri($"http://127.0.0.1:{ports[2 * i + 1]}"),
+                new Uri($"{scheme}://127.0.0.1:{TestPort.Reserve()}"),
+                new Uri($"http://127.0.0.1:{TestPort.Reserve()}"),
                 peers,
                 certificates
             ))
@@ -147,27 +144,6 @@ public sealed class EtcdCluster : IAsyncDisposable
         foreach (var member in members)
             member.InitialCluster = initialCluster;
         return new EtcdCluster(folder, members, certificates?.Client);
-    }
-
-    private static int[] FreePorts(int count)
-    {
-        var sockets = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
-        try
-        {
-            return
-            [
-                .. sockets.Select(s =>
-                {
-                    s.Start();
-                    return ((IPEndPoint)s.LocalEndpoint).Port;
-                }),
-            ];
-        }
-        finally
-        {
-            foreach (var socket in sockets)
-                socket.Dispose();
-        }
     }
 
     public async ValueTask DisposeAsync()

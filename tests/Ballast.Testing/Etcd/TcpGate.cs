@@ -10,7 +10,7 @@ namespace Ballast.Testing.Etcd;
 public class TcpGate : IAsyncDisposable
 {
     private readonly Uri _target;
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _listener = new(IPAddress.Loopback, TestPort.Reserve());
     private readonly CancellationTokenSource _stop = new();
 
     /// <summary>Cancelled when the path is cut; replaced when it is repaired.</summary>
