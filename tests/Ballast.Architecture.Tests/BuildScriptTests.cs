@@ -4,6 +4,53 @@ namespace Ballast.Architecture.Tests;
 
 public sealed class BuildScriptTests
 {
+    /// <summary>Its program prints how it was built.</summary>
+    private const string Checkout = """
+        mkdir eng src bin; touch Directory.Build.props global.json
+        cp "$0"/eng/{build,progress} eng
+        sed "s#/etc/kubernetes#$PWD/kubernetes#" "$0/ballast" >ballast
+        cat >bin/dotnet <<'END'
+        #!/bin/sh
+        case "$*" in *Precompile=false*) kind=quick ;; *) kind=precompiled ;; esac
+        mkdir "$6"; printf '#!/bin/sh\necho %s\n' $kind >"$6/ballast"; chmod +x "$6/ballast"
+        END
+        chmod +x ballast bin/dotnet; PATH=$PWD/bin:$PATH
+        ballast() { ./ballast "$@" 2>/dev/null; }
+
+        """;
+
+    [Theory]
+    [InlineData("ballast up -f a.yaml; ballast status; ballast etcd health; ballast apply --help", "quick quick quick quick")]
+    [InlineData("ballast up; ballast apply -f a.yaml; ballast up", "quick precompiled precompiled")]
+    [InlineData("ballast up; ballast drill --all", "quick precompiled")]
+    [InlineData("ballast up; ballast etcd init", "quick precompiled")]
+    [InlineData("ballast up; ballast upgrade rehearse -f a.yaml", "quick precompiled")]
+    [InlineData("ballast upgrade apply; mkdir kubernetes; ballast upgrade apply", "quick precompiled")]
+    [InlineData("ballast init; touch -d tomorrow src/new; ballast up; out/ballast/ballast", "precompiled quick precompiled")]
+    public async Task Only_what_stays_off_machines_gets_the_quick_build(string commands, string builds)
+    {
+        var (output, code) = await ScratchScript.RunAsync(Checkout + commands);
+
+        Assert.Equal((builds, 0), (output.ReplaceLineEndings(" ").Trim(), code));
+    }
+
+    [Theory]
+    [InlineData("eng/publish v1.2.0 dist", @"^release create v1.2.0 .* --notes new \S+/SHA256SUMS \S+/ballast.deb$")]
+    [InlineData("eng/publish v1.3.0 dist", "^eng/publish: .* its tag must be v1.2.0, and not v1.3.0$")]
+    [InlineData("echo >>dist/ballast.deb; eng/publish v1.2.0 dist", "did NOT match$")]
+    public async Task A_release_is_published_only_whole_and_under_its_own_version(string command, string printed)
+    {
+        const string Packaged = """
+            mkdir eng bin dist; cp "$0/eng/publish" eng; printf '#!/bin/sh\necho "$@"' >bin/gh; chmod +x bin/gh
+            export PATH=$PWD/bin:$PATH LC_ALL=C
+            echo '<Version>1.2.0</Version>' >Directory.Build.props; printf '## 1.2.0\nnew\n## 1.1.0\nold\n' >CHANGELOG.md
+            (cd dist; touch ballast.deb; sha256sum ballast.deb >SHA256SUMS)
+
+            """;
+
+        Assert.Matches(printed, (await ScratchScript.RunAsync(Packaged + command)).Output);
+    }
+
     [Theory]
     [InlineData(true, 0, "")]
     [InlineData(false, 1, "nothing is built yet")]

@@ -25,7 +25,7 @@ public sealed class TestScriptTests
           *"-list classes"*Smoke) echo Ballast.Integration.Tests.FirstTests; exit ;;
           *"-list classes"*) printf 'Ballast.Integration.Tests.%s\n' FirstTests SecondTests; exit ;;
           *.Tests.dll*) echo "$*" >>runs ;;
-          *) exit 0 ;;
+          *) echo "$*" >>out/builds; exit 0 ;;
         esac
         mkdir -p "$TEST_LOGS"; touch "$TEST_LOGS/kubelet.log"
         echo "  Other.Test [FAIL] Total: 9, Failed: 9"
@@ -88,6 +88,21 @@ public sealed class TestScriptTests
         var (output, _) = await ScratchScript.RunAsync($"{Checkout}{edit}; eng/test --changed");
 
         Assert.Equal(classes, Regex.Match(output, "ballast test --clusters (.*)").Groups[1].Value);
+    }
+
+    [Theory]
+    [InlineData("./ballast test", false)]
+    [InlineData("./ballast test --project Cel", false)]
+    [InlineData("./ballast test --changed", true)]
+    [InlineData("bash .ci/run", true)]
+    public async Task Only_CI_and_the_check_before_a_commit_run_the_analyzers(string command, bool analyzes)
+    {
+        var (output, _) = await ScratchScript.RunAsync(
+            $"{Checkout}cp -r $0/ballast $0/.ci .; {command} >/dev/null 2>&1; head -1 out/builds"
+        );
+
+        Assert.StartsWith("build ", output, StringComparison.Ordinal);
+        Assert.Equal(!analyzes, output.Contains("RunAnalyzers=false", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -25,6 +25,9 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
 {
     private static readonly Dictionary<(string, string), string> UnknownVersions = [];
 
+    /// <inheritdoc cref="HostTarget.Drains"/>
+    internal bool Drains { get; init; } = true;
+
     private bool HasControlPlane => hostSet.Hosts.Any(h => h.IsControlPlane);
 
     /// <summary>Every component of these hosts, and what can be determined about the others; changes nothing.</summary>
@@ -197,6 +200,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         )
         {
             KubeletVersion = wanted.ServedVersion.GitVersion,
+            Drains = Drains,
         };
 
     private async Task KeepAsync(ApiClient api, ClusterConfiguration wanted, CancellationToken cancel)

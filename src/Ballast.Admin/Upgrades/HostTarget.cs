@@ -15,6 +15,9 @@ internal sealed record HostTarget(Host Host, UpgradedManifests Manifests, Daemon
     /// <summary>What the kubelet will report. It follows the API servers without a restart.</summary>
     public string KubeletVersion { get; init; } = KubernetesVersion.Unstated.GitVersion;
 
+    /// <summary>False leaves the pods running on their nodes.</summary>
+    public bool Drains { get; init; } = true;
+
     /// <summary>Every component, including unchanged ones.</summary>
     /// <param name="versions">The running versions by host and component, where the files do not record them.</param>
     public IReadOnlyList<ComponentChange> Plan(IReadOnlyDictionary<(string Host, string Component), string> versions) =>

@@ -31,7 +31,7 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         var isUnderWay = _backup.Exists || isCordoned;
         if (changes.Count == 0 && !isUnderWay)
             return false;
-        if (!isCordoned && changes.TrueForAll(IsOnlyOfVersion))
+        if (!isCordoned && (!target.Drains || changes.TrueForAll(IsOnlyOfVersion)))
             _drain = null; // nothing restarts that its pods depend on
         var node = target.IsNode ? await api!.Resources<V1Node>().FindAsync(null, Name, cancel) : null;
         var health = new DaemonHealth(target, scope, api, time) { NeedsPodNetwork = node?.LacksPodNetwork != true };

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Runtime.InteropServices;
 using Ballast.Admin;
+using Ballast.Admin.Hosts;
 
 namespace Ballast.Apply.Machines;
 
@@ -17,9 +18,10 @@ internal sealed class ProgramPackage
 
     /// <param name="folder">Where this build is.</param>
     /// <param name="packages">Its archives for other processors.</param>
-    /// <exception cref="ClusterException">It is no published build, or an archive is of another one.</exception>
+    /// <exception cref="ClusterException">It is no published and precompiled build, or an archive is of another one.</exception>
     public ProgramPackage(string folder, IReadOnlyList<string> packages)
     {
+        QuickBuild.KeepOffMachines(folder);
         var versionFile = Path.Combine(folder, "VERSION");
         Version = File.Exists(versionFile)
             ? File.ReadAllText(versionFile).Trim()

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin.Adoption;
+using Ballast.Admin.Hosts;
 
 namespace Ballast.Commands;
 
@@ -22,7 +23,7 @@ internal static class AdoptCommand
             async (result, cancel) =>
             {
                 var steps = new ConsoleSteps(TimeProvider.System);
-                var adoption = new HostAdoption(Environment.ProcessPath!, new ComponentChecks(), steps, TimeProvider.System)
+                var adoption = new HostAdoption(QuickBuild.ProgramFor(new("/")), new ComponentChecks(), steps, TimeProvider.System)
                 {
                     DryRun = result.GetValue(dryRun),
                     Timeout = InitCommand.Timeout(result, wait),

@@ -140,14 +140,12 @@ internal static class InitCommand
                     ],
                 };
                 var isDryRun = result.GetValue(dryRun) || file.DryRun;
-                await new HostInit(self, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(
-                    init,
-                    certificateKey,
-                    phase,
-                    isDryRun,
-                    Timeout(result, wait),
-                    cancel
-                );
+                await new HostInit(
+                    self,
+                    QuickBuild.ProgramFor(self.Paths),
+                    new ConsoleSteps(TimeProvider.System),
+                    TimeProvider.System
+                ).RunAsync(init, certificateKey, phase, isDryRun, Timeout(result, wait), cancel);
                 if (isDryRun)
                     return 0;
                 if (phase is null)

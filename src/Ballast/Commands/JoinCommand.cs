@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Phases;
 
 namespace Ballast.Commands;
@@ -79,12 +80,12 @@ internal static class JoinCommand
                     };
                 }
                 var isDryRun = result.GetValue(dryRun) || file.DryRun;
-                await new HostJoin(self, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(
-                    join,
-                    isDryRun,
-                    InitCommand.Timeout(result, wait),
-                    cancel
-                );
+                await new HostJoin(
+                    self,
+                    QuickBuild.ProgramFor(self.Paths),
+                    new ConsoleSteps(TimeProvider.System),
+                    TimeProvider.System
+                ).RunAsync(join, isDryRun, InitCommand.Timeout(result, wait), cancel);
                 if (!isDryRun)
                 {
                     Console.WriteLine(

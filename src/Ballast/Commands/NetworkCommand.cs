@@ -52,5 +52,10 @@ internal static class NetworkCommand
     }
 
     private static KubeadmNodeNetwork NetworkOf(string root) =>
-        new(new HostPaths(Path.GetFullPath(root)), Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
+        new(
+            new HostPaths(Path.GetFullPath(root)),
+            QuickBuild.ProgramFor(new(Path.GetFullPath(root))),
+            new ConsoleSteps(TimeProvider.System),
+            TimeProvider.System
+        );
 }

@@ -18,6 +18,13 @@ public sealed class ProgramPackageTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    public void A_quick_build_goes_to_no_machine()
+    {
+        Write("QUICK", "");
+        Assert.Contains("not precompiled", Assert.Throws<ClusterException>(() => new ProgramPackage(_folder, [])).Message);
+    }
+
+    [Fact]
     public async Task The_running_build_is_packed_as_its_archive_is()
     {
         Write("ballast");

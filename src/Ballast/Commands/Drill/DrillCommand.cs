@@ -2,6 +2,7 @@ using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Upgrades;
 using Ballast.Apply.Faults;
 using Ballast.Apply.Operations;
 using Ballast.ComponentBase.Flags;
@@ -106,7 +107,16 @@ internal sealed class DrillCommand
 
         if (plan.Image is not null && !isMachine && !hostSet.Hosts.Any(h => KubeletDaemon.RunsContainers(h.Host.Paths)))
             throw new ClusterException("--image cannot be used, because this cluster's pods are hollow: leave it out", 2);
-        return RunAsync(result, plan, (day, cancel) => DrillAsync(result, TargetOf(result), day, cancel), interrupt);
+        return RunAsync(result, plan, UpgradeAndDrillAsync, interrupt);
+
+        async Task<int> UpgradeAndDrillAsync(DrillPlan day, CancellationToken cancel)
+        {
+            if (!isMachine && !await new QuickBuildUpgrade(hostSet, Environment.ProcessPath!, _steps, TimeProvider.System).TryAsync(cancel))
+                _steps.Warn(
+                    $"this cluster is not precompiled, and may miss the limits: run ballast upgrade apply{_selection.Flags(result)} first"
+                );
+            return await DrillAsync(result, TargetOf(result), day, cancel);
+        }
     }
 
     private Task<int> OnMachinesAsync(ClusterMachines machines, ParseResult result, CancellationToken interrupt)

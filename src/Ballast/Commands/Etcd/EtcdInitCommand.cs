@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Phases;
 
 namespace Ballast.Commands.Etcd;
@@ -35,7 +36,12 @@ internal static class EtcdInitCommand
                 var file = result.GetValue(config) is { } given ? InitConfiguration.Read(given.FullName, InitCommand.Components) : new();
                 var settings = host.Settings(result, file.Host);
                 var (self, isDryRun) = (host.Host(result, settings), result.GetValue(dryRun) || file.DryRun);
-                await new EtcdHostInit(self, Environment.ProcessPath!, new ConsoleSteps(TimeProvider.System), TimeProvider.System).RunAsync(
+                await new EtcdHostInit(
+                    self,
+                    QuickBuild.ProgramFor(self.Paths),
+                    new ConsoleSteps(TimeProvider.System),
+                    TimeProvider.System
+                ).RunAsync(
                     file with
                     {
                         Host = settings,

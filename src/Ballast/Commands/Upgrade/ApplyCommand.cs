@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Upgrades;
 
 namespace Ballast.Commands.Upgrade;
@@ -30,7 +31,7 @@ internal static class ApplyCommand
                 var hostSet = scope.Of(result);
                 var upgrade = new ClusterUpgrade(
                     hostSet,
-                    Environment.ProcessPath!,
+                    QuickBuild.ProgramFor(hostSet.Hosts[0].Host.Paths),
                     new ConsoleSteps(TimeProvider.System),
                     TimeProvider.System
                 );

@@ -21,15 +21,15 @@ internal static class UpgradeNodeCommand
             {
                 var machine = new HostPaths(Path.GetFullPath(result.GetValue(root)!));
                 var upgrade = new ClusterUpgrade(
-                    new MachineHostSet(machine, Environment.ProcessPath!, TimeProvider.System),
-                    Environment.ProcessPath!,
+                    new MachineHostSet(machine, QuickBuild.ProgramFor(machine), TimeProvider.System),
+                    QuickBuild.ProgramFor(machine),
                     new ConsoleSteps(TimeProvider.System),
                     TimeProvider.System
                 );
                 var changed = machine.IsExternalEtcd
                     ? await new EtcdHostUpgrade(
                         machine,
-                        Environment.ProcessPath!,
+                        QuickBuild.ProgramFor(machine),
                         new ConsoleSteps(TimeProvider.System),
                         TimeProvider.System
                     ).RunAsync(cancel)
