@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Supervision;
 using Ballast.ComponentBase.Tracing;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.LoadBalancer.Backends;
 using Ballast.LoadBalancer.Balancing;
 using Ballast.LoadBalancer.Endpoints;
@@ -70,11 +71,13 @@ public sealed class ApiLoadBalancer : IDisposable
             _bgp = new(new(options.BirdSocket), time, logs.CreateLogger<BgpMonitor>());
             LoadBalancerMetrics.ExposeBgp(registry, _bgp);
         }
+        var elector = new AddressElector(time, logs.CreateLogger<AddressElector>());
+        AddressReport.Expose(registry, elector.Reports);
         foreach (var (virtualBind, _) in options.Fronts)
         {
             var (listener, log) = (Listen(virtualBind, isVirtual: true), logs.CreateLogger<VirtualFront>());
             var route = _bgp is null ? null : new RoutePreference(RealServers(), _probe.AcceptsAsync);
-            var front = new VirtualFront(listener, options.Bind.Address, RealServers(), _health, route, time, log);
+            var front = new VirtualFront(listener, options.Bind.Address, RealServers(), _health, route, elector, time, log);
             _fronts.Add(front);
             LoadBalancerMetrics.ExposeHolder(registry, virtualBind.Address, () => front.Holds);
         }

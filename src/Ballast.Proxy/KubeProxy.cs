@@ -1,4 +1,3 @@
-using System.Net;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
@@ -24,9 +23,6 @@ namespace Ballast.Proxy;
 /// </summary>
 internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkTools tools, NodeProbes probes, ComponentContext context)
 {
-    /// <summary>Finds the interface for an address of the pool.</summary>
-    public Func<IPAddress, LinuxInterface?> OpenInterface { get; init; } = address => LinuxInterface.For(address);
-
     public InterfaceAddresses Interfaces { get; init; } = new();
 
     public async Task RunAsync(CancellationToken cancel)
@@ -44,7 +40,8 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             ? new HostPorts(informers.For<V1Pod>(new(FieldSelector: $"spec.nodeName={options.NodeName}")))
             : null;
         var services = new ServiceProxy(options, catalog, nodes, prober, hostPorts, Interfaces, tools, repairs, events, context);
-        var pool = new PoolAddresses(new(options.NodeName, catalog, nodes, prober), OpenInterface, tools, context);
+        var pool = new PoolAddresses(new(options.NodeName, catalog, nodes, prober), tools, context);
+        AddressReport.Expose(Prometheus.Metrics.DefaultRegistry, pool.Reports);
         services.Committed += pool.Refresh;
         var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, repairs, context) : null;
         var routes = new PodRoutes(options, nodes, tools, repairs, context);
@@ -57,6 +54,7 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             nodes,
             prober,
             forwarding.Serves,
+            pool.Reports,
             context.Time
         );
         await using var healthz = options.Healthz is null

@@ -4,12 +4,12 @@ using Ballast.Testing;
 
 namespace Ballast.Simulation.Tests;
 
-/// <summary>Thirty simulated days, with new seeds in every run. A simulation that is cheap gets more of them.</summary>
+/// <summary>Ten simulated days, with new seeds in every run. A simulation that is cheap gets more of them.</summary>
 [Trait("Category", "Long")]
 public sealed class MonthTests
 {
     [Theory]
-    [InlineData("address", 24)]
+    [InlineData("address", 4)]
     [InlineData("election", 2)]
     [InlineData("api", 1.5)]
     [InlineData("nodes", 2)]

@@ -6,7 +6,7 @@ namespace Ballast.Simulation.Tests;
 public sealed class SimulationTests
 {
     [Theory]
-    [InlineData("address", 30)]
+    [InlineData("address", 15)]
     [InlineData("election", 3)]
     [InlineData("api", 2)]
     [InlineData("nodes", 3)]

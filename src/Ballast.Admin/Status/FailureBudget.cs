@@ -257,6 +257,7 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
         SizeOf(status).Holds
         && !HasAlarm(status)
         && Serving(status).Count > 0
+        && status.VirtualAddress?.Answers != false
         && (!Fronts(status).Any() || Fronts(status).Any(h => LeadsClients(status, h)));
 
     internal static QuorumSize SizeOf(ClusterStatus status) =>

@@ -68,6 +68,7 @@ public static class HealthChecks
 
     private static IEnumerable<Problem> LoadBalancers(ClusterStatus status) =>
         [
+            .. VirtualAddressProblems.OfEndpoint(status.VirtualAddress) is { } address ? [address] : Array.Empty<Problem>(),
             .. from part in status.Budget.Parts
             where part.Name == "load balancer" && part.Healthy < part.Members
             select new Problem(Endpoint, "a load balancer is down", $"{part.Healthy} of {part.Members} are healthy"),

@@ -5,6 +5,7 @@ using System.Text.Json;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Setup;
 using Ballast.ComponentBase.Http;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Status;
 
@@ -29,7 +30,12 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
         using var http = new HttpTransport().CreateClient(Timeout);
         http.MaxResponseContentBufferSize = MostBytes;
         var asked = nodes.Where(node => node.Runs(HostProxy.Component)).Take(MostAsked);
-        var reports = await Task.WhenAll(asked.Select(async node => (Node: node, Report: await AskAsync(http, node, cancel))));
+        var reports = await AskAllAsync();
+        if (OfPool().Any())
+        {
+            await Task.Delay(VirtualAddressProblems.LookAgainAfter, cancel);
+            reports = await AskAllAsync();
+        }
         var witnesses = reports
             .SelectMany(said => said.Report?.Unreachable ?? [], (said, address) => (said.Node.Name, Address: address))
             .ToLookup(miss => miss.Address, miss => miss.Name);
@@ -37,7 +43,18 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
         [
             .. from said in reports where said.Report is { Healthy: false } select NotReady(said.Node, said.Report.Reason),
             .. from node in nodes where witnesses.Contains(node.Address) select Unreached(node, [.. witnesses[node.Address].Distinct()]),
+            .. OfPool(),
         ];
+
+        Task<(HostStatus Node, Report? Report)[]> AskAllAsync() =>
+            Task.WhenAll(asked.Select(async node => (node, await AskAsync(http, node, cancel))));
+
+        IEnumerable<HostProblem> OfPool() =>
+            VirtualAddressProblems.OfPool(
+                reports
+                    .SelectMany(said => said.Report?.VirtualAddresses ?? [], (said, report) => (said.Node.Name, report))
+                    .Where(said => said.report?.Address is not null)
+            );
     }
 
     private static HostProblem NotReady(HostStatus node, string? reason) =>
@@ -59,7 +76,7 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
         var address = IPAddress.Parse(node.Address);
         try
         {
-            using var answer = await http.GetAsync(new Uri($"http://{new IPEndPoint(address, port)}/readyz"), cancel);
+            using var answer = await http.GetAsync(new Uri($"http://{new IPEndPoint(address, port)}/readyz?verbose"), cancel);
             return answer.StatusCode is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable
                 ? await answer.Content.ReadFromJsonAsync<Report>(cancel)
                 : null;
@@ -80,5 +97,5 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
     }
 
     /// <summary>An older kube-proxy gives only the first.</summary>
-    private sealed record Report(bool? Healthy, string? Reason, List<string>? Unreachable);
+    private sealed record Report(bool? Healthy, string? Reason, List<string>? Unreachable, List<AddressReport>? VirtualAddresses = null);
 }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Net.Sockets;
 using Ballast.ComponentBase.Linux;
 
@@ -9,9 +8,7 @@ public static class PacketFilter
 {
     private const int SOL_SOCKET = 1;
     private const int SO_ATTACH_FILTER = 26;
-    private const ushort LoadWord = 0x20;
     private const ushort LoadByte = 0x30;
-    private const ushort JumpIfEqual = 0x15;
     private const ushort JumpIfSet = 0x45;
     private const ushort Return = 0x06;
 
@@ -28,13 +25,6 @@ public static class PacketFilter
         const uint syn = 0x02;
         Attach((int)listener.Handle, [new(LoadByte, 0, 0, tcpFlags), new(JumpIfSet, 0, 1, syn), Drop, Accept]);
     }
-
-    /// <summary>
-    /// Lets only packets through that have these four bytes at the offset. Without it, each of N addresses would read the announcements
-    /// of all.
-    /// </summary>
-    internal static void Attach(int socket, uint offset, ReadOnlySpan<byte> bytes) =>
-        Attach(socket, [new(LoadWord, 0, 0, offset), new(JumpIfEqual, 0, 1, BinaryPrimitives.ReadUInt32BigEndian(bytes)), Accept, Drop]);
 
     private static unsafe void Attach(int socket, Instruction[] program)
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using Ballast.ComponentBase.Bgp;
+using Ballast.ComponentBase.VirtualAddresses.Links;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ComponentBase.VirtualAddresses;
@@ -11,13 +12,15 @@ namespace Ballast.ComponentBase.VirtualAddresses;
 /// </summary>
 public sealed class RoutedAddress : IDisposable
 {
+    private static readonly TimeSpan KeepEvery = TimeSpan.FromMilliseconds(500);
+
     private readonly IPAddress _address;
     private readonly AddressTable _preferred;
     private readonly AddressTable _backup;
     private volatile bool _isPreferred;
 
     private RoutedAddress(IPAddress address, NetworkInterface preferred, NetworkInterface backup) =>
-        (_address, _preferred, _backup) = (address, TableOf(address, preferred), TableOf(address, backup));
+        (_address, _preferred, _backup) = (address, TableOf(preferred), TableOf(backup));
 
     public bool IsPreferred => _isPreferred;
 
@@ -46,16 +49,16 @@ public sealed class RoutedAddress : IDisposable
         for (bool? before = null; !cancel.IsCancellationRequested; )
         {
             var now = prefers();
-            Announce(now, grace is null ? VirtualAddressHolder.Lifetime : RestartGrace.Period);
+            Announce(now, grace is null ? Candidacy.Lifetime : RestartGrace.Period);
             if (now != before && now is { } isPreferred)
                 log.LogInformation("Announcing {Address} by BGP, as {Route}", _address, isPreferred ? "preferred" : "a backup");
             before = now;
-            await Task.Delay(VirtualAddressHolder.KeepEvery, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(KeepEvery, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         if (grace?.IsEnding() == true)
             return;
         if (grace is null)
-            await LinuxInterface.ResetConnectionsAsync(_address, CancellationToken.None);
+            await AddressTable.ResetConnectionsAsync(_address);
         Remove();
         log.LogInformation("Withdrew {Address} from BGP", _address);
     }
@@ -73,16 +76,17 @@ public sealed class RoutedAddress : IDisposable
     {
         // The backup outlasts a stall of this process, which may have hit all hosts.
         if (isPreferred is null)
-            _backup.Remove();
+            _backup.Remove(On(BgpInterfaces.Backup));
         else
-            _backup.Keep(RestartGrace.Period);
+            _backup.Keep(On(BgpInterfaces.Backup), RestartGrace.Period);
         if (isPreferred == true)
-            _preferred.Keep(lifetime);
+            _preferred.Keep(On(BgpInterfaces.Preferred), lifetime);
         else
-            _preferred.Remove();
+            _preferred.Remove(On(BgpInterfaces.Preferred));
         _isPreferred = isPreferred == true;
     }
 
-    private static AddressTable TableOf(IPAddress address, NetworkInterface link) =>
-        new(new(address, address.GetAddressBytes().Length * 8, link.Name), link.GetIPProperties().GetIPv4Properties().Index);
+    private VirtualAddress On(string link) => new(_address, _address.GetAddressBytes().Length * 8, link);
+
+    private static AddressTable TableOf(NetworkInterface link) => new(link.GetIPProperties().GetIPv4Properties().Index);
 }

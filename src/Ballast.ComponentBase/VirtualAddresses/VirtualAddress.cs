@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.VirtualAddresses.Links;
 
 namespace Ballast.ComponentBase.VirtualAddresses;
 
@@ -56,6 +57,14 @@ public sealed record VirtualAddress(IPAddress Address, int PrefixLength, string 
                 ? throw new UsageException($"--vip={text}: the prefix of an IPv4 address is at most 32", 2)
             : link.Length == 0 ? throw new UsageException("--interface is missing: the interface that the address is put on, like eth0", 2)
             : new(address, length, link);
+    }
+
+    /// <summary>Takes it off its interface, if it is there.</summary>
+    /// <exception cref="UsageException">The kernel refuses.</exception>
+    public void Remove()
+    {
+        using var table = new AddressTable(InterfaceFacts.Of(this).Index);
+        table.Remove(this);
     }
 
     public override string ToString() => $"{Address}/{PrefixLength}";

@@ -63,6 +63,7 @@ internal sealed record StateChange(string Group, string Part, double At, string 
     public const string Leaders = "Leaders";
     public const string Members = "etcd members";
     public const string Balancers = "Load balancers";
+    public const string Endpoint = "Virtual address";
     public const string Backends = "API servers, as the load balancer sees them";
     public const string Nodes = "Nodes";
     public const string Taints = "Taints that evict";

@@ -10,6 +10,7 @@ public sealed record Lane(string Group, string Name, IReadOnlyList<Stretch> Stre
 {
     private static readonly string[] Groups =
     [
+        StateChange.Endpoint,
         StateChange.Balancers,
         StateChange.Backends,
         StateChange.Members,

@@ -24,6 +24,7 @@ public abstract class Scenario
         new BalancerKilled(),
         new BalancerFrozen(),
         new BalancerRestarted(),
+        .. SickStandby.Each,
         new ControlPlaneLost(),
         new ControlPlaneFrozen(),
         new LeaderEnded(Elected.Scheduler, ComponentSignal.Kill),

@@ -29,6 +29,10 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
             Poll(StateChange.Members, member.Name, cancel => MemberAsync(new(member.Endpoint), cancel));
         foreach (var balancer in target.Cluster.Balancers)
             Poll(StateChange.Balancers, balancer, cancel => BalancerAsync(balancer, cancel));
+        if (target.Cluster.AddressCandidates.Count > 1)
+            Poll(StateChange.Endpoint, "holder", _ =>
+                Task.FromResult(target.Cluster.AddressHolder is { } host ? (host, Tone.Leading) : ("nobody", Tone.Bad))
+            );
     }
 
     public ValueTask DisposeAsync() => _loops.DisposeAsync();

@@ -27,6 +27,12 @@ public interface IDrillTarget
     /// <summary>The hosts of the load balancers in front, as far as a drill can watch them.</summary>
     IReadOnlyList<string> Balancers { get; }
 
+    /// <summary>The hosts that may hold the endpoint's virtual address, if a drill is on their link.</summary>
+    IReadOnlyList<string> AddressCandidates => [];
+
+    /// <summary>The one of those to which the workload's packets go now.</summary>
+    string? AddressHolder => null;
+
     /// <summary>Whether the load balancers in front are Ballast's own; null if only the cluster's status can tell.</summary>
     bool? BalancersAreBuiltin { get; }
 

@@ -21,6 +21,10 @@ public class LocalTarget(IHostSet hostSet, TimeProvider time) : IDrillTarget
 
     public virtual IReadOnlyList<string> Balancers => [];
 
+    public virtual IReadOnlyList<string> AddressCandidates => [];
+
+    public virtual string? AddressHolder => null;
+
     public virtual bool? BalancersAreBuiltin => null;
 
     public string CaFile => hostSet.First.Pki("ca.crt");

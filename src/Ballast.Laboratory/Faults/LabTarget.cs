@@ -29,6 +29,18 @@ public sealed class LabTarget(
 
     public override bool? BalancersAreBuiltin => _spec.LoadBalancer == LoadBalancerKind.Builtin;
 
+    public override IReadOnlyList<string> AddressCandidates => [.. Candidates.Select(host => host.Name)];
+
+    public override string? AddressHolder =>
+        HardwareAddress(new Uri(_spec.Endpoint).Host) is { } holder and not "00:00:00:00:00:00"
+            ? Candidates.FirstOrDefault(host => HardwareAddress(host.Address) == holder)?.Name
+            : null;
+
+    private IEnumerable<ClusterHost> Candidates =>
+        _spec.ServedEndpoints[0].VirtualAddress is not null ? (_spec.HasRoutedZones ? [] : _spec.ControlPlaneHosts)
+        : _spec.VirtualAddress is not null ? _spec.Fronts
+        : [];
+
     public override async Task<IReadOnlyDictionary<string, string>?> BackendsAsync(string balancer, CancellationToken cancel)
     {
         var front = _spec.Fronts.Single(front => front.Name == balancer);

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.LoadBalancer.Backends;
 using Ballast.LoadBalancer.Health;
 
@@ -9,12 +10,14 @@ internal sealed class FrontFitness(IEnumerable<Backend> servers, HealthMonitor h
     private long? _lastReached;
     private bool _hasFaltered;
 
-    public bool ReachesServer() => servers.Any(server => server.Health.State == BackendState.Ready);
+    public Candidacy Candidacy => new(() => IsFit() ? Fitness.Fit : Fitness.Unfit) { IsPrompt = IsPrompt, ServesItself = ReachesServer };
+
+    private bool ReachesServer() => servers.Any(server => server.Health.State == BackendState.Ready);
 
     /// <summary>One that has just restarted must be able to take over from the next that does.</summary>
-    public bool IsPrompt() => !_hasFaltered || servers.Any(health.IsPrompt);
+    private bool IsPrompt() => !_hasFaltered || servers.Any(health.IsPrompt);
 
-    public bool IsFit()
+    private bool IsFit()
     {
         if (ReachesServer())
             _lastReached = time.GetTimestamp();

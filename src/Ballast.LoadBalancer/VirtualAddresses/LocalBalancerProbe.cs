@@ -12,6 +12,9 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
     // address, because a move breaks every connection. A balancer that does not answer at all gets no such grace.
     internal static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
+    /// <summary>Every other tick of the election.</summary>
+    private static readonly TimeSpan LeastInterval = TimeSpan.FromMilliseconds(150);
+
     // It is asked five times a second, and stays green for a whole interval after one lucky check of its own.
     private readonly PromptStreak _streak = new(answers: 20, TimeSpan.FromSeconds(1), time);
 
@@ -19,6 +22,7 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
     private bool _wasGreen;
     private volatile bool _hasFaltered;
     private volatile bool _canDepart;
+    private long _askedAt;
     private long? _lastReady;
     private Task<bool> _question = Task.FromResult(false);
 
@@ -31,11 +35,11 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
     /// <summary>Returns the last result without waiting, and starts the next check.</summary>
     public bool IsReady()
     {
-        if (_question.IsCompleted)
-        {
-            _isReady = _question.Result;
-            _question = AskAsync();
-        }
+        if (!_question.IsCompleted)
+            return _isReady;
+        _isReady = _question.Result;
+        if (time.GetElapsedTime(_askedAt) >= LeastInterval)
+            (_askedAt, _question) = (time.GetTimestamp(), AskAsync());
         return _isReady;
     }
 

@@ -14,6 +14,8 @@ public static class VirtualAddressCommand
     /// <summary>How long the address stays after SIGTERM, for a balancer that is being stopped too and sends its clients away.</summary>
     private static readonly TimeSpan UntilDeparted = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromMilliseconds(700);
+
     public static Command Create() =>
         ComponentCommand.Create(
             "vip",
@@ -36,33 +38,29 @@ public static class VirtualAddressCommand
                     var address = VirtualAddress.Parse(vip.Value, link.Value);
                     if (!IPEndPoint.TryParse(status.Value, out var beside) || beside.Port == 0)
                         throw new UsageException($"--load-balancer-status={status.Value} is not ADDRESS:PORT, like 127.0.0.1:8404", 2);
-                    using var here = new LinuxInterface(address);
-                    using var http = new HttpTransport().CreateClient(VirtualAddressHolder.ShortSilence);
+                    using var http = new HttpTransport().CreateClient(StatusTimeout);
                     var balancer = new LocalBalancerProbe(http, new($"http://{beside}/readyz"), context.Time);
-                    var log = context.Logs.CreateLogger<VirtualAddressHolder>();
-                    var holder = new VirtualAddressHolder(address, here, balancer.IsReady, context.Time, log)
-                    {
-                        Silence = VirtualAddressHolder.ShortSilence,
-                        IsPrompt = balancer.IsPrompt,
-                    };
-                    await HoldAsync(holder, balancer, context.Time, cancel);
+                    var elector = new AddressElector(context.Time, context.Logs.CreateLogger<AddressElector>());
+                    await HoldAsync(address, elector, balancer, context.Time, cancel);
                     return 0;
                 };
             }
         );
 
     private static async Task HoldAsync(
-        VirtualAddressHolder holder,
+        VirtualAddress vip,
+        AddressElector elector,
         LocalBalancerProbe balancer,
         TimeProvider time,
         CancellationToken cancel
     )
     {
         using var leave = new CancellationTokenSource();
-        var holding = holder.RunAsync(leave.Token);
+        var candidacy = new Candidacy(() => balancer.IsReady() ? Fitness.Fit : Fitness.Unfit) { IsPrompt = balancer.IsPrompt };
+        var holding = elector.RunAsync(vip, candidacy, leave.Token);
         await holding.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await new Poll(TimeSpan.FromMilliseconds(50), UntilDeparted, time).UntilAsync(
-            () => holding.IsCompleted || !holder.Holds || !balancer.CanDepart,
+            () => holding.IsCompleted || !elector.Holds(vip.Address) || !balancer.CanDepart,
             CancellationToken.None
         );
         await leave.CancelAsync();

@@ -27,19 +27,25 @@ internal sealed class VirtualFront : IDisposable
         IEnumerable<Backend> servers,
         HealthMonitor health,
         RoutePreference? route,
+        AddressElector elector,
         TimeProvider time,
         ILogger log
     )
     {
         _listener = listener;
         var (address, fitness) = (listener.Endpoint.Address, new FrontFitness(servers, health, time));
-        _candidate = new(address, () => LinuxInterface.For(address, route is null ? beside : null), fitness.IsFit, time, log)
+        var uplink = UplinkCheck.OfThisHost(time);
+        _candidate = new(
+            address,
+            () => VirtualAddress.OnThisHost(address, route is null ? beside : null),
+            fitness.Candidacy,
+            elector,
+            time,
+            log
+        )
         {
             OpenRoute = () => route is null ? null : RoutedAddress.For(address),
-            PrefersRoute = () => route?.IsPreferred(),
-            Silence = VirtualAddressHolder.ShortSilence,
-            Serves = fitness.ReachesServer,
-            IsPrompt = fitness.IsPrompt,
+            PrefersRoute = () => route?.IsPreferred() is { } isPreferred ? !uplink.LosesLargePackets() && isPreferred : null,
         };
     }
 

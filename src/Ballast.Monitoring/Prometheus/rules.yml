@@ -211,6 +211,30 @@ groups:
           runbook_url: runbooks/load-balancer-lost.md
           drills: balancer-frozen balancer-killed
 
+      - alert: BallastVirtualAddressConflict
+        expr: sum by (cluster, address) (ballast_virtual_address_held) > 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The virtual address {{ $labels.address }} has {{ $value }} holders."
+          runbook_url: runbooks/load-balancer-lost.md#virtual-addresses
+
+      - alert: BallastVirtualAddressVacant
+        expr: min by (cluster, address) (ballast_virtual_address_vacant) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The virtual address {{ $labels.address }} has no holder."
+          runbook_url: runbooks/load-balancer-lost.md#virtual-addresses
+
+      - alert: BallastVirtualAddressUnreachable
+        expr: ballast_virtual_address_unreachable == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The virtual address {{ $labels.address }} is on {{ $labels.instance }}, which loses packets."
+          runbook_url: runbooks/load-balancer-lost.md#virtual-addresses
+
       - alert: BallastBgpPeeringDown
         expr: loadbalancer_bgp_session_up == 0 or loadbalancer_bird_up == 0
         for: 2m

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.Client;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Services;
@@ -10,10 +11,10 @@ namespace Ballast.Proxy.LoadBalancers;
 /// <summary>Which addresses of the pool this node competes for. It goes by what was last heard from the API.</summary>
 internal sealed class Candidacies(string ownName, ServiceCatalog catalog, ClusterNodes nodes, NodeProber prober)
 {
-    /// <summary>Each with whether this node is fit for it. One that is not gets it only if no other takes it.</summary>
-    public Dictionary<IPAddress, bool> List()
+    /// <summary>Also those that only other nodes may hold, so that it can tell them whom it hears.</summary>
+    public Dictionary<IPAddress, Fitness> List()
     {
-        var found = new Dictionary<IPAddress, bool>();
+        var found = new Dictionary<IPAddress, Fitness>();
         var services = catalog.WithAddresses(AssignedAddresses.FromPool);
         if (services.Count == 0)
             return found;
@@ -30,8 +31,10 @@ internal sealed class Candidacies(string ownName, ServiceCatalog catalog, Cluste
         foreach (var sharing in byAddress)
         {
             var serving = NodesFor(sharing, IPFamily.Of(sharing.Key));
-            if (serving?.Contains(ownName) != false)
-                found[sharing.Key] = !preferred.Exists(other => serving?.Contains(other) != false);
+            found[sharing.Key] =
+                serving?.Contains(ownName) == false ? Fitness.None
+                : preferred.Exists(other => serving?.Contains(other) != false) ? Fitness.Backup
+                : Fitness.Fit;
         }
         return found;
     }

@@ -14,18 +14,17 @@ namespace Ballast.Proxy.LoadBalancers;
 /// settle that among themselves on the link, so an address also moves while the control plane is away. With BGP, each of
 /// them announces an address that is on none of its links.
 /// </summary>
-internal sealed class PoolAddresses(
-    Candidacies candidacies,
-    Func<IPAddress, LinuxInterface?> open,
-    NetworkTools tools,
-    ComponentContext context
-)
+internal sealed class PoolAddresses(Candidacies candidacies, NetworkTools tools, ComponentContext context)
 {
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private readonly Dictionary<IPAddress, (CancellationTokenSource Stop, Task Run)> _running = [];
     private readonly ILogger _log = context.Logs.CreateLogger<PoolAddresses>();
-    private volatile Dictionary<IPAddress, bool> _wanted = [];
+    private readonly AddressElector _elector = new(context.Time, context.Logs.CreateLogger<AddressElector>()) { Enter = tools.Enter };
+    private readonly UplinkCheck _uplink = UplinkCheck.OfThisHost(context.Time);
+    private volatile Dictionary<IPAddress, Fitness> _wanted = [];
     private volatile bool _isEnding;
+
+    public IReadOnlyList<AddressReport> Reports() => _elector.Reports();
 
     /// <summary>To be called when the rules are in the kernel. A node without them, as after a reboot, must attract no traffic.</summary>
     public void Refresh() => _changes.Writer.TryWrite(true);
@@ -39,7 +38,7 @@ internal sealed class PoolAddresses(
             {
                 _wanted = candidacies.List();
                 if (isFirst)
-                    await DropAsync(candidacies.All().Except(_wanted.Keys), open, tools, _log, cancel);
+                    Drop(candidacies.All().Except(_wanted.Keys), tools, _log);
                 await StopAsync([.. _running.Keys.Where(address => !_wanted.ContainsKey(address) || _running[address].Run.IsFaulted)]);
                 foreach (var address in _wanted.Keys.Except(_running.Keys).ToList())
                     Start(address);
@@ -62,7 +61,7 @@ internal sealed class PoolAddresses(
             {
                 var set = await tools.RunAsync(["nft", "list", "set", $"{family}", ServiceRules.Table, "pool-ips"], cancel);
                 var addresses = Parsed.Addresses(set.Split([' ', ',', '\t', '\n']));
-                await DropAsync(addresses, address => tools.Inside(() => LinuxInterface.For(address)), tools, log, cancel);
+                Drop(addresses, tools, log);
             }
             catch (KernelException none) when (none.Message.Contains("No such file", StringComparison.Ordinal))
             {
@@ -71,21 +70,13 @@ internal sealed class PoolAddresses(
         }
     }
 
-    private static async Task DropAsync(
-        IEnumerable<IPAddress> addresses,
-        Func<IPAddress, LinuxInterface?> open,
-        NetworkTools tools,
-        ILogger log,
-        CancellationToken cancel
-    )
+    private static void Drop(IEnumerable<IPAddress> addresses, NetworkTools tools, ILogger log)
     {
         foreach (var address in addresses)
         {
             try
             {
-                using var link = open(address);
-                if (link is { WasLeft: true })
-                    await link.RemoveAsync(cancel);
+                tools.Enter(() => VirtualAddress.OnThisHost(address)?.Remove());
                 using var route = tools.Inside(() => RoutedAddress.For(address));
                 route?.Remove();
             }
@@ -99,11 +90,24 @@ internal sealed class PoolAddresses(
     private void Start(IPAddress address)
     {
         var stop = new CancellationTokenSource();
-        var candidate = new AddressCandidate(address, () => open(address), () => _wanted.GetValueOrDefault(address), context.Time, _log)
+        var candidacy = new Candidacy(() => _wanted.GetValueOrDefault(address))
+        {
+            Grace = new(() => _isEnding, () => candidacies.SomeNodeHangs),
+        };
+        var candidate = new AddressCandidate(
+            address,
+            () => tools.Inside(() => VirtualAddress.OnThisHost(address)),
+            candidacy,
+            _elector,
+            context.Time,
+            _log
+        )
         {
             OpenRoute = () => tools.Inside(() => RoutedAddress.For(address)),
-            PrefersRoute = () => _wanted.GetValueOrDefault(address) && !candidacies.IsCutOff,
-            Grace = new(() => _isEnding, () => candidacies.SomeNodeHangs),
+            PrefersRoute = () =>
+                candidacy.Fitness() is not Fitness.None and var fitness
+                    ? fitness == Fitness.Fit && !_uplink.LosesLargePackets() && !candidacies.IsCutOff
+                    : null,
         };
         _running[address] = (stop, Task.Run(() => candidate.RunAsync(stop.Token), CancellationToken.None));
     }

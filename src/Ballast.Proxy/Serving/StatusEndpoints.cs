@@ -1,7 +1,9 @@
 using System.Net;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
 using Microsoft.AspNetCore.Http;
@@ -16,6 +18,7 @@ internal sealed class StatusEndpoints(
     ClusterNodes nodes,
     NodeProber prober,
     Func<IPAddress, bool> hasProbePod,
+    Func<IReadOnlyList<AddressReport>> virtualAddresses,
     TimeProvider time
 )
 {
@@ -42,6 +45,8 @@ internal sealed class StatusEndpoints(
             case "/readyz":
                 // For "ballast status": the API hears of a lost node much later.
                 details["unreachable"] = new JsonArray([.. prober.Unreachable.Where(IsAddress).Select(a => JsonValue.Create(a))]);
+                if (http.Request.Query.ContainsKey("verbose"))
+                    details["virtualAddresses"] = JsonSerializer.SerializeToNode(virtualAddresses(), JsonSerializerOptions.Web);
                 details["reason"] = settings.BridgeFailure;
                 return AnswerAsync(IsReady, null);
             case "/probez":

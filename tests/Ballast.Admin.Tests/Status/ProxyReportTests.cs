@@ -28,6 +28,17 @@ public sealed class ProxyReportTests
         "node w2 does not answer other nodes: its endpoints are avoided by w1"
     )]
     [InlineData("""{"healthy": false, "reason": "no\u001bmodule"}""", "kube-proxy@w1 is not ready: no module")]
+    [InlineData("""{"healthy": true, "virtualAddresses": [{"address": "192.0.2.1", "isHeld": true, "isReachable": true}]}""", null)]
+    [InlineData("""{"healthy": true, "virtualAddresses": [{"address": "192.0.2.1"}, null, {}]}""", null)]
+    [InlineData("""{"healthy": true, "virtualAddresses": [{"address": "192.0.2.1", "isVacant": true, "isCandidate": false}]}""", null)]
+    [InlineData(
+        """{"healthy": true, "virtualAddresses": [{"address": "192.0.2.1", "isVacant": true}]}""",
+        "the virtual address 192.0.2.1 has no holder: no host that answers has it"
+    )]
+    [InlineData(
+        """{"healthy": true, "virtualAddresses": [{"address": "192.0.2.1", "isHeld": true}]}""",
+        "the virtual address 192.0.2.1 does not answer: w1 holds it"
+    )]
     public async Task What_a_proxy_knows_counts_before_the_API_hears_of_it(string report, string? problem)
     {
         var (port, details) = (TestPort.Reserve(), JsonNode.Parse(report)!.AsObject());

@@ -68,6 +68,21 @@ public sealed class MonitoringFilesTests : IDisposable
     [InlineData("BallastPodNetworkFailing", 2, 3, "kubeproxy_network_failing 1x2 0")]
     [InlineData("BallastBgpPeeringDown", 2, 3, "loadbalancer_bgp_session_up{peer='10.0.1.1'} 0x2 1")]
     [InlineData("BallastBgpPeeringDown", 2, 3, "loadbalancer_bird_up 0x2 1")]
+    [InlineData(
+        "BallastVirtualAddressConflict",
+        2,
+        3,
+        "ballast_virtual_address_held{instance='a'} 1x3",
+        "ballast_virtual_address_held{instance='b'} 1x2 0"
+    )]
+    [InlineData(
+        "BallastVirtualAddressVacant",
+        2,
+        3,
+        "ballast_virtual_address_vacant{instance='a'} 1x3",
+        "ballast_virtual_address_vacant{instance='b'} 1x2 0"
+    )]
+    [InlineData("BallastVirtualAddressUnreachable", 2, 3, "ballast_virtual_address_unreachable 1x2 0")]
     [InlineData("BallastPodSyncFailing", 5, 6, "ballast_pod_sync_failing 1x5 0")]
     [InlineData("BallastAlertmanagerDown", 5, 6, "up{job='alertmanager'} 0x5 1")]
     [InlineData("BallastNotificationsFailing", 7, 14, "alertmanager_notifications_failed_total{job='alertmanager'} 0+1x7 7x7")]

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
-using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Services;
@@ -161,7 +160,6 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         await new KubeProxy(Configure(options), Api.Client, this[node].Tools, probes, new(logs, TimeProvider.System))
         {
             Interfaces = Interfaces,
-            OpenInterface = address => this[node].Inside(() => LinuxInterface.For(address)),
         }.RunAsync(_stop.Token);
     }
 

@@ -1,5 +1,6 @@
 using Ballast.LoadBalancer.VirtualAddresses;
 using Ballast.Simulation.Tests.Models;
+using Ballast.Simulation.Tests.Models.Addresses;
 using Ballast.Simulation.Tests.Worlds;
 
 namespace Ballast.Simulation.Tests.Simulations;
@@ -9,7 +10,7 @@ internal sealed class ClusterSimulation : Simulation
 {
     private readonly ObjectStore _store;
     private readonly EtcdModel _etcd;
-    private readonly VirtualAddressLink _link;
+    private readonly Segment _link;
     private readonly Candidates _candidates;
     private readonly Nodes _nodes;
     private readonly Writer _writer;
@@ -80,6 +81,6 @@ internal sealed class ClusterSimulation : Simulation
     private void HoldAddress(Process process, BalancerModel balancer)
     {
         var fitness = new FrontFitness(balancer.Servers, balancer.Health, process);
-        process.RunMain(_link.HolderIn(process, fitness.IsFit, fitness.ReachesServer, fitness.IsPrompt).RunAsync(CancellationToken.None));
+        process.RunMain(_link.ElectorIn(process).RunAsync(Segment.Vip, fitness.Candidacy, CancellationToken.None));
     }
 }
