@@ -25,6 +25,13 @@ public sealed record VirtualAddressStatus(string Address, string Holder)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Answers { get; init; }
 
+    /// <summary>For a sentence. It also names a holder that does not answer.</summary>
+    [JsonIgnore]
+    public string Place =>
+        Holder.Length > 0 ? Holder
+        : Holders is [[_, ..] only] ? only
+        : "no known host";
+
     /// <summary>Goes by the hardware addresses that this machine has learnt, as a client does. That needs neither API nor quorum.</summary>
     /// <param name="vip">The address, and the port that is served there.</param>
     /// <param name="candidates">The hosts that may hold it, this machine among them or not.</param>
@@ -52,7 +59,8 @@ public sealed record VirtualAddressStatus(string Address, string Holder)
     {
         var own = IPGlobalProperties.GetIPGlobalProperties().GetUnicastAddresses().Select(a => a.Address).ToHashSet();
         string[] here = own.Contains(vip.Address) ? [hosts.Find(host => own.Contains(host.At)).Name ?? ""] : [];
-        var search = hosts.Count > 0 ? SearchAsync(vip.Address, cancel) : Task.FromResult<IReadOnlyList<string>?>(null);
+        var search =
+            hosts.Count > 0 ? SearchAsync(vip.Address, hosts.Select(h => h.At), cancel) : Task.FromResult<IReadOnlyList<string>?>(null);
         // Even a connection that is refused teaches the kernel its neighbour.
         var answers = await Task.WhenAll(
             hosts.Select(h => h.At).Prepend(vip.Address).Select(at => ListeningPort.AnswersAsync(at, vip.Port, cancel))
@@ -67,20 +75,22 @@ public sealed record VirtualAddressStatus(string Address, string Holder)
         return await search is { } others && (here.Length + others.Count > 0 || !answers[0])
             ? status with
             {
-                Holders = [.. here, .. others.Select(mac => NameOf(mac) ?? mac).Order()],
+                Holders = [.. here.Union(others.Select(other => NameOf(other) ?? other).Order())],
                 Answers = answers[0],
             }
             : status;
 
-        string? NameOf(string mac) => hosts.Find(host => hardware[$"{host.At}"].Contains(mac)).Name;
+        string? NameOf(string address) => hosts.Find(host => $"{host.At}" == address || hardware[$"{host.At}"].Contains(address)).Name;
     }
 
     /// <summary>Null without root, or away from the address's link.</summary>
-    private static async Task<IReadOnlyList<string>?> SearchAsync(IPAddress address, CancellationToken cancel)
+    private static async Task<IReadOnlyList<string>?> SearchAsync(IPAddress address, IEnumerable<IPAddress> hosts, CancellationToken cancel)
     {
         try
         {
-            return VirtualAddress.OnThisHost(address) is { } vip ? await HolderSearch.RunAsync(vip, TimeProvider.System, cancel) : null;
+            return VirtualAddress.OnThisHost(address) is { } vip
+                ? await HolderSearch.RunAsync(vip, hosts, TimeProvider.System, cancel)
+                : null;
         }
         catch (UsageException)
         {

@@ -3,7 +3,7 @@ using Prometheus;
 namespace Ballast.ComponentBase.VirtualAddresses;
 
 /// <summary>A host's part in the election for an address, for <c>status</c> and alerts.</summary>
-/// <param name="IsReachable">The host's neighbours and its router answer it.</param>
+/// <param name="IsReachable">The host's neighbours and its router answer it no worse than they answer its peers.</param>
 public sealed record AddressReport(string Address, bool IsHeld, bool IsReachable)
 {
     /// <summary>False if the host must not hold it, as without a local endpoint.</summary>
@@ -11,6 +11,9 @@ public sealed record AddressReport(string Address, bool IsHeld, bool IsReachable
 
     /// <summary>The host neither holds it nor has a sign of another holder.</summary>
     public bool IsVacant { get; init; }
+
+    /// <summary>Its pings of full size are lost, and those of a peer are not.</summary>
+    public bool LosesPings { get; init; }
 
     public static void Expose(CollectorRegistry registry, Func<IReadOnlyList<AddressReport>> reports)
     {

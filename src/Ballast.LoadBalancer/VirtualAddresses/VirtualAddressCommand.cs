@@ -41,11 +41,27 @@ public static class VirtualAddressCommand
                     using var http = new HttpTransport().CreateClient(StatusTimeout);
                     var balancer = new LocalBalancerProbe(http, new($"http://{beside}/readyz"), context.Time);
                     var elector = new AddressElector(context.Time, context.Logs.CreateLogger<AddressElector>());
+                    ProtectOwnAddresses(address, context.Logs.CreateLogger("vip"));
                     await HoldAsync(address, elector, balancer, context.Time, cancel);
                     return 0;
                 };
             }
         );
+
+    /// <summary>If the host gets its own address later than the virtual one, Linux would remove it together with that.</summary>
+    private static void ProtectOwnAddresses(VirtualAddress vip, ILogger log)
+    {
+        var setting = $"/proc/sys/net/ipv4/conf/{Path.GetFileName(vip.Interface)}/promote_secondaries";
+        try
+        {
+            if (vip is { IsIPv6: false, StandsAlone: false } && File.Exists(setting) && File.ReadAllText(setting).Trim() == "0")
+                File.WriteAllText(setting, "1");
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            log.LogWarning("Set {Setting} to 1, or a handover may remove this host's own address: {Reason}", setting, refused.Message);
+        }
+    }
 
     private static async Task HoldAsync(
         VirtualAddress vip,

@@ -70,7 +70,7 @@ internal static class StatusCommand
         if (status.VirtualAddress is { Bgp: true } routed)
             Console.WriteLine($"The virtual address {routed.Address} is announced by BGP.");
         else if (status.VirtualAddress is { } vip)
-            Console.WriteLine($"The virtual address {vip.Address} is on {(vip.Holder.Length > 0 ? vip.Holder : "no known host")}.");
+            Console.WriteLine($"The virtual address {vip.Address} is on {vip.Place}.");
         Console.WriteLine();
         Table(
             ["HOST", "ROLE", "ADDRESS", "ZONE", "STATE", "NODE", "COMPONENTS"],

@@ -14,6 +14,8 @@ public sealed class SickHostTests(ITestOutputHelper output)
         new("a standby's cable is out for 8 s", "iifname standby drop; oifname standby drop", Seconds: 8),
         new("only the router reaches a standby", "iifname standby oifname != router drop; oifname standby iifname != router drop"),
         new("ARP is limited", LimitArp),
+        new("the holder gets a second interface", "accept", Command: "link add name second link eth0 up type macvlan"),
+        new("the holder loses its default route", "accept", Moves: 1, Command: "route delete DEFAULT"),
         new("the holder loses large packets", "oifname holder meta length > 1200 drop", Moves: 1),
         new("the holder is deaf", "oifname holder drop", Moves: 1),
         new("the holder is dead", "iifname holder drop; oifname holder drop", Moves: 1),
@@ -58,6 +60,8 @@ public sealed class SickHostTests(ITestOutputHelper output)
             await using var hosts = new SwitchedHosts(isIPv6, usesKeepalived);
             await hosts.StartAsync();
             await hosts.SetFaultAsync(fault.Rules);
+            if (fault.Command is { } command)
+                await hosts.FirstHolder.IpAsync(command.Replace("DEFAULT", isIPv6 ? "::/0" : "0.0.0.0/0", StringComparison.Ordinal));
             var watching = hosts.WatchAsync(Watched);
             await (fault.Seconds is { } seconds ? Task.Delay(TimeSpan.FromSeconds(seconds)) : watching);
             await hosts.SetFaultAsync("accept");
@@ -67,7 +71,7 @@ public sealed class SickHostTests(ITestOutputHelper output)
         }
     }
 
-    private sealed record Fault(string Name, string Rules, int? Seconds = null, int Moves = 0);
+    private sealed record Fault(string Name, string Rules, int? Seconds = null, int Moves = 0, string? Command = null);
 
     private sealed record Outcome(string Fault, int Broken, bool IsServed, int Holders);
 }

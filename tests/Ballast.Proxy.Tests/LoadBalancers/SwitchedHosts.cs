@@ -27,6 +27,8 @@ internal sealed class SwitchedHosts(bool isIPv6, bool usesKeepalived) : IAsyncDi
 
     private IEnumerable<IPAddress> Vips => Enumerable.Range(50, 10).Select(AddressOf);
 
+    public NetworkNamespace FirstHolder => _hosts[1];
+
     public async Task StartAsync()
     {
         await _switch.IpAsync("link add br0 up type bridge mcast_snooping 0");
@@ -61,7 +63,12 @@ internal sealed class SwitchedHosts(bool isIPv6, bool usesKeepalived) : IAsyncDi
 
     /// <summary>As <c>status</c> counts them.</summary>
     public async Task<int> HoldersAsync() =>
-        (await _hosts[0].Inside(() => HolderSearch.RunAsync(VipOf(Vips.Last()), TimeProvider.System, _stop.Token))).Count;
+        (
+            await _hosts[0]
+                .Inside(() =>
+                    HolderSearch.RunAsync(VipOf(Vips.Last()), Enumerable.Range(2, 3).Select(AddressOf), TimeProvider.System, _stop.Token)
+                )
+        ).Count;
 
     public async ValueTask DisposeAsync()
     {

@@ -60,10 +60,12 @@ public sealed class AddressElectionTests : Scenario
     [InlineData("frozen", Promised)]
     [InlineData("large packets", 2.3)]
     [InlineData("router", 4)]
+    [InlineData("route", Promised)]
     public async Task A_sick_holder_loses_it_once(string fault, double stall)
     {
         await StartAsync(3);
         Holder.Kernel.LosesLargePackets = fault == "large packets";
+        Holder.Kernel.HasLostRoute = fault == "route";
         Holder.Process.FrozenUntil = fault == "frozen" ? World.Now + 40 : 0;
         Faults.Cut(fault == "deaf" ? World.Hosts : [], [Holder.Host], 40);
         Faults.Cut(
@@ -75,6 +77,7 @@ public sealed class AddressElectionTests : Scenario
         );
         await PassAsync(6);
         Assert.False(Holder.Has);
+        Assert.Equal(fault == "large packets", Holder.Elector.Reports()[0].LosesPings);
 
         await PassAsync(34);
         await OutlastAsync(() => Holder.Kernel.LosesLargePackets = false);
@@ -141,7 +144,9 @@ public sealed class AddressElectionTests : Scenario
         _segment.DropsPings = lost == "pings";
         Faults.Isolate(lost == "router" ? [Client.Host] : [], 20);
         Faults.Cut(lost == "switch" ? World.Hosts : [], World.Hosts, 3);
-        await PassAsync(20);
+        await PassAsync(19);
+        Assert.True(Holder.Elector.Reports()[0] is { IsReachable: true, LosesPings: false });
+        await PassAsync(1);
         await OutlastAsync(() => _segment.DropsPings = false);
         AssertMoves(0, stall: 21);
     }
@@ -301,7 +306,7 @@ public sealed class AddressElectionTests : Scenario
         Assert.True(Holder.Elector.Reports()[0].IsReachable);
         (Standby.Fitness, Holder.Kernel.LosesLargePackets) = (Fitness.None, true);
         await PassAsync(10);
-        Assert.Equal([new("10.0.1.0", IsHeld: true, IsReachable: false)], Holder.Elector.Reports());
+        Assert.Equal([new("10.0.1.0", IsHeld: true, IsReachable: false) { LosesPings = true }], Holder.Elector.Reports());
     }
 
     private async Task StartAsync(int count, int pool = 0, string lacks = "nothing", bool isLegacy = false)

@@ -56,6 +56,9 @@ internal sealed class AddressElection
         new($"{Address}", _keptAt is not null, IsReachable)
         {
             IsCandidate = Standing.Fitness != Fitness.None,
+            LosesPings =
+                Standing.Reach == Reach.Link
+                && _view.Peers.Heard.Any(peer => peer.Standings.GetValueOrDefault(Address).Reach == Reach.Full),
             IsVacant = _keptAt is null && _view.Clock.Since(Math.Max(Claims.HeardAt, Claims.KernelAt)) > Claims.RelayedSilence,
         };
 
@@ -64,10 +67,9 @@ internal sealed class AddressElection
 
     public TaskCompletionSource Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Lost pings count only if a peer's get through: a firewall may drop everybody's.</summary>
+    /// <summary>Only what a peer does better counts: a firewall may drop everybody's pings, and a router may be dead.</summary>
     private bool IsReachable =>
-        Standing is { Reach: > Reach.None, ReachesRouter: true }
-        && _view.Peers.Heard.All(peer => peer.Standings.GetValueOrDefault(Address).Reach <= Standing.Reach);
+        Standing.Reach > Reach.None && _view.Peers.Heard.All(peer => peer.Standings.GetValueOrDefault(Address).Network <= Standing.Network);
 
     private bool IsRestarting => _candidacy.Grace?.IsEnding() == true;
 

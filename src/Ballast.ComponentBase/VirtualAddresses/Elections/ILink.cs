@@ -14,6 +14,11 @@ internal interface ILink : IDisposable
     /// <summary>The default gateway, if that is on this link.</summary>
     IPAddress? Router { get; }
 
+    /// <summary>
+    /// The route through <see cref="Router"/> is gone, as after the interface was down. Its ARP replies then prove nothing.
+    /// </summary>
+    bool HasLostRoute { get; }
+
     /// <summary>Those that the kernel knows, the most lively first.</summary>
     IEnumerable<IPAddress> Neighbours();
 

@@ -67,7 +67,7 @@ internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses,
             clock.Since(_echoAt) < ProofLasts ? Reach.Full
             : clock.Since(_answerAt) < ProofLasts ? Reach.Link
             : Reach.None;
-        var standing = new Standing(reach, clock.Since(_routerAt) < RouterProofLasts, Fitness.None);
+        var standing = new Standing(reach, clock.Since(_routerAt) < RouterProofLasts && !link.HasLostRoute, Fitness.None);
         if (standing != Standing)
             (Standing, _changedAt) = (standing, clock.Now);
     }

@@ -35,6 +35,8 @@ internal sealed class LinuxLink : ILink
 
     public IPAddress? Router { get; private set; }
 
+    public bool HasLostRoute { get; private set; }
+
     /// <exception cref="UsageException">There is no such interface, or this process may not use it.</exception>
     public static LinuxLink Open(VirtualAddress vip, Action<Action> enter, TimeProvider time)
     {
@@ -106,7 +108,7 @@ internal sealed class LinuxLink : ILink
         // An interface that goes down loses its routes, and may lose its addresses. That must not pass for a link that has none.
         var own = _tables.Addresses().FindAll(address => address.IsLasting);
         Address = own is [var first, ..] ? first.Address : Address;
-        Router = _tables.Router() ?? Router;
+        (Router, HasLostRoute) = _tables.Router() is { } router ? (router, false) : (Router, Router is not null);
         _subnets = own.ConvertAll(address => new IPNetwork(address.Address, address.PrefixLength));
         _readAt = _time.GetTimestamp();
     }

@@ -23,6 +23,8 @@ internal sealed class Kernel : ILink
 
     public Host Host { get; }
 
+    public bool HasLostRoute { get; set; }
+
     public bool LosesLargePackets { get; set; }
 
     /// <summary>The client's connection that it knows.</summary>
