@@ -121,8 +121,14 @@ public sealed class EmbeddedStore(TimeProvider time) : IKeyValues, IWatches, ILe
         ];
         if (changes.Sum(c => c.Key.Length + (c.Value?.Length ?? 0L)) > MaxRequestBytes)
             throw new EtcdException(EtcdError.TooLarge, "etcdserver: request is too large");
-        if (!holds || others.Any(other => other.ModRevision != KeyRevision.Any && ModRevisionOf(other.Key) != other.ModRevision))
-            return new(false, _history.Revision, _history.Get(change.Key)) { Others = [.. others.Select(o => ModRevisionOf(o.Key))] };
+        if (
+            !holds
+            || others.Any(other => other.ModRevision != KeyRevision.Any && other.RevisionOf(_history.Get(other.Key)) != other.ModRevision)
+        )
+            return new(false, _history.Revision, _history.Get(change.Key))
+            {
+                Others = [.. others.Select(o => o.RevisionOf(_history.Get(o.Key)))],
+            };
         if (change.Lease != 0 && !_leases.ContainsKey(change.Lease))
             throw NoSuchLease();
         Commit(changes);

@@ -107,7 +107,9 @@ internal sealed class KeyValueCalls(Calls calls) : IKeyValues
         foreach (var other in others)
         {
             var (compare, isCondition) = (At(other.Key, other.ModRevision), other.ModRevision != KeyRevision.Any);
-            if (isCondition)
+            if (!other.ValuePrefix.IsEmpty)
+                request.Compare.Add(StartsWith(compare.Key, other.ValuePrefix.Span));
+            else if (isCondition)
                 request.Compare.Add(compare);
             if (other.NewValue is { } value)
                 request.Success.Insert(isCondition ? request.Success.Count : 0, Put(other.Key, value, 0));
@@ -116,7 +118,7 @@ internal sealed class KeyValueCalls(Calls calls) : IKeyValues
             request.Failure.Add(
                 new RequestOp
                 {
-                    RequestRange = new RangeRequest { Key = compare.Key, KeysOnly = true },
+                    RequestRange = new RangeRequest { Key = compare.Key, KeysOnly = other.ValuePrefix.IsEmpty },
                 }
             );
         }
@@ -125,11 +127,30 @@ internal sealed class KeyValueCalls(Calls calls) : IKeyValues
             .ConfigureAwait(false);
         if (response.Succeeded)
             return new TransactionResult(true, response.Header.Revision, null);
-        var current = response.Responses[0].ResponseRange.Kvs;
-        return new TransactionResult(false, response.Header.Revision, current.Count == 0 ? null : From(current[0]))
+        var found = response.Responses.Select(read => read.ResponseRange.Kvs is [var stored] ? From(stored) : null).ToList();
+        return new TransactionResult(false, response.Header.Revision, found[0])
         {
-            Others = [.. response.Responses.Skip(1).Select(r => r.ResponseRange.Kvs.Count == 0 ? 0 : r.ResponseRange.Kvs[0].ModRevision)],
+            Others = [.. others.Select((other, i) => other.RevisionOf(found[i + 1]))],
         };
+    }
+
+    /// <summary>etcd orders values by their bytes, and fails every comparison with the value of a key that does not exist.</summary>
+    private static Compare[] StartsWith(ByteString key, ReadOnlySpan<byte> prefix)
+    {
+        return
+        [
+            Bound(Compare.Types.CompareResult.Greater, prefix),
+            Bound(Compare.Types.CompareResult.Less, [.. prefix[..^1], checked((byte)(prefix[^1] + 1))]),
+        ];
+
+        Compare Bound(Compare.Types.CompareResult result, ReadOnlySpan<byte> value) =>
+            new()
+            {
+                Key = key,
+                Target = Compare.Types.CompareTarget.Value,
+                Result = result,
+                Value = ByteString.CopyFrom(value),
+            };
     }
 
     private static Compare At(string key, long modRevision) =>

@@ -63,6 +63,17 @@ public readonly record struct KeyRevision(string Key, long ModRevision, ReadOnly
 
     /// <summary>The key is deleted in the same transaction.</summary>
     public bool IsDeleted { get; init; }
+
+    /// <summary>
+    /// Unless this is empty, the key counts as unchanged while its value is this and more. It must not end with the byte 255.
+    /// </summary>
+    public ReadOnlyMemory<byte> ValuePrefix { get; init; }
+
+    /// <summary>The revision that the key counts as being at.</summary>
+    internal long RevisionOf(EtcdKeyValue? found) =>
+        found is null ? 0
+        : !ValuePrefix.IsEmpty && found.Value.Length > ValuePrefix.Length && found.Value.Span.StartsWith(ValuePrefix.Span) ? ModRevision
+        : found.ModRevision;
 }
 
 /// <summary>

@@ -116,6 +116,28 @@ public abstract class KeyValueContract(EtcdClient client)
         Assert.True((await Keys.PutIfVersionAsync(other, 2, Bytes("3"), Cancel)).Succeeded);
     }
 
+    [Theory]
+    [InlineData("holder=a;2", true)]
+    [InlineData("holder=ab;1", false)]
+    [InlineData("holder=a<", false)]
+    [InlineData("holder=A;1", false)]
+    [InlineData(null, false)]
+    public async Task A_write_can_depend_on_how_the_value_of_another_key_starts(string? changed, bool holds)
+    {
+        var (key, other) = (_prefix + "key", _prefix + "other");
+        var seen = (await Keys.CreateAsync(other, Bytes("holder=a;1"), 0, Cancel)).Revision;
+        await (
+            changed is null
+                ? Keys.DeleteIfModRevisionAsync(other, seen, Cancel)
+                : Keys.PutIfModRevisionAsync(other, seen, Bytes(changed), 0, Cancel)
+        );
+        KeyRevision[] condition = [new(other, seen) { ValuePrefix = Bytes("holder=a;") }];
+
+        Assert.Equal(holds, (await Keys.PutIfModRevisionAsync(key, 0, Bytes("a"), 0, Cancel, condition)).Succeeded);
+        // A write that fails for a reason of its own does not blame the condition.
+        Assert.Equal(holds, (await Keys.PutIfModRevisionAsync(key, 0, Bytes("a"), 0, Cancel, condition)).Others[0] == seen);
+    }
+
     [Fact]
     public async Task A_watch_has_the_past_and_the_future_of_its_keys()
     {

@@ -123,10 +123,11 @@ public sealed class UpgradeToAnotherBuildTests
         await cluster.KubectlAsync("create", "deployment", "web", "--image=x", "--replicas=4");
         await cluster.KubectlAsync("create", "poddisruptionbudget", "web", "--selector=app=web", "--min-available=3");
         await ReadyPodsAsync(cluster);
+        await StartGatedAsync(cluster);
         string[] selection = ["--name", cluster.Name, "--data-dir", cluster.DataDirectory];
-        var done = (
-            await Shell.RunAsync(next, ["upgrade", "apply", "--yes", .. selection], limit: TimeSpan.FromSeconds(120))
-        ).MustSucceed();
+        var upgrade = Shell.RunAsync(next, ["upgrade", "apply", "--yes", .. selection], limit: TimeSpan.FromSeconds(180));
+        await HoldSecondDrainAsync(cluster);
+        var done = (await upgrade).MustSucceed();
         Assert.Contains("control-plane-1, worker-1, worker-2, load-balancer", done.Output, StringComparison.Ordinal);
         Assert.Matches("pods? evicted", done.Error);
 
@@ -146,6 +147,49 @@ public sealed class UpgradeToAnotherBuildTests
         );
         Assert.DoesNotContain("SchedulingDisabled", await cluster.KubectlAsync("get", "nodes"), StringComparison.Ordinal);
         await ReadyPodsAsync(cluster);
+    }
+
+    /// <summary>A replica on each worker, without a budget. Only these two get past their readiness gate.</summary>
+    private static async Task StartGatedAsync(TestCluster cluster)
+    {
+        const string Gated = """
+            {"spec": {"template": {"spec": {"readinessGates": [{"conditionType": "example.com/open"}], "affinity": {"podAntiAffinity":
+              {"requiredDuringSchedulingIgnoredDuringExecution":
+                [{"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "gated"}}}]}}}}}}
+            """;
+        const string Open = """{"status": {"conditions": [{"type": "example.com/open", "status": "True"}]}}""";
+        await cluster.KubectlAsync("create", "deployment", "gated", "--image=x", "--replicas=0");
+        await cluster.KubectlAsync("patch", "deployment", "gated", "-p", Gated);
+        await cluster.KubectlAsync("scale", "deployment", "gated", "--replicas=2");
+        await cluster.KubectlAsync("wait", "deployment/gated", "--for=jsonpath={.status.updatedReplicas}=2");
+        foreach (
+            var pod in (await cluster.KubectlAsync("get", "pods", "-l", "app=gated", "-o", "jsonpath={.items[*].metadata.name}")).Split(' ')
+        )
+            await cluster.KubectlAsync("patch", "pod", pod, "--subresource=status", "-p", Open);
+        await cluster.KubectlAsync("wait", "deployment/gated", "--for=jsonpath={.status.readyReplicas}=2");
+    }
+
+    private static async Task HoldSecondDrainAsync(TestCluster cluster)
+    {
+        await TestCluster.EventuallyAsync(
+            async () => await ExcludedAsync() == "worker-1",
+            TimeSpan.FromSeconds(90),
+            "worker-1 hands its addresses over"
+        );
+        await TestCluster.EventuallyAsync(async () => await ExcludedAsync() != "worker-1", TimeSpan.FromSeconds(60), "worker-1 is back");
+        await Task.Delay(TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken);
+        Assert.Equal("1", await cluster.KubectlAsync("get", "deployment", "gated", "-o", "jsonpath={.status.readyReplicas}"));
+        await cluster.KubectlAsync("delete", "deployment", "gated");
+
+        Task<string> ExcludedAsync() =>
+            cluster.KubectlAsync(
+                "get",
+                "nodes",
+                "-l",
+                "node.kubernetes.io/exclude-from-external-load-balancers,!node-role.kubernetes.io/control-plane",
+                "-o",
+                "jsonpath={.items[*].metadata.name}"
+            );
     }
 
     private static Task ReadyPodsAsync(TestCluster cluster) =>

@@ -16,13 +16,6 @@ public sealed class SimulationTests
             (await new History(simulation, seed).PlayAsync()).AssertPassed();
     }
 
-    /// <summary>A change of a model gives a seed another history. <see cref="MonthTests"/> finds such a fault again.</summary>
-    [Theory]
-    [InlineData("api/12")] // On a slow network, five lucky checks of one server ejected another.
-    [InlineData("api/16")] // There, one lucky connection made another host count as gone.
-    [InlineData("api/1017")] // A server was ejected just after it had passed a check, by a doubt from before.
-    public async Task What_a_seed_has_found_stays_mended(string history) => (await History.Parse(history).PlayAsync()).AssertPassed();
-
     /// <summary>Each sabotage is a switch of a model, and is described there.</summary>
     [Theory]
     [InlineData("address", "no convergence: the address is on")]

@@ -5,6 +5,25 @@ namespace Ballast.Simulation.Tests;
 public sealed class WorldTests
 {
     [Fact]
+    public void A_seed_keeps_its_faults_whatever_else_is_drawn()
+    {
+        Assert.Equal(FaultsOf(otherDraws: 0), FaultsOf(otherDraws: 3));
+
+        static List<string> FaultsOf(int otherDraws)
+        {
+            using var world = new World(seed: 1);
+            _ = (world.AddHost("one"), world.AddHost("two"));
+            var faults = new Faults(world);
+            for (var i = 0; i < 10; i++)
+            {
+                world.Random.NextBytes(new byte[otherDraws]);
+                faults.InjectAny();
+            }
+            return [.. world.Trace.Last];
+        }
+    }
+
+    [Fact]
     public async Task What_goes_through_the_thread_pool_takes_no_time()
     {
         using var world = new World(seed: 1);

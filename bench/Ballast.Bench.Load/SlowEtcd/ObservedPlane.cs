@@ -7,7 +7,9 @@ using Ballast.Bench.Load.Workloads;
 
 namespace Ballast.Bench.Load.SlowEtcd;
 
-/// <summary>An API server with its two leaders, and a client that reads and writes once a second, and creates a pod every five.</summary>
+/// <summary>
+/// An API server with its two leaders, and a client that reads and writes once a second, and creates a ReplicaSet every five.
+/// </summary>
 /// <param name="name">Its prefix in etcd.</param>
 internal sealed class ObservedPlane(StandaloneServer host, string name, Pass pass) : IDisposable
 {
@@ -57,16 +59,16 @@ internal sealed class ObservedPlane(StandaloneServer host, string name, Pass pas
         List<Task<double?>> reads = [],
             writes = [];
         List<Task> pods = [];
+        var bound = BoundAfterAsync(slowness.Load - TimeSpan.FromSeconds(0.5), row, cancel);
         using var second = new PeriodicTimer(TimeSpan.FromSeconds(1));
         for (var i = 0; i < slowness.Load.TotalSeconds && await second.WaitForNextTickAsync(cancel); i++)
         {
-            var (map, pod) = ($$$"""{"metadata": {"name": "{{{row}}}-{{{i}}}"}}""", Pod($"{row}-{i}", row));
+            var (map, set) = ($$$"""{"metadata": {"name": "{{{row}}}-{{{i}}}"}}""", ReplicaSet($"{row}-{i}", row));
             reads.Add(TimeAsync(stop => _api.GetAsync(Default, stop).AsTask(), cancel));
             writes.Add(TimeAsync(stop => _api.EnsureAsync($"{Default}/configmaps", map, stop), cancel));
             if (i % SecondsBetweenPods == 0)
-                pods.Add(TimeAsync(stop => _api.EnsureAsync($"{Default}/pods", pod, stop), cancel));
+                pods.Add(TimeAsync(stop => _api.EnsureAsync("/apis/apps/v1/namespaces/default/replicasets", set, stop), cancel));
         }
-        var ended = DateTime.UtcNow;
         await Task.WhenAll([.. reads, .. writes, .. pods, Task.Delay(Aftermath, cancel)]);
 
         var (read, written) = (await Task.WhenAll(reads), await Task.WhenAll(writes));
@@ -83,7 +85,7 @@ internal sealed class ObservedPlane(StandaloneServer host, string name, Pass pas
                 ["median read, s"] = Median(read),
                 ["median write, s"] = Median(written),
                 ["pods asked for"] = pods.Count,
-                ["pods bound meanwhile"] = await BoundBeforeAsync(ended, row, cancel),
+                ["pods bound meanwhile"] = await bound,
             },
         };
         pass.Add(slowness.Work, figures);
@@ -97,11 +99,12 @@ internal sealed class ObservedPlane(StandaloneServer host, string name, Pass pas
             .SelectMany(leader => File.ReadLines(Path.Combine(host.Paths.Logs, $"{leader}.log")))
             .Count(line => line.Contains("Stopped working until lease", StringComparison.Ordinal));
 
-    /// <summary>It tolerates its node, which has no kubelet.</summary>
-    private static string Pod(string name, string row) =>
+    /// <summary>Its one pod takes a fenced write of each leader. It tolerates its node, which has no kubelet.</summary>
+    private static string ReplicaSet(string name, string row) =>
         $$$"""
-            {"metadata": {"name": "{{{name}}}", "labels": {"row": "{{{row}}}"}},
-             "spec": {"tolerations": [{"operator": "Exists"}], "containers": [{"name": "app", "image": "app"}]}}
+            {"metadata": {"name": "{{{name}}}"}, "spec": {"selector": {"matchLabels": {"set": "{{{name}}}"}}, "template": {
+             "metadata": {"labels": {"set": "{{{name}}}", "row": "{{{row}}}"}},
+             "spec": {"tolerations": [{"operator": "Exists"}], "containers": [{"name": "app", "image": "app"}]} } } }
             """;
 
     /// <summary>The seconds that a request took; null if it failed.</summary>
@@ -125,15 +128,15 @@ internal sealed class ObservedPlane(StandaloneServer host, string name, Pass pas
     private static double? Median(double?[] seconds) =>
         seconds.OfType<double>().Order().ToList() is [_, ..] sorted ? sorted[sorted.Count / 2] : null;
 
-    private async Task<int> BoundBeforeAsync(DateTime moment, string row, CancellationToken cancel) =>
-        (await _api.GetObjectAsync($"{Default}/pods?labelSelector=row={row}", cancel))["items"]!
-            .AsArray()
-            .Count(pod =>
-                pod!["spec"]!["nodeName"] is not null
-                && pod["status"]!["conditions"]!
-                    .AsArray()
-                    .Any(c => $"{c!["type"]}" == "PodScheduled" && (DateTime)c["lastTransitionTime"]! < moment.AddSeconds(-1))
-            );
+    /// <summary>
+    /// From the cache, while etcd is still slow. A pod's own timestamp says when its binding was sent, not when it committed.
+    /// </summary>
+    private async Task<int> BoundAfterAsync(TimeSpan wait, string row, CancellationToken cancel)
+    {
+        await Task.Delay(wait, cancel);
+        var pods = await _api.GetObjectAsync($"{Default}/pods?labelSelector=row={row}&resourceVersion=0", cancel);
+        return pods["items"]!.AsArray().Count(pod => pod!["spec"]!["nodeName"] is not null);
+    }
 
     private async Task<JsonNode?> LeaseAsync(string leader, CancellationToken cancel)
     {

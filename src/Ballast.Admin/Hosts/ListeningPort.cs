@@ -11,7 +11,14 @@ public static class ListeningPort
 
     public static bool Answers(IPAddress address, int port) => AnswersAsync(address, port, CancellationToken.None).GetAwaiter().GetResult();
 
-    public static async Task<bool> AnswersAsync(IPAddress address, int port, CancellationToken cancel)
+    public static async Task<bool> AnswersAsync(IPAddress address, int port, CancellationToken cancel) =>
+        await ConnectAsync(address, port, cancel) == SocketError.Success;
+
+    /// <summary>Only this shows that nothing listens. Silence may be a lost packet.</summary>
+    internal static async Task<bool> RefusesAsync(IPAddress address, int port, CancellationToken cancel) =>
+        await ConnectAsync(address, port, cancel) == SocketError.ConnectionRefused;
+
+    private static async Task<SocketError> ConnectAsync(IPAddress address, int port, CancellationToken cancel)
     {
         using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -19,15 +26,15 @@ public static class ListeningPort
         try
         {
             await socket.ConnectAsync(address, port, deadline.Token);
-            return true;
+            return SocketError.Success;
         }
-        catch (SocketException)
+        catch (SocketException failure)
         {
-            return false;
+            return failure.SocketErrorCode;
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return false;
+            return SocketError.TimedOut;
         }
     }
 

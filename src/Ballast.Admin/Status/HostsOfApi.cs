@@ -4,6 +4,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
 using Ballast.Client;
+using Ballast.Client.Nodes;
 using Ballast.Etcd;
 using k8s.Autorest;
 using k8s.Models;
@@ -103,6 +104,7 @@ internal sealed class HostsOfApi : IStatusSource
             ],
             Observed =
             [
+                .. NodeProblems.OfUnheard(nodes),
                 .. hosts.SelectMany(ProblemsOf).Select(state => new Problem(HealthChecks.Nodes, state)),
                 .. PodNetwork.Problems(nodes),
                 .. UnfinishedChanges.OfEtcd(isStacked, etcd.Voters.ExceptBy(witnesses.Select(w => w.Name), m => m.Name), hosts),
@@ -170,7 +172,7 @@ internal sealed class HostsOfApi : IStatusSource
             isControlPlane ? "control-plane" : "worker",
             node.Status?.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address ?? "",
             labels.TryGetValue("topology.kubernetes.io/zone", out var zone) ? zone : "",
-            node.IsReady ? "running" : "stopped",
+            node.IsReady || node.IsUnheard ? "running" : "stopped",
             node.Readiness
         )
         {

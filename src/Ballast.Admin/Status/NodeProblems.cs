@@ -1,4 +1,5 @@
 using Ballast.Admin.Rollouts;
+using Ballast.Client.Nodes;
 using k8s.Models;
 
 namespace Ballast.Admin.Status;
@@ -36,6 +37,21 @@ public static class NodeProblems
             );
         if (node.GetAnnotation(NodeDrain.CordonedAnnotation) is not null)
             yield return new(node.Name(), $"the upgrade of {node.Name()} is not finished", "its node is cordoned", "ballast upgrade plan");
+    }
+
+    /// <summary>One problem for all the nodes that the controller manager does not hear, because they have one cause.</summary>
+    public static IEnumerable<Problem> OfUnheard(IEnumerable<V1Node> nodes)
+    {
+        if (nodes.Where(node => node.IsUnheard).Select(node => Line(node.Name())).Order(StringComparer.Ordinal).ToList() is [_, ..] names)
+            yield return new(
+                HealthChecks.Nodes,
+                "the control plane does not hear nodes whose hosts answer, so their pods are left alone",
+                Some(names),
+                $"journalctl -u kubelet  # on {Argument(names[0])}"
+            )
+            {
+                IsCritical = true,
+            };
     }
 
     /// <summary>A kubelet that crashes after each heartbeat keeps its Node Ready, but leaves an Event at every start.</summary>

@@ -50,12 +50,21 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
             Task.WhenAll(asked.Select(async node => (node, await AskAsync(http, node, cancel))));
 
         IEnumerable<HostProblem> OfPool() =>
-            VirtualAddressProblems.OfPool(
-                reports
-                    .SelectMany(said => said.Report?.VirtualAddresses ?? [], (said, report) => (said.Node.Name, report))
-                    .Where(said => said.report?.Address is not null)
-            );
+            VirtualAddressProblems
+                .OfPool(
+                    reports
+                        .SelectMany(said => said.Report?.VirtualAddresses ?? [], (said, report) => (said.Node.Name, report))
+                        .Where(said => said.report?.Address is not null)
+                )
+                .Concat(
+                    from said in reports
+                    where said.Report?.VirtualAddresses?.Exists(report => report?.LosesPings == true) == true
+                    select Lossy(said.Node)
+                );
     }
+
+    private static HostProblem Lossy(HostStatus node) =>
+        NodeProblems.About(node.Name, $"node {node.Name} loses pings of full size", "other nodes do not; check its MTU and firewall");
 
     private static HostProblem NotReady(HostStatus node, string? reason) =>
         NodeProblems.About(
@@ -85,9 +94,9 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
             when (refused.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
             // A firewall may refuse this port, but not the kubelet's. A kubelet that runs reports its kube-proxy itself.
-            return await ListeningPort.AnswersAsync(address, kubeletPort, cancel)
-                ? null
-                : new(Healthy: false, "neither it nor the kubelet listens, as after a reboot", null);
+            return await ListeningPort.RefusesAsync(address, kubeletPort, cancel)
+                ? new(Healthy: false, "neither it nor the kubelet listens, as after a reboot", null)
+                : null;
         }
         catch (Exception silent) when (silent is HttpRequestException or JsonException or OperationCanceledException)
         {

@@ -67,13 +67,19 @@ internal sealed record ReadinessProbe(Uri Url)
             using var response = await Probe.RunAsync(token => http.GetAsync(url, token), time, cancel);
             return (response.StatusCode, await response.Content.ReadAsStringAsync(cancel));
         }
-        catch (HttpRequestException refused) when (refused.HttpRequestError == HttpRequestError.ConnectionError)
+        catch (HttpRequestException refused)
+            when (refused.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
             return (null, LastWords() is { Length: > 0 } words ? $"it does not listen, and has exited with: {words}" : refused.Message);
         }
         catch (Exception silent) when (silent is HttpRequestException or TimeoutException)
         {
-            return (null, silent is TimeoutException ? $"{url.Authority} does not answer in time" : silent.ApiMessage);
+            return (
+                null,
+                silent is TimeoutException or { InnerException: TimeoutException }
+                    ? $"{url.Authority} does not answer in time"
+                    : silent.ApiMessage
+            );
         }
     }
 

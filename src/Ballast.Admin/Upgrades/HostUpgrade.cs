@@ -16,7 +16,7 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
 {
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(5);
 
-    private NodeDrain? _drain = target.IsNode ? new(api!, target.Host.Name, time) : null;
+    private NodeMaintenance? _drain = target.IsNode ? NodeMaintenance.ForUpgrade(api!, target.Host.Name, time) : null;
     private readonly DaemonBackup _backup = new(target.Host.Paths, target.Daemon);
     private readonly HostRollout _rollout = new(target.Host, scope, time);
 
@@ -39,7 +39,7 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         try
         {
             if (_drain is not null)
-                await steps.RunAsync($"Drain {Name}", token => _drain.RunAsync(DrainTimeout, token), cancel);
+                await steps.RunAsync($"Drain {Name}", token => DrainAsync(_drain, token), cancel);
             if (isUnderWay || changes.Any(c => c.Component != target.Daemon.Name))
                 await steps.RunAsync($"Change the static pods of {Name}", ManifestsAsync, cancel);
             if (changes.Any(c => c.Component == target.Daemon.Name))
@@ -56,6 +56,12 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         }
         await EndAsync(cancel);
         return true;
+    }
+
+    private async Task<string> DrainAsync(NodeMaintenance node, CancellationToken cancel)
+    {
+        await node.AwaitReplicasAsync(steps, cancel);
+        return await node.DrainAsync(leaves: [], DrainTimeout, cancel);
     }
 
     private static bool IsOnlyOfVersion(ComponentChange change) =>
@@ -78,7 +84,7 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
     private async Task EndAsync(CancellationToken cancel)
     {
         if (_drain is not null)
-            await steps.RunAsync($"Uncordon {Name}", _drain.UncordonAsync, cancel);
+            await steps.RunAsync($"Uncordon {Name}", _drain.ReturnAsync, cancel);
         _backup.Delete();
     }
 

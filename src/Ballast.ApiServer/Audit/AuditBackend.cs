@@ -1,6 +1,6 @@
 using System.Threading.Channels;
-using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Audit;

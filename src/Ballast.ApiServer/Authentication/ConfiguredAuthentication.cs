@@ -2,9 +2,9 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication.Jwt;
 using Ballast.ApiServer.Authentication.ServiceAccounts;
 using Ballast.ApiServer.Configuration;
-using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 

@@ -4,6 +4,7 @@ using Ballast.ApiServer.Configuration;
 using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase.Caching;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Authentication;

@@ -1,5 +1,6 @@
 using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.FlowControl;

@@ -25,6 +25,6 @@ internal static class LeaseHeaders
         if (lease.Split('/') is not [{ Length: > 0 } ns, { Length: > 0 } name] || holder.Length == 0)
             throw StatusException.BadRequest($"the header {Lease} must be NAMESPACE/NAME of a Lease, and {Holder} its holder's identity");
         request.HttpContext.Response.Headers[Lease] = "fenced";
-        return new(catalog.Find(Leases) ?? throw StatusException.ServiceUnavailable("leases are not served"), ns, name, holder);
+        return new(catalog.Find(Leases)?.Objects ?? throw StatusException.ServiceUnavailable("leases are not served"), ns, name, holder);
     }
 }

@@ -1,6 +1,6 @@
 using Ballast.ApiServer.Authentication;
-using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase.Caching;
+using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.ApiServer.Handlers;
 

@@ -138,7 +138,7 @@ public sealed class ResourceStore(
         _preparation.DefaultCreate(request, draft.Document);
         // Here and on updates before the server adds anything: that belongs to nobody.
         await _ownership.TrackAsync(request, null, draft.Document, cancel);
-        var sameNamespace = await NamespaceConditionAsync(request, cancel);
+        var sameNamespace = await NamespaceConditionAsync(request, isRetry: false, cancel);
         await admission.MutateAsync(new(AdmissionOperation.Create, definition, request, draft.Document, null), cancel);
         var gated = _preparation.PrepareCreate(request, draft.Document);
 
@@ -162,7 +162,7 @@ public sealed class ResourceStore(
             {
                 // The namespace changed since admission saw it, so rerun admission. Webhooks and policies must not mutate twice.
                 _ = await Namespaces.GetAsync(request.Namespace, ReadConsistency.Linearizable, cancel);
-                sameNamespace = await NamespaceConditionAsync(request, cancel);
+                sameNamespace = await NamespaceConditionAsync(request, isRetry: true, cancel);
                 await admission.MutateAsync(
                     new(AdmissionOperation.Create, definition, request with { SkipsDynamicAdmission = true }, draft.Document, null),
                     cancel
@@ -335,14 +335,24 @@ public sealed class ResourceStore(
             transaction.CommitAsync(writer => writer.DeleteAsync(current.Key, current.Version, cancel), cancel);
     }
 
-    /// <summary>The namespace as admission is about to see it: a creation holds only while it is still that one.</summary>
-    private async Task<IReadOnlyList<WriteCondition>> NamespaceConditionAsync(ResourceRequest request, CancellationToken cancel)
+    /// <summary>
+    /// The namespace as admission is about to see it: a creation holds only while it is still that one. A retry has seen all changes from
+    /// before the request, and depends only on the phase. Else a namespace that changes faster than etcd answers would admit nothing.
+    /// </summary>
+    private async Task<IReadOnlyList<WriteCondition>> NamespaceConditionAsync(
+        ResourceRequest request,
+        bool isRetry,
+        CancellationToken cancel
+    )
     {
         if (!definition.Namespaced)
             return [];
         var name = request.Namespace;
         var found = await Namespaces.FindAsync(name, cancel);
-        return found is null ? [] : [new($"namespaces/{name}", found.Version)];
+        if (found is null)
+            return [];
+        var same = new WriteCondition($"namespaces/{name}", found.Version);
+        return [isRetry && found.ValuePrefix is { } phase ? same.WhileStartsWith(phase) : same];
     }
 
     private async ValueTask<WriteTransaction> AdmitCreateAsync(ResourceRequest request, JsonObject document, CancellationToken cancel)

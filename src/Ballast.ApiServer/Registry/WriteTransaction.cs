@@ -8,7 +8,7 @@ namespace Ballast.ApiServer.Registry;
 /// <code>
 /// release the permit for large objects → the rest is etcd's work
 /// charge the quotas, if it uses any    → their new usage is written with it, if they have not changed
-/// read the client's Lease, if fenced   → it is written only if that has not changed
+/// read the client's Lease, if fenced   → it is written only while the client holds that
 /// commit                               → a quota or the Lease has changed: read that one again, and commit again
 /// </code>
 /// Any other failure is the caller's: the object has changed, or one of <see cref="Conditions"/> does not hold.
@@ -19,6 +19,8 @@ internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceR
 
     /// <summary>Null if the write uses no quota.</summary>
     public IWriteCharge? Charge { get; init; }
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <param name="write">May be called several times, and takes effect once.</param>
     /// <param name="cancel">Cancels the wait, not the write.</param>
@@ -44,6 +46,7 @@ internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceR
     {
         while (true)
         {
+            var began = Time.GetTimestamp();
             var completed = document?.DeepClone().AsObject();
             var changes = await effects.PrepareAsync(completed, old, cancel);
             try
@@ -58,7 +61,7 @@ internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceR
             }
             catch (StorageException taken) when (taken.Error == StorageError.ConditionFailed && changes.Contains(taken.Condition))
             {
-                // Another write has allocated or released first.
+                await BackOffAsync(began, cancel); // another write has allocated or released first
             }
         }
     }
@@ -67,23 +70,29 @@ internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceR
     {
         using var quotaLock = Charge is null ? null : await Charge.LockAsync(cancel);
         IReadOnlyList<WriteCondition>? quotas = null;
-        var leaseRead = ReadConsistency.Any;
+        var leaseFailures = 0;
         while (true)
         {
+            var began = Time.GetTimestamp();
             quotas ??= Charge is null ? [] : await Charge.PrepareAsync(cancel);
-            WriteCondition? lease = Request.Fence is { } fence ? await fence.ConditionAsync(leaseRead, cancel) : null;
+            WriteCondition? lease = Request.Fence is { } fence ? await fence.ConditionAsync(leaseFailures, cancel) : null;
             try
             {
                 return await write(Objects.While(lease is { } held ? [held, .. Conditions, .. quotas] : [.. Conditions, .. quotas]));
             }
             catch (StorageException failed) when (failed.Error == StorageError.ConditionFailed && failed.Condition == lease)
             {
-                leaseRead = ReadConsistency.Linearizable; // usually it was just renewed
+                leaseFailures++;
             }
             catch (StorageException failed) when (failed.Error == StorageError.ConditionFailed && quotas.Contains(failed.Condition))
             {
-                (quotas, leaseRead) = (null, ReadConsistency.Any); // another server or the controller has written a quota
+                quotas = null; // another server or the controller has written a quota
+                await BackOffAsync(began, cancel);
             }
         }
     }
+
+    /// <summary>Two writers that wait equally long for a slow etcd keep their distance, and the same one would lose every time.</summary>
+    private Task BackOffAsync(long began, CancellationToken cancel) =>
+        Task.Delay(Time.GetElapsedTime(began) * Random.Shared.NextDouble(), Time, cancel);
 }

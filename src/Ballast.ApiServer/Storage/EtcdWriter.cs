@@ -55,7 +55,7 @@ internal sealed class EtcdWriter(
                 cancel
             )
             .ConfigureAwait(false);
-        return codec.Recent.Share(StoredObject.FromStored(key, revision, asRead.Span));
+        return codec.Recent.Share(StoredObject.FromStored(key, revision, asRead.Span, prefix: codec.PrefixOf(marked)));
     }
 
     /// <summary>Removes the key if it still is at <paramref name="expected"/>.</summary>
@@ -120,7 +120,7 @@ internal sealed class EtcdWriter(
         condition.IsAuthor ? WriteAuthor.Of(registry, condition.Key)
         : condition.Replacement is var (other, json)
             ? new(registry + condition.Key, condition.Version, codec.For(registry, other).Encode(condition.Key, json).Value)
-        : new(registry + condition.Key, condition.Version) { IsDeleted = condition.IsDeleted };
+        : new(registry + condition.Key, condition.Version) { IsDeleted = condition.IsDeleted, ValuePrefix = condition.ValuePrefix };
 
     private async Task<Outcome> FindAsync(KeyRevision sentIn, long since, Func<long, long, Task<Outcome>> find, CancellationToken cancel)
     {

@@ -20,6 +20,9 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
     /// <summary>Identifies the key that decrypted the object; null if it was not encrypted, or not read from etcd.</summary>
     internal string? KeyId { get; private init; }
 
+    /// <summary>Its value in etcd, up to the end of the <see cref="LeadingField"/>; null if that has none.</summary>
+    internal byte[]? ValuePrefix { get; private init; }
+
     /// <summary>What selectors ask for; read from the bytes once, on first use.</summary>
     public ObjectAttributes Attributes => field ??= ObjectAttributes.Read(Json.Span);
 
@@ -30,11 +33,11 @@ public sealed record StoredObject(string Key, long Version, ReadOnlyMemory<byte>
 
     /// <summary>From the JSON of a value in etcd.</summary>
     /// <exception cref="StorageException"><see cref="StorageError.Corrupt"/>.</exception>
-    internal static StoredObject FromStored(string key, long version, ReadOnlySpan<byte> value, string? keyId = null)
+    internal static StoredObject FromStored(string key, long version, ReadOnlySpan<byte> value, string? keyId = null, byte[]? prefix = null)
     {
         try
         {
-            return new StoredObject(key, version, ResourceVersionText.Insert(value, version)) { KeyId = keyId };
+            return new StoredObject(key, version, ResourceVersionText.Insert(value, version)) { KeyId = keyId, ValuePrefix = prefix };
         }
         catch (JsonException e)
         {

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text.Json;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Protobuf;
 using Ballast.ApiServer.Storage.Encryption;
@@ -9,7 +10,7 @@ namespace Ballast.ApiServer.Storage;
 /// <summary>
 /// Converts between the objects of one resource and their values in etcd. Everything above it sees plain JSON.
 /// <code>
-/// JSON → protobuf, if asked for → write mark → encryption, if configured → etcd
+/// JSON → protobuf, if asked for, or else the leading field → write mark → encryption, if configured → etcd
 /// </code>
 /// </summary>
 /// <remarks>
@@ -20,6 +21,8 @@ namespace Ballast.ApiServer.Storage;
 /// <param name="format">Shared by all resources.</param>
 internal sealed class ValueCodec(string root, GroupResource resource, StorageFormat format)
 {
+    private readonly LeadingField? _leading = LeadingField.Of(resource);
+
     public string Root => root;
 
     public GroupResource Resource => resource;
@@ -38,8 +41,9 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
     {
         try
         {
-            var plain = (format.Protobuf ? ProtobufObject.Encode(json.Span) : null) ?? json;
-            return (Providers.Encrypt(resource, WriteMark.Append(plain.Span), root + key), StoredJson.Of(plain));
+            var protobuf = format.Protobuf ? ProtobufObject.Encode(json.Span) : null;
+            var plain = protobuf ?? _leading?.MoveToFront(json) ?? json;
+            return (Providers.Encrypt(resource, WriteMark.Append(plain.Span), root + key), StoredJson.Of(protobuf ?? json));
         }
         catch (Exception failure) when (failure is FormatException or CryptographicException)
         {
@@ -76,13 +80,23 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
         try
         {
             var (plain, keyId) = Providers.Decrypt(resource, stored.Value, stored.Key);
-            return StoredObject.FromStored(key, stored.ModRevision, StoredJson.Of(plain).Span, keyId);
+            var json = StoredJson.Of(plain).Span;
+            return StoredObject.FromStored(
+                key,
+                stored.ModRevision,
+                _leading is null ? json : _leading.MoveBack(json),
+                keyId,
+                PrefixOf(stored.Value)
+            );
         }
-        catch (Exception failure) when (failure is FormatException or CryptographicException or StatusException)
+        catch (Exception failure) when (failure is FormatException or CryptographicException or StatusException or JsonException)
         {
             throw Unreadable(stored, failure);
         }
     }
+
+    /// <inheritdoc cref="LeadingField.PrefixOf"/>
+    public byte[]? PrefixOf(ReadOnlyMemory<byte> value) => _leading?.PrefixOf(value.Span);
 
     /// <summary>Whether a write would now use another encryption key than the one the object was read with.</summary>
     public bool IsStale(StoredObject stored) => stored.KeyId != Providers.Writer.KeyId;

@@ -11,7 +11,22 @@ public readonly record struct WriteCondition(string Key, long Version, Replaceme
     /// <summary>The object is deleted in the same transaction.</summary>
     public bool IsDeleted { get; init; }
 
+    /// <summary>If set, any version will do whose value in etcd starts with this: see <see cref="LeadingField"/>.</summary>
+    internal byte[]? ValuePrefix { get; init; }
+
+    /// <summary>Which other versions will do, where the object is read and checked outside the transaction.</summary>
+    internal Func<StoredObject, bool>? Accepts { get; init; }
+
     public bool IsAuthor => Version == Etcd.KeyRevision.Any;
+
+    internal WriteCondition WhileStartsWith(byte[] prefix) =>
+        this with
+        {
+            ValuePrefix = prefix,
+            Accepts = other => prefix.AsSpan().SequenceEqual(other.ValuePrefix),
+        };
+
+    internal bool IsMetBy(StoredObject? found) => (found?.Version ?? 0) == Version || (found is not null && Accepts?.Invoke(found) == true);
 
     /// <summary>Always holds. It brings the <see cref="Etcd.WriteAuthor"/> into the transaction.</summary>
     public static WriteCondition By(string user) => new(user, Etcd.KeyRevision.Any);

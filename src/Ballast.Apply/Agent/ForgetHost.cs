@@ -21,17 +21,18 @@ internal sealed record DrainNode(string Node) : Request<string>
     protected override async Task<string> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
-        var drain = new NodeDrain(api, Node, agent.Time);
+        var node = NodeMaintenance.ForUpgrade(api, Node, agent.Time);
+        await node.AwaitReplicasAsync(agent.Steps, cancel);
         try
         {
-            return await drain.RunAsync(Timeout, cancel);
+            return await node.DrainAsync(leaves: [], Timeout, cancel);
         }
         catch
         {
             using var deadline = new CancellationTokenSource(UncordonTimeout, agent.Time);
             try
             {
-                await drain.UncordonAsync(deadline.Token);
+                await node.ReturnAsync(deadline.Token);
             }
             catch (Exception silent) when (silent is HttpRequestException or HttpOperationException or OperationCanceledException)
             {

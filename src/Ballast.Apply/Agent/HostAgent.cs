@@ -100,6 +100,7 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(DescribeCluster), nameof(DescribeCluster))]
 [JsonDerivedType(typeof(InviteHosts), nameof(InviteHosts))]
 [JsonDerivedType(typeof(RevokeToken), nameof(RevokeToken))]
+[JsonDerivedType(typeof(AwaitReplicas), nameof(AwaitReplicas))]
 [JsonDerivedType(typeof(DrainNode), nameof(DrainNode))]
 [JsonDerivedType(typeof(ResetHost), nameof(ResetHost))]
 [JsonDerivedType(typeof(ForgetHost), nameof(ForgetHost))]

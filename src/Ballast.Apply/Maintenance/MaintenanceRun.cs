@@ -1,5 +1,6 @@
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
@@ -90,11 +91,8 @@ internal sealed class MaintenanceRun(ApiClient api, Fleet fleet, Survey survey, 
         var (host, node) = (work.Host, new NodeMaintenance(api, work.Host.Name, time));
         await RequireSpareAsync(work, cancel);
         // A node that is cordoned already may be the very one that those replicas wait for.
-        if (host.IsNode && !_record!.Left[host.Name].IsBegun && await node.AwaitReplicasAsync(_record.Since, cancel) is { } pod)
-            progress.Warn(
-                host.Name,
-                $"the pod {pod} is not ready, and only a PodDisruptionBudget would keep its other replicas from eviction"
-            );
+        if (host.IsNode && !_record!.Left[host.Name].IsBegun && await node.AwaitReplicasAsync(_record.Since, cancel) is { } late)
+            progress.Warn(host.Name, late);
         await MaintenanceRecord.NoteAsync(api, host.Name, _record!.Left[host.Name] with { Reboots = true, IsBegun = true }, cancel);
         string[] staying = [.. survey.Maintenance!.Pods.Where(pinned => !pinned.HasController).Select(pinned => pinned.Name)];
         if (host.IsNode)

@@ -108,8 +108,14 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
                 .Machine.RunWithAsync(["upgrade", "apply", "--yes", "--root-dir=/"], _file.Cluster.Render(), cancel),
             ClusterFileRole.Etcd => fleet[name]
                 .Machine.AskAsync(new UpgradeEtcdHost(ClusterDocuments.Of(_file.ClusterOfEtcdHosts)), cancel),
-            _ => fleet[name].Machine.RunAsync(["upgrade", "node"], cancel),
+            _ => UpgradeNodeAsync(name, cancel),
         };
+
+    private async Task UpgradeNodeAsync(string name, CancellationToken cancel)
+    {
+        await ControlPlane.AskAsync(new AwaitReplicas(name), cancel);
+        await fleet[name].Machine.RunAsync(["upgrade", "node"], cancel);
+    }
 
     private async Task ConfigureKubeletAsync(string name, CancellationToken cancel) =>
         await this[name].AskAsync(new ConfigureKubelet(HostEntry.Of(_file, fleet[name].Entry), ClusterDocuments.Of(_file.Cluster)), cancel);

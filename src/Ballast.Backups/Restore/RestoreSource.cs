@@ -49,6 +49,8 @@ internal sealed class RestoreSource : IAsyncDisposable
             // A cluster stays the owner of its own backups, and never becomes that of another's. On new machines it is a new one.
             if (here is not null && here.Owner.Uid != source.Identity.Owner.Uid)
                 await here.Owner.AdoptAsync(await source.WritableAsync(cancel), prefix, cancel);
+            if (here is { Remediations: { } log } && here.Uid == source.Identity.Uid)
+                await (await source.WritableAsync(cancel)).PutAsync(log.Key, log.Value, cancel);
             if (here?.Quarantine is { } quarantine)
                 await quarantine.WriteToAsync(await source.WritableAsync(cancel), cancel);
             return source;
@@ -81,6 +83,7 @@ internal sealed class RestoreSource : IAsyncDisposable
     /// <param name="revision">The restored cluster's initial revision.</param>
     public async Task<string> RaiseAsync(long revision, CancellationToken cancel)
     {
+        await StoredFencing.RemoveAsync(await WritableAsync(cancel), Identity.Registry, cancel);
         await RevisionRaise.RunAsync(_scratch, revision, cancel);
         var file = Path.Combine(_workFolder, "raised.db");
         await using (var stream = PrivateFile.Create(file))

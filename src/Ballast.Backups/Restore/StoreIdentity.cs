@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using Ballast.Client.Remediation;
 using Ballast.Etcd;
 
 namespace Ballast.Backups.Restore;
@@ -15,6 +16,9 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
     public BackupOwner Owner { get; init; } = BackupOwner.Unknown;
 
     public StoredQuarantine? Quarantine { get; init; }
+
+    /// <summary>Its <see cref="RemediationLog"/> as it is stored, with a pause and what counts towards the rate limits.</summary>
+    public EtcdKeyValue? Remediations { get; init; }
 
     /// <summary>Asks any member, also one without a quorum.</summary>
     /// <param name="keys">The store.</param>
@@ -34,6 +38,11 @@ internal sealed record StoreIdentity(string Registry, long Objects, string? Uid,
         {
             Owner = await BackupOwner.ReadAsync(keys, prefix, cancel),
             Quarantine = await StoredQuarantine.FindAsync(keys, registry, cancel),
+            Remediations = await keys.GetAsync(
+                $"{registry}configmaps/{RemediationLog.Namespace}/{RemediationLog.Name}",
+                cancel,
+                serializable: true
+            ),
         };
 
         async Task<JsonNode?> DocumentAsync(string key) =>

@@ -25,18 +25,12 @@ internal sealed class StoredQuarantine(string registry, IReadOnlyList<EtcdKeyVal
     public async Task WriteToAsync(IKeyValues keys, CancellationToken cancel)
     {
         foreach (var stored in objects)
-        {
-            if (await keys.GetAsync(stored.Key, cancel) is { } old)
-                await keys.DeleteIfModRevisionAsync(old.Key, old.ModRevision, cancel);
-            await keys.CreateAsync(stored.Key, stored.Value, 0, cancel);
-        }
+            await keys.PutAsync(stored.Key, stored.Value, cancel);
         // A kubelet would start the pods of its namesake at once, and no admission sees that.
-        var rest = KeyRange.Prefix(registry + "pods/");
-        while ((await keys.RangeAsync(rest, new(Limit: 500), cancel)).KeyValues is [.., var last] pods)
+        await foreach (var pod in keys.ScanAsync(registry + "pods/", cancel))
         {
-            foreach (var pod in pods.Where(pod => nodes.Contains((string?)StoredValue.Parse(pod.Value)?["spec"]?["nodeName"] ?? "")))
+            if (nodes.Contains((string?)StoredValue.Parse(pod.Value)?["spec"]?["nodeName"] ?? ""))
                 await keys.DeleteIfModRevisionAsync(pod.Key, pod.ModRevision, cancel);
-            rest = rest with { Start = last.Key + '\0' };
         }
     }
 }

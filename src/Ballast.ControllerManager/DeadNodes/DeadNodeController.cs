@@ -89,7 +89,7 @@ internal sealed class DeadNodeController : IController
         var isLarge = nodes.Count > SmallCluster;
         _leases.KeepOnly(_nodes);
         _reachability.KeepOnly(nodes);
-        _brake.Observe(nodes, node => !node.IsReady || (isLarge ? IsLate(_leases.Observe(node.Name())) : _reachability.IsLost(node)));
+        _brake.Observe(nodes, node => IsLost(node, isLarge));
         foreach (var node in nodes)
         {
             if (_leases.Observe(node.Name()) is not { } lease || !MayBeFoundDead(node) || KubeletAddress.Of(node) is not { } address)
@@ -104,8 +104,13 @@ internal sealed class DeadNodeController : IController
         }
     }
 
-    /// <summary>One that shuts down has ended its pods itself. One that is Unknown has been given up, here or as upstream does.</summary>
-    private static bool MayBeFoundDead(V1Node node) => !node.IsUnknown && !node.IsShuttingDown;
+    /// <summary>One that shuts down has ended its pods itself. One that is blamed has been given up, here or as upstream does.</summary>
+    private static bool MayBeFoundDead(V1Node node) => !node.IsBlamed && !node.IsShuttingDown;
+
+    private bool IsLost(V1Node node, bool isLarge) =>
+        node.IsUnheard
+            ? _reachability.IsLost(node)
+            : !node.IsReady || (isLarge ? IsLate(_leases.Observe(node.Name())) : _reachability.IsLost(node));
 
     private bool IsWatched(V1Node node, int nodes) =>
         nodes <= SmallCluster

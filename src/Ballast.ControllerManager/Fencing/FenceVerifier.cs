@@ -85,7 +85,7 @@ internal sealed class FenceVerifier(ControllerContext context, NodeAccess access
 
     /// <summary>A node that this host reaches has its whole grace period.</summary>
     private async Task<bool> MayBeBusyAsync(V1Node node, CancellationToken cancel) =>
-        !node.IsUnknown && KubeletAddress.Of(node) is { } address && await access.Kubelets.ProbeAsync(address, ProbeTimeout, cancel);
+        !node.IsBlamed && KubeletAddress.Of(node) is { } address && await access.Kubelets.ProbeAsync(address, ProbeTimeout, cancel);
 
     /// <returns>The peers that have answered.</returns>
     private async Task<List<string>> AskAsync(Suspicion suspicion, FenceProof proof, bool withdraw, CancellationToken cancel)

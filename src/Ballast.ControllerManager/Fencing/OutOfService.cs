@@ -33,7 +33,7 @@ internal sealed class OutOfService(ControllerContext context, IRemediationGate g
     /// <param name="how">The taint's value.</param>
     public async Task BeginAsync(V1Node node, string how, CancellationToken cancel)
     {
-        if (!node.IsUnknown)
+        if (!node.IsBlamed)
             node = await _nodes.UpdateStatusAsync(node.AsUnknown(context.Now), cancel);
         var taints = node.Spec?.Taints ?? [];
         var key = how == FencingMarks.SelfFenced && FencingPromise.Of(node) is { } promise ? promise.Taint : FencingMarks.OutOfService;

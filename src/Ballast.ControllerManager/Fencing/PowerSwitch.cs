@@ -49,7 +49,7 @@ internal sealed class PowerSwitch(ControllerContext context, NodeAccess access, 
     }
 
     private static bool IsBeingEvicted(V1Node node) =>
-        node.IsDead || (node.IsUnknown && node.NoExecuteTaints.Any(taint => taint.Key == Taints.Unreachable));
+        node.IsDead || (node.IsBlamed && node.NoExecuteTaints.Any(taint => taint.Key == Taints.Unreachable));
 
     /// <summary>Null if the machine is off.</summary>
     private async Task<string?> FailureAsync(string node, FencingSettings settings, CancellationToken cancel)

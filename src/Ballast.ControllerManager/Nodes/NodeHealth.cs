@@ -24,6 +24,9 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan grace)
     /// </summary>
     public TimeSpan AllowedSilence { get; private set; }
 
+    /// <summary>Whether so many nodes have one cause for being late.</summary>
+    public static bool IsHerd(int count, int of) => count >= Math.Max(SmallestHerd, SmallestHerdShare * of);
+
     /// <summary>Begins a pass over all nodes.</summary>
     public void Listen()
     {
@@ -32,7 +35,7 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan grace)
         _listened += pause < grace / 2 ? pause : grace / 2;
         _last = now;
         var returned = _seen.Values.Count(seen => _listened - seen.ReturnedAt < grace);
-        AllowedSilence = returned >= Math.Max(SmallestHerd, SmallestHerdShare * _seen.Count) ? 3 * grace : grace;
+        AllowedSilence = IsHerd(returned, _seen.Count) ? 3 * grace : grace;
     }
 
     /// <summary>Notes what the node and its lease show now.</summary>

@@ -3,8 +3,10 @@ using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.Client.Nodes;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Supervision;
+using Ballast.ComponentBase.Waiting;
 using Ballast.ControllerManager.Pods;
 using k8s.Autorest;
 using k8s.Models;
@@ -15,7 +17,7 @@ namespace Ballast.ControllerManager.Nodes;
 
 /// <summary>
 /// Monitors nodes. A silent node becomes Unknown and its pods not ready. Its taints keep new pods away and evict existing ones when
-/// their tolerations expire.
+/// their tolerations expire. The pods of <see cref="UnheardNodes"/> are left alone.
 /// </summary>
 public sealed class NodeLifecycleController : IController
 {
@@ -28,6 +30,8 @@ public sealed class NodeLifecycleController : IController
     private readonly IIndex<V1Pod> _podsByNode;
     private readonly NodeHealth _health;
     private readonly ZoneEvictions _zones;
+    private readonly UnheardNodes? _unheard;
+    private readonly TokenBucket _marks; // what does not fit waits for the next round
     private readonly TaintWriter _taints;
     private readonly ControllerLoop<string> _changed;
     private readonly HashSet<string> _known = [];
@@ -44,6 +48,8 @@ public sealed class NodeLifecycleController : IController
         _podsByNode = context.Informers.For<V1Pod>().ByNode;
         _health = new NodeHealth(context.Time, context.Options.NodeMonitorGracePeriod);
         _zones = new ZoneEvictions(context.Options, context.Time);
+        _unheard = context.Nodes is { } access ? new(access.Kubelets, context.Options.NodeMonitorGracePeriod, context.Time) : null;
+        _marks = new(perSecond: 20, burst: 100, context.Time);
         _taints = new TaintWriter(_client);
         _metrics = new NodeMetrics(context.Metrics, _nodes.Store);
         _logger = context.Logs.CreateLogger<NodeLifecycleController>();
@@ -76,6 +82,9 @@ public sealed class NodeLifecycleController : IController
         var nodes = _nodes.Store.List();
         NoteComingAndGoing(nodes);
         _health.Listen();
+        foreach (var node in nodes)
+            _health.Observe(node, _leases.Store.Get("kube-node-lease", node.Metadata.Name));
+        _unheard?.Observe(nodes, IsHeard, cancel);
         nodes = await Task.WhenAll(nodes.Select(n => TryAsync(n, JudgeAsync, cancel)));
         _zones.Observe(nodes, IsHeard); // before tainting: only all nodes together show who is cut off
         await Task.WhenAll(nodes.Select(n => TryAsync(n, ActAsync, cancel)));
@@ -113,12 +122,12 @@ public sealed class NodeLifecycleController : IController
     private async Task<V1Node> JudgeAsync(V1Node node, CancellationToken cancel)
     {
         using var timed = _metrics.Judgements.NewTimer();
-        _health.Observe(node, _leases.Store.Get("kube-node-lease", node.Metadata.Name));
         var hasReported = node.Condition("Ready") is not null;
         var grace = hasReported ? _health.AllowedSilence : _context.Options.NodeStartupGracePeriod;
-        if (_health.SilenceOf(node) <= grace || node.Condition("Ready")?.Status == "Unknown")
+        var isUnheard = _unheard?.Contains(node) == true;
+        if (_health.SilenceOf(node) <= grace || node.IsBlamed || (node.IsUnheard && isUnheard) || !_marks.TryTake())
             return node;
-        return await HasRenewedUnseenAsync(node, cancel) ? node : await MarkUnknownAsync(node, cancel);
+        return await HasRenewedUnseenAsync(node, cancel) ? node : await MarkUnknownAsync(node, isUnheard, cancel);
     }
 
     /// <summary>A watch that has stalled must not cost a healthy node its pods, so the API has the last word.</summary>
@@ -151,7 +160,7 @@ public sealed class NodeLifecycleController : IController
         }
         _marked.TryRemove(node.Metadata.Name, out _);
         // If all nodes are silent, Services are better off with pods that may be running than with none.
-        if (!node.IsReady && !_zones.IsOnHold)
+        if (!node.IsReady && !node.IsUnheard && !_zones.IsOnHold)
             await MarkPodsNotReadyAsync(node, [], cancel);
         return node;
     }
@@ -205,11 +214,11 @@ public sealed class NodeLifecycleController : IController
             message
         );
 
-    private async Task<V1Node> MarkUnknownAsync(V1Node node, CancellationToken cancel)
+    private async Task<V1Node> MarkUnknownAsync(V1Node node, bool isUnheard, CancellationToken cancel)
     {
         _logger.LogInformation("Node {Node} has not reported in time: setting its conditions to Unknown", node.Metadata.Name);
         var wasReady = node.IsReady;
-        var marked = await _client.UpdateStatusAsync(node.AsUnknown(_context.Now), cancel);
+        var marked = await _client.UpdateStatusAsync(isUnheard ? node.AsUnheard(_context.Now) : node.AsUnknown(_context.Now), cancel);
         if (wasReady)
             _context.Events.Event(node, EventType.Normal, "NodeNotReady", $"Node {node.Metadata.Name} status is now: NodeNotReady");
         return marked;
@@ -239,7 +248,7 @@ public sealed class NodeLifecycleController : IController
         var key = node.Condition("Ready")?.Status switch
         {
             "False" => Taints.NotReady,
-            "Unknown" => Taints.Unreachable,
+            "Unknown" when node.IsBlamed => Taints.Unreachable,
             _ => null,
         };
         if (key is null || _zones.IsNoneReady)
@@ -257,6 +266,8 @@ public sealed class NodeLifecycleController : IController
     {
         foreach (var pod in _podsByNode[node.Metadata.Name].Where(p => p.IsReady && !marked.Contains(p.Metadata.Uid)))
         {
+            if (!node.IsGivenUp && !_marks.TryTake())
+                return;
             var conditions = pod.Status.Conditions.Select(c =>
                 c.Type == "Ready" ? c with { Status = "False", LastTransitionTime = _context.Now } : c
             );

@@ -1,4 +1,5 @@
 using Ballast.Client.Informers;
+using Ballast.Client.Nodes;
 using k8s.Models;
 using Prometheus;
 
@@ -22,6 +23,11 @@ internal sealed class NodeMetrics
         );
         PerZone("node_collector_zone_size", "Number of nodes.", zone => zone.Count());
         PerZone("node_collector_unhealthy_nodes_in_zone", "Number of nodes that are not ready.", zone => zone.Count(n => !n.IsReady));
+        PerZone(
+            "ballast_unheard_nodes",
+            "Number of silent nodes whose pods are left alone, because many are silent and their hosts answer.",
+            zone => zone.Count(n => n.IsUnheard)
+        );
         PerZone("node_collector_zone_health", "Percentage of nodes that are ready.", zone => zone.Average(n => n.IsReady ? 100 : 0));
 
         void PerZone(string name, string help, Func<IEnumerable<V1Node>, double> read) =>

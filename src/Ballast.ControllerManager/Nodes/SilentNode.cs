@@ -1,4 +1,5 @@
 using Ballast.Client.Fencing;
+using Ballast.Client.Nodes;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Nodes;
@@ -14,6 +15,9 @@ internal static class SilentNode
     extension(V1Node node)
     {
         public bool IsUnknown => node.Condition("Ready")?.Status == "Unknown";
+
+        /// <summary>It is Unknown, and that is held against it.</summary>
+        public bool IsBlamed => node.IsUnknown && !node.IsUnheard;
 
         public bool IsDead => node.Condition("Ready") is { Status: "Unknown", Reason: Dead };
 
@@ -39,19 +43,14 @@ internal static class SilentNode
                 .. HeartbeatConditions.Select(type => Unknown(node, type, now)),
             ]);
 
-        public V1Node AsDead(DateTime now) =>
-            node.With([
-                .. node.AsUnknown(now)
-                    .Status.Conditions.Select(c =>
-                        c.Type == "Ready"
-                            ? c with
-                            {
-                                Reason = Dead,
-                                Message = "Neither the control plane nor its peers reach the node.",
-                            }
-                            : c
-                    ),
-            ]);
+        public V1Node AsDead(DateTime now) => node.AsUnknown(now).Because(Dead, "Neither the control plane nor its peers reach the node.");
+
+        public V1Node AsUnheard(DateTime now) =>
+            node.AsUnknown(now)
+                .Because(UnheardNode.Reason, "The host answers, and many nodes are silent with it. Its pods are left alone.");
+
+        private V1Node Because(string reason, string message) =>
+            node.With([.. node.Status.Conditions.Select(c => c.Type == "Ready" ? c with { Reason = reason, Message = message } : c)]);
 
         private V1Node With(List<V1NodeCondition> conditions) =>
             node with

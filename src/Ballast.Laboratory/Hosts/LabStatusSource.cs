@@ -70,6 +70,7 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
             Observed =
             [
                 .. await endpoint is { } silent ? new Problem[] { new(HealthChecks.Endpoint, silent) } : [],
+                .. ready is null ? [] : NodeProblems.OfUnheard(ready.Values),
                 .. states.Select(state => new Problem(HealthChecks.Nodes, state)),
                 .. ready is null ? [] : PodNetwork.Problems(ready.Values),
             ],

@@ -270,6 +270,14 @@ groups:
           runbook_url: runbooks/host-lost.md
           drills: worker-lost zone-lost
 
+      - alert: BallastNodesNotHeard
+        expr: sum by (cluster) (max by (cluster, zone) (ballast_unheard_nodes)) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The control plane does not hear {{ $value }} nodes whose hosts answer. Their pods are left alone."
+          runbook_url: runbooks/host-lost.md#many-nodes-are-not-heard
+
       - alert: BallastPodNetworkFailing
         expr: kubeproxy_network_failing == 1
         for: 2m

@@ -60,6 +60,24 @@ public sealed class HostProblemTests
         Assert.Equal(["kube-scheduler@cp2 has no pod", "node cp3 is not registered"], hosts.SelectMany(HostsOfApi.ProblemsOf));
     }
 
+    [Fact]
+    public void Nodes_that_the_control_plane_does_not_hear_are_one_problem()
+    {
+        V1Node[] nodes = [Node("w1"), Node("w2"), Node("w3")];
+        Assert.Empty(NodeProblems.OfUnheard(nodes));
+        foreach (var node in nodes[1..])
+            node.Status.Conditions =
+            [
+                new()
+                {
+                    Type = "Ready",
+                    Status = "Unknown",
+                    Reason = "NodeNotHeard",
+                },
+            ];
+        Assert.Equal("w2, w3", Assert.Single(NodeProblems.OfUnheard(nodes)).Evidence);
+    }
+
     [Theory]
     [InlineData("DiskPressure", "True", "node w1 is short of disk space")]
     [InlineData("StaticPodIgnored", "True", "node w1 ignores a manifest")]

@@ -39,6 +39,10 @@ public sealed class ProxyReportTests
         """{"healthy": true, "virtualAddresses": [{"address": "192.0.2.1", "isHeld": true}]}""",
         "the virtual address 192.0.2.1 does not answer: w1 holds it"
     )]
+    [InlineData(
+        """{"healthy": true, "virtualAddresses": [{"address": "192.0.2.1", "losesPings": true}]}""",
+        "node w1 loses pings of full size: other nodes do not; check its MTU and firewall"
+    )]
     public async Task What_a_proxy_knows_counts_before_the_API_hears_of_it(string report, string? problem)
     {
         var (port, details) = (TestPort.Reserve(), JsonNode.Parse(report)!.AsObject());
@@ -51,6 +55,23 @@ public sealed class ProxyReportTests
         var problems = await new ProxyReports(port).ProblemsAsync(Hosts, Cancel);
 
         Assert.Equal(problem, problems.Select(p => $"{p.Summary}: {p.Evidence}").SingleOrDefault());
+    }
+
+    [Fact]
+    public async Task A_connection_that_times_out_does_not_mean_that_nothing_listens()
+    {
+        var port = TestPort.Reserve();
+        using var lossy = new TcpListener(IPAddress.Loopback, port);
+        lossy.Start(backlog: 0);
+        using var filling = new TcpClient();
+        await filling.ConnectAsync(IPAddress.Loopback, port, Cancel); // A full backlog drops the next.
+        var probe = new ReadinessProbe(new($"http://127.0.0.1:{port}/readyz")) { LastWords = () => "an old error" };
+
+        Assert.Equal($"127.0.0.1:{port} does not answer in time", await probe.RunAsync(TimeProvider.System, Cancel));
+        Assert.Empty(await new ProxyReports(TestPort.Reserve(), kubeletPort: port).ProblemsAsync(Hosts, Cancel));
+
+        lossy.Stop();
+        Assert.Equal("it does not listen, and has exited with: an old error", await probe.RunAsync(TimeProvider.System, Cancel));
     }
 
     [Fact]

@@ -65,6 +65,29 @@ public sealed class QuotaTransactionTests(SingleEtcd etcd) : IClassFixture<Singl
         Assert.Equal("0", (await QuotaAsync())!.ToDocument().Text("status", "used", "configmaps"));
     }
 
+    [Fact]
+    public async Task A_namespace_that_changes_during_every_attempt_delays_a_creation_once()
+    {
+        var namespaces = _storage.Open("namespaces", new("", "namespaces"));
+        var attempts = 0;
+        await AnnotateAsync();
+
+        await CreateAsync("patient", () => ++attempts < 5 ? AnnotateAsync() : Task.CompletedTask);
+
+        Assert.Equal(2, attempts);
+
+        Task AnnotateAsync() =>
+            namespaces.GuaranteedUpdateAsync(
+                _request,
+                _request.Namespace,
+                _ =>
+                    BuiltIns.Yaml(
+                        $"apiVersion: v1\nkind: Namespace\nmetadata:\n  annotations: {{at: '{attempts}'}}\nstatus: {{phase: Active}}"
+                    ),
+                Cancel
+            );
+    }
+
     private Task<StoredObject?> QuotaAsync() => Quotas.GetAsync(QuotaKey, ReadConsistency.Linearizable, Cancel);
 
     /// <summary>Writes the quota as a controller that found nothing in the namespace.</summary>

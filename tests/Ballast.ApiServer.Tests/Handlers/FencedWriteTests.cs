@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Text;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Tests.Server;
@@ -71,6 +72,19 @@ public sealed class FencedWriteTests(ApiServerFixture fixture) : IAsyncLifetime
                 $"{code} {body.ToJsonString()} after {taken}"
             );
         }
+    }
+
+    [Fact]
+    public async Task A_lease_is_stored_with_its_holder_first_and_served_as_ever()
+    {
+        var path = $"/apis/coordination.k8s.io/v1/namespaces/{_ns}/leases/leader";
+        var (_, lease) = await Server.SendAsync(HttpMethod.Get, path);
+        using var etcd = fixture.Etcd.CreateClient();
+        var stored = await etcd.KeyValues.GetAsync($"/registry/leases/{_ns}/leader", TestContext.Current.CancellationToken);
+
+        Assert.StartsWith("""{"spec":{"holderIdentity":"first",""", Encoding.UTF8.GetString(stored!.Value.Span), StringComparison.Ordinal);
+        Assert.Equal("spec", lease.Last().Key);
+        Assert.Equal(lease.ResourceVersion, (await Server.SendAsync(HttpMethod.Put, path, lease.ToJsonString())).Body.ResourceVersion);
     }
 
     [Theory]

@@ -87,7 +87,7 @@ public sealed class EtcdOverrideTests
         WithLeaseAsync(
             async (storage, leases, maps, version) =>
             {
-                var guard = (await storage.Guards.ConditionAsync(leases, Key, version, Cancel))!.Value;
+                var guard = (await storage.Guards.ConditionAsync(leases, Key, new("", version), Cancel))!.Value;
                 var underWay = ((SplitStore)maps).Own.While([guard]);
                 version = (await leases.UpdateAsync(Key, version, HeldBy("first"), null, Cancel)).Version;
                 await underWay.CreateAsync("a/renewed", Json("renewed"), null, Cancel);

@@ -289,7 +289,7 @@ public sealed class DeadNodeTests : IAsyncDisposable
 
     private Task RunAsync() =>
         _nodes.Cluster.RunAsync(
-            c => new NodeLifecycleController(c),
+            c => new NodeLifecycleController(c with { Nodes = Hosts.Access(c.Client) }),
             c => new TaintEvictionController(c),
             c => new DeadNodeController(
                 c with

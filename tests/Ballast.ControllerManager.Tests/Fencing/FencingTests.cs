@@ -215,7 +215,7 @@ public sealed class FencingTests : IAsyncDisposable
         await _nodes.AddNodesAsync("cp-a", Node, "w2-b", "w3-c");
         await _nodes.AddPodAsync("database", Node, change: OptIn);
         await _nodes.Cluster.RunAsync(
-            c => new NodeLifecycleController(c),
+            c => new NodeLifecycleController(c with { Nodes = Hosts.Access(c.Client) }),
             c => new TaintEvictionController(c),
             c => new PodGarbageCollector(c),
             c => new FencingController(c, Hosts.Access(c.Client, _folder))

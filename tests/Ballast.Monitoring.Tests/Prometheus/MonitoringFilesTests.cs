@@ -83,6 +83,7 @@ public sealed class MonitoringFilesTests : IDisposable
         "ballast_virtual_address_vacant{instance='b'} 1x2 0"
     )]
     [InlineData("BallastVirtualAddressUnreachable", 2, 3, "ballast_virtual_address_unreachable 1x2 0")]
+    [InlineData("BallastNodesNotHeard", 1, 2, "ballast_unheard_nodes 12x1 0")]
     [InlineData("BallastPodSyncFailing", 5, 6, "ballast_pod_sync_failing 1x5 0")]
     [InlineData("BallastAlertmanagerDown", 5, 6, "up{job='alertmanager'} 0x5 1")]
     [InlineData("BallastNotificationsFailing", 7, 14, "alertmanager_notifications_failed_total{job='alertmanager'} 0+1x7 7x7")]

@@ -105,7 +105,7 @@ internal sealed class Nodes
         var access = new NodeAccess(client, new KubeletsModel(process), events, Kubeconfig: "/nonexistent/kubeconfig");
         IController[] controllers =
         [
-            new NodeLifecycleController(context),
+            new NodeLifecycleController(context with { Nodes = access }),
             new DeadNodeController(context, access),
             new FencingController(context, access),
         ];

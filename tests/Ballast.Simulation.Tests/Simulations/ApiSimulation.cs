@@ -29,7 +29,7 @@ internal sealed class ApiSimulation : Simulation
 
     protected override async Task FailOnceAsync()
     {
-        var member = World.OneOf([.. _etcd.Hosts]).Find(EtcdModel.Service)!;
+        var member = Faults.OneOf([.. _etcd.Hosts]).Find(EtcdModel.Service)!;
         var failure = Inject([
             .. FailuresOf("API server", _writer.Server!),
             .. FailuresOf("etcd leader", _etcd.Leader!.Find(EtcdModel.Service)!),

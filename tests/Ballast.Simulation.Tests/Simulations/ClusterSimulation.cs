@@ -54,14 +54,14 @@ internal sealed class ClusterSimulation : Simulation
 
     protected override void InjectAny()
     {
-        if (World.Chance(0.15))
+        if (Faults.Chance(0.15))
             _nodes.AimAtThePod(Faults);
         else
             Faults.InjectAny();
     }
 
     protected override Task FailOnceAsync() =>
-        World.OneOf<Func<Task>>(LoseControlPlaneAsync, LoseApiServerAsync, () => LoseWorkerAsync(_nodes))();
+        Faults.OneOf<Func<Task>>(LoseControlPlaneAsync, LoseApiServerAsync, () => LoseWorkerAsync(_nodes))();
 
     private Task LoseControlPlaneAsync()
     {

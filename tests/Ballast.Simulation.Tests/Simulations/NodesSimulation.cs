@@ -26,7 +26,7 @@ internal sealed class NodesSimulation : Simulation
 
     protected override void InjectAny()
     {
-        if (World.Chance(0.4))
+        if (Faults.Chance(0.4))
             _nodes.AimAtThePod(Faults);
         else
             Faults.InjectAny();

@@ -37,7 +37,7 @@ internal abstract class Simulation(World world)
         await ConvergeAsync();
         await FailOnceAsync(after: Settling);
         for (var round = 0; round < Rounds; round++)
-            await (world.Chance(0.3) ? SlowAllAsync() : StormAsync());
+            await (Faults.Chance(0.3) ? SlowAllAsync() : StormAsync());
         await FailOnceAsync(after: Forgetting);
     }
 
@@ -54,7 +54,7 @@ internal abstract class Simulation(World world)
     /// <summary>Injects one of these, and returns its name.</summary>
     protected string Inject(params IReadOnlyList<(string Name, Action Inject)> failures)
     {
-        var (name, inject) = world.OneOf(failures);
+        var (name, inject) = Faults.OneOf(failures);
         inject();
         return name;
     }
@@ -117,7 +117,7 @@ internal abstract class Simulation(World world)
 
     private async Task StormAsync()
     {
-        for (var faults = world.Random.Next(1, 12); faults > 0; faults--)
+        for (var faults = Faults.Random.Next(1, 12); faults > 0; faults--)
         {
             InjectAny();
             await world.RunAsync(Faults.Spread(0.1, 20));
@@ -127,9 +127,9 @@ internal abstract class Simulation(World world)
 
     private async Task SlowAllAsync()
     {
-        var resource = world.OneOf(Enum.GetValues<Resource>());
-        var delay = CalmUpTo(resource) * (world.Chance(0.5) ? world.Between(0.5, 1) : Faults.Spread(0.02, 0.5));
-        Faults.Slow(world.Hosts, resource, delay, world.Between(10, 90));
+        var resource = Faults.OneOf(Enum.GetValues<Resource>());
+        var delay = CalmUpTo(resource) * (Faults.Chance(0.5) ? Faults.Between(0.5, 1) : Faults.Spread(0.02, 0.5));
+        Faults.Slow(world.Hosts, resource, delay, Faults.Between(10, 90));
         world.Calm = $"{resource} takes up to {delay:0.00} s on all hosts";
         await ConvergeAsync();
         world.Calm = null;

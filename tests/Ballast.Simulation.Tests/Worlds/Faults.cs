@@ -8,8 +8,11 @@ internal enum Resource
     Link,
 }
 
-/// <summary>Injects faults. Each lasts for so many seconds, and then ends by itself.</summary>
-internal sealed class Faults(World world)
+/// <summary>
+/// Injects faults. Each lasts for so many seconds, and then ends by itself. They have dice of their own, so that a seed keeps its faults
+/// when the code under test sends a packet more.
+/// </summary>
+internal sealed class Faults(World world) : Dice(world.FaultSeed)
 {
     private const double LongestDelay = 10;
 
@@ -77,16 +80,17 @@ internal sealed class Faults(World world)
     }
 
     /// <summary>Any of the above. Short faults are as likely as long ones.</summary>
-    public void InjectAny() => InjectAny(world.OneOf(world.Hosts), Spread(0.2, 60));
+    public void InjectAny() => InjectAny(OneOf(world.Hosts), Spread(0.2, 60));
 
     public void InjectAny(Host host, double seconds)
     {
-        var process = host.Services.Count > 0 ? host.Find(world.OneOf(host.Services)) : null;
-        List<Host> some = [host, .. world.Hosts.Where(other => other != host && world.Chance(0.3))];
+        var process = host.Services.Count > 0 ? host.Find(OneOf(host.Services)) : null;
+        List<Host> some = [host, .. world.Hosts.Where(other => other != host && Chance(0.3))];
         List<Host> others = [.. world.Hosts.Where(other => other != host)];
-        var (resource, delay) = (world.OneOf(Enum.GetValues<Resource>()), Spread(0.05, LongestDelay));
-        Action[] ofProcess = process is null ? [] : [() => Kill(process, seconds), () => Freeze(process, seconds)];
-        world.OneOf([
+        var (resource, delay) = (OneOf(Enum.GetValues<Resource>()), Spread(0.05, LongestDelay));
+        // As many choices, whether or not the process is running.
+        Action[] ofProcess = process is null ? [() => { }, () => { }] : [() => Kill(process, seconds), () => Freeze(process, seconds)];
+        OneOf([
             .. ofProcess,
             () => Freeze(host, seconds),
             () => PowerOff(host, seconds),
@@ -95,16 +99,16 @@ internal sealed class Faults(World world)
             () => Isolate([host], seconds, flapping: Spread(0.2, 5)),
             () => Cut([host], others, seconds),
             () => Cut(others, [host], seconds),
-            () => Cut([host], [world.OneOf(others)], seconds),
-            () => LoseAnswers(world.Between(0, 0.5), seconds),
-            () => StepClock(host, world.OneOf(-1, 1) * Spread(1, 86_400), seconds),
+            () => Cut([host], [OneOf(others)], seconds),
+            () => LoseAnswers(Between(0, 0.5), seconds),
+            () => StepClock(host, OneOf(-1, 1) * Spread(1, 86_400), seconds),
             () => Slow([host], resource, delay, seconds),
             () => Slow(world.Hosts, resource, delay, seconds),
         ])();
     }
 
     /// <summary>Each order of magnitude is as likely.</summary>
-    public double Spread(double least, double most) => Math.Exp(world.Between(Math.Log(least), Math.Log(most)));
+    public double Spread(double least, double most) => Math.Exp(Between(Math.Log(least), Math.Log(most)));
 
     /// <summary>Notes a fault.</summary>
     /// <returns>When it ends.</returns>

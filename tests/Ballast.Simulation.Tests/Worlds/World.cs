@@ -11,7 +11,7 @@ namespace Ballast.Simulation.Tests.Worlds;
 /// This process's thread pool has one thread, and the next event comes only when the pool has nothing left to do. So whatever an event
 /// sets off, also through <c>Task.Run</c> or <c>ConfigureAwait(false)</c>, runs in a fixed order and takes no time.
 /// </remarks>
-internal sealed class World : IDisposable
+internal sealed class World : Dice, IDisposable
 {
     /// <summary>Reading the clock takes this long, or a loop that waits for less than a timer's millisecond would never end.</summary>
     private const double Reading = 1e-6;
@@ -24,15 +24,16 @@ internal sealed class World : IDisposable
     private DirectoryInfo? _folder;
 
     public World(int seed, TextWriter? log = null)
+        : base(seed)
     {
         ThreadPool.GetMaxThreads(out var workers, out _);
         if (workers != 1 || !Thread.CurrentThread.IsThreadPoolThread || SynchronizationContext.Current is not null)
             throw new InvalidOperationException("a simulation must run on the only thread of the pool, without a SynchronizationContext");
-        (Random, Trace, Network) = (new(seed), new(this, log), new(this));
+        (FaultSeed, Trace, Network) = (Random.Next(), new(this, log), new(this));
         SeedSharedRandom();
     }
 
-    public Random Random { get; }
+    public int FaultSeed { get; }
 
     public Trace Trace { get; }
 
@@ -56,12 +57,6 @@ internal sealed class World : IDisposable
         _hosts.Add(new(this, name, _hosts.Count));
         return _hosts[^1];
     }
-
-    public double Between(double least, double most) => least + Random.NextDouble() * (most - least);
-
-    public bool Chance(double probability) => Random.NextDouble() < probability;
-
-    public T OneOf<T>(params IReadOnlyList<T> choices) => choices[Random.Next(choices.Count)];
 
     public double ReadClock()
     {

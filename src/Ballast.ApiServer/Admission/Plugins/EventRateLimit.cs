@@ -3,6 +3,7 @@ using Ballast.ApiServer.Configuration;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
 using Ballast.ComponentBase.Caching;
+using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.ApiServer.Admission.Plugins;
 

@@ -6,6 +6,7 @@ using Ballast.ApiServer.Registry;
 using Ballast.Cel;
 using Ballast.ComponentBase.Caching;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 using Prometheus;
 

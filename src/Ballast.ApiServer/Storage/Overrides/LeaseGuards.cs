@@ -19,16 +19,16 @@ internal sealed class LeaseGuards(IKeyValues etcd, string root)
 {
     private const string Prefix = "ballast/guards/";
 
-    /// <summary>Holds no longer than the holder of that version has the Lease. Null if the Lease has to be read again.</summary>
-    public async Task<WriteCondition?> ConditionAsync(IObjectStore leases, string key, long version, CancellationToken cancel)
+    /// <summary>Holds no longer than the Lease has its holder. Null if the Lease has to be read again.</summary>
+    public async Task<WriteCondition?> ConditionAsync(IObjectStore leases, string key, WriteCondition held, CancellationToken cancel)
     {
         // Its absence is no condition: it is absent again after a takeover.
         var guard = await ReadAsync(key, cancel);
         if ((guard?.ModRevision ?? await TryWriteAsync(key, 0, revoked: 0, cancel)) is not { } revision)
             return null;
-        if ((await leases.GetAsync(key, ReadConsistency.Linearizable, cancel))?.Version != version)
+        if (await leases.GetAsync(key, ReadConsistency.Linearizable, cancel) is not { } lease || !held.IsMetBy(lease))
             return null;
-        return guard is not null && guard.Value.Span.SequenceEqual(Encode(version))
+        return guard is not null && guard.Value.Span.SequenceEqual(Encode(lease.Version))
             ? throw new StorageException(StorageError.Unavailable, $"the Lease {key} is changing its holder")
             : new(Prefix + key, revision);
     }

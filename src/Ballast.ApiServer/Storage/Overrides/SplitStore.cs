@@ -79,14 +79,14 @@ internal sealed record SplitStore(SplitStorage Storage, string Prefix, IObjectSt
             return condition;
         var (store, key) = Storage.Locate(condition);
         if (Storage.IsInMain(Prefix))
-            return await Storage.Guards.ConditionAsync(store, key, condition.Version, cancel) ?? throw Failed(condition);
+            return await Storage.Guards.ConditionAsync(store, key, condition, cancel) ?? throw Failed(condition);
         return await TryApplyAsync(store, key, condition, cancel) ? null : throw Failed(condition);
     }
 
     private static async Task<bool> TryApplyAsync(IObjectStore store, string key, WriteCondition condition, CancellationToken cancel)
     {
         if (condition.Replacement is null)
-            return ((await store.GetAsync(key, ReadConsistency.Linearizable, cancel))?.Version ?? 0) == condition.Version;
+            return condition.IsMetBy(await store.GetAsync(key, ReadConsistency.Linearizable, cancel));
         try
         {
             await store.UpdateAsync(key, condition.Version, condition.Replacement.Json, ttl: null, cancel);

@@ -14,7 +14,7 @@ internal sealed class NodesCheck : ICheck
 
     public IEnumerable<Finding> Run(ClusterFacts cluster)
     {
-        foreach (var finding in NotReady(cluster))
+        foreach (var finding in NodeProblems.OfUnheard(cluster.Nodes.Value).Select(Finding.Of).Concat(NotReady(cluster)))
             yield return finding;
         foreach (var problem in cluster.Nodes.Value.SelectMany(NodeProblems.Of))
             yield return Finding.Of(problem.AsProblem());

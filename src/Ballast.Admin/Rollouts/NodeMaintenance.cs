@@ -1,32 +1,61 @@
 using System.Text.Json.Nodes;
-using Ballast.Admin;
-using Ballast.Admin.Rollouts;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
+using k8s.Autorest;
 using k8s.Models;
 
-namespace Ballast.Apply.Maintenance;
+namespace Ballast.Admin.Rollouts;
 
-/// <summary>Takes a node out of service for a reboot, and back. What the user has set on it stays.</summary>
-internal sealed class NodeMaintenance(ApiClient api, string node, TimeProvider time)
+/// <summary>Takes a node out of service for a reboot or an upgrade, and back. What the user has set on it stays.</summary>
+public sealed class NodeMaintenance(ApiClient api, string node, TimeProvider time)
 {
     /// <summary>With it, the node hands the addresses of the pool to another. Clouds and MetalLB read it too.</summary>
-    private const string Excluded = "node.kubernetes.io/exclude-from-external-load-balancers";
-    private const string Ours = "ballast-maintenance";
-    private const string Cordoned = "maintenance.ballast.dev/cordoned";
+    private const string Excluded = AssignedAddresses.ExcludeLabel;
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan UntilDetached = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan UntilReplicasAreReady = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan SinceLastDrain = TimeSpan.FromMinutes(10);
 
     private readonly ResourceClient<V1Node> _nodes = api.Resources<V1Node>();
+
+    /// <summary>The value of the label. Each kind of run has its own marks, so that none ends another's.</summary>
+    private string Ours { get; init; } = "ballast-maintenance";
+
+    private string Cordoned { get; init; } = "maintenance.ballast.dev/cordoned";
+
+    public static NodeMaintenance ForUpgrade(ApiClient api, string node, TimeProvider time) =>
+        new(api, node, time) { Ours = "ballast-upgrade", Cordoned = NodeDrain.CordonedAnnotation };
+
+    /// <summary>Whether an unfinished run has marked the node.</summary>
+    public async Task<bool> IsUnderWayAsync(CancellationToken cancel) =>
+        await _nodes.FindAsync(null, node, cancel) is { } found
+        && (found.GetAnnotation(Cordoned) is not null || found.GetLabel(Excluded) == Ours);
+
+    /// <summary>For a command that sees one host, and so does not know when the last one was drained.</summary>
+    public async Task AwaitReplicasAsync(ISteps steps, CancellationToken cancel)
+    {
+        try
+        {
+            // A node that is cordoned already may be the very one that those replicas wait for.
+            if (
+                !await IsUnderWayAsync(cancel)
+                && await AwaitReplicasAsync((time.GetUtcNow() - SinceLastDrain).UtcDateTime, cancel) is { } late
+            )
+                steps.Warn(late);
+        }
+        catch (HttpOperationException worker) when (worker.IsForbidden)
+        {
+            steps.Print($"{node} may not see the pods of other nodes, so it does not wait for their replicas itself");
+        }
+    }
 
     /// <summary>
     /// Without a disruption budget, nothing else keeps this drain from evicting a replica while the one that the last drain has moved is
     /// still starting.
     /// </summary>
     /// <param name="since">When the run began. A pod that was not ready before is not waited for.</param>
-    /// <returns>A pod that did not become ready in time; null if there is none.</returns>
+    /// <returns>A warning if a pod did not become ready in time.</returns>
     public async Task<string?> AwaitReplicasAsync(DateTime since, CancellationToken cancel)
     {
         V1Pod? starting = null;
@@ -34,21 +63,25 @@ internal sealed class NodeMaintenance(ApiClient api, string node, TimeProvider t
             async () => (starting = await StartingAsync(since, cancel)) is null,
             cancel
         );
-        return starting is null ? null : NodeDrain.NameOf(starting);
+        return starting is null
+            ? null
+            : $"the pod {NodeDrain.NameOf(starting)} is not ready, and only a PodDisruptionBudget would keep its other replicas from eviction";
     }
 
     /// <param name="leaves">See <see cref="NodeDrain.Leaves"/>.</param>
+    /// <returns>A few words on what was evicted.</returns>
     /// <exception cref="ClusterException">A pod cannot be evicted in time.</exception>
-    public async Task DrainAsync(IReadOnlyList<string> leaves, TimeSpan timeout, CancellationToken cancel)
+    public async Task<string> DrainAsync(IReadOnlyList<string> leaves, TimeSpan timeout, CancellationToken cancel)
     {
         if ((await _nodes.GetAsync(null, node, cancel)).GetLabel(Excluded) is null)
             await LabelAsync(Ours, cancel);
-        await new NodeDrain(api, node, time) { Mark = Cordoned, Leaves = leaves }.RunAsync(timeout, cancel);
+        var evicted = await new NodeDrain(api, node, time) { Mark = Cordoned, Leaves = leaves }.RunAsync(timeout, cancel);
         // The evicted pods' successors wait for their volumes, and only a running node lets go of them. A DaemonSet's may stay.
         await new Poll(PollEvery, UntilDetached, time).UntilAsync(
             async () => (await _nodes.GetAsync(null, node, cancel)).Status?.VolumesAttached is null or [],
             cancel
         );
+        return evicted;
     }
 
     /// <summary>No disruption budget protects a DaemonSet, so only this keeps it from losing the next node too.</summary>

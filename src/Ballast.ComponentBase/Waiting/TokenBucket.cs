@@ -1,7 +1,7 @@
-namespace Ballast.ApiServer.Registry;
+namespace Ballast.ComponentBase.Waiting;
 
 /// <summary>Allows <paramref name="burst"/> at once, and <paramref name="perSecond"/> in the long run. Thread-safe.</summary>
-internal sealed class TokenBucket(double perSecond, int burst, TimeProvider time)
+public sealed class TokenBucket(double perSecond, int burst, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private double _taken;
