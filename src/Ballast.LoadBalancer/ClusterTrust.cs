@@ -11,11 +11,11 @@ namespace Ballast.LoadBalancer;
 /// </summary>
 internal sealed class ClusterTrust
 {
-    // An HTTP/2 connection outlives its unanswered requests, so only a ping finds it dead. Together less than --drain-timeout's default.
-    private static readonly KeepAlive KeepAlive = new(
-        PingAfter: TimeSpan.FromSeconds(3),
+    // Only a ping finds a connection dead that a proxy or a firewall on its way still acknowledges.
+    public static readonly KeepAlive KeepAlive = new(
+        PingAfter: TimeSpan.FromSeconds(5),
         AcknowledgeWithin: TimeSpan.FromSeconds(5),
-        AnswerWithin: TimeSpan.FromSeconds(5)
+        AnswerWithin: TimeSpan.FromSeconds(30)
     )
     {
         WhileIdle = true,
@@ -42,7 +42,10 @@ internal sealed class ClusterTrust
     /// <summary>Opens new connections when the client certificate changes, because a server refuses the old one once it expires.</summary>
     /// <param name="connectionLifetime">How long a connection takes new requests.</param>
     /// <param name="connect">Opens a connection; null to connect to the request's host.</param>
-    public HttpMessageHandler CreateHandler(TimeSpan connectionLifetime, Func<CancellationToken, ValueTask<Stream>>? connect = null)
+    public HttpMessageHandler CreateHandler(
+        TimeSpan connectionLifetime,
+        Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? connect = null
+    )
     {
         return _kubeconfig is null ? Sockets(null) : new CertificateRotationHandler(_kubeconfig, Sockets, _time);
 
@@ -51,7 +54,7 @@ internal sealed class ClusterTrust
             {
                 Trust = ServerTrust.Current(() => ServerTrust.Of(Authorities())),
                 ClientCertificate = own is null ? null : () => own,
-                Connect = connect is null ? null : (_, cancel) => connect(cancel),
+                Connect = connect,
                 ConnectionLifetime = connectionLifetime,
                 KeepAlive = KeepAlive,
             }.CreateHandler();

@@ -10,7 +10,9 @@ public sealed class ReplayTests
     {
         var named = Environment.GetEnvironmentVariable("REPLAY");
         var history = History.Parse(string.IsNullOrEmpty(named) ? "cluster/2" : named);
-        await using var log = string.IsNullOrEmpty(named) ? TextWriter.Null : File.CreateText("out/tests/replay.trace");
+        await using var log = string.IsNullOrEmpty(named)
+            ? TextWriter.Null
+            : File.CreateText($"{AppContext.BaseDirectory}../../../../../out/tests/replay.trace");
 
         var (first, second) = (await history.PlayAsync(log: log), await history.PlayAsync());
 

@@ -13,7 +13,7 @@ using Ballast.LoadBalancer.Backends;
 
 namespace Ballast.Bench.Load.LiveNodes;
 
-/// <summary>Three control planes with stacked etcd, on loopback. Like a node's load balancer, it sends clients to ready ones.</summary>
+/// <summary>Three control planes with stacked etcd, on loopback. Like a load balancer in front, it sends clients to ready ones.</summary>
 internal sealed class ControlPlanes : IAsyncDisposable
 {
     // A /16 has ranges for 256 nodes.
@@ -106,12 +106,19 @@ internal sealed class ControlPlanes : IAsyncDisposable
     /// <param name="kubeconfig">From <see cref="Admit"/>.</param>
     /// <param name="pingAfter">The silence after which it pings; null for never.</param>
     /// <param name="connected">Hears the number of the server for each new connection.</param>
-    public ApiConnection Connect(string kubeconfig, TimeSpan? pingAfter = null, Action<int>? connected = null)
+    /// <param name="balancer">Chooses the server; null for any that is ready.</param>
+    public ApiConnection Connect(
+        string kubeconfig,
+        TimeSpan? pingAfter = null,
+        Action<int>? connected = null,
+        NodeBalancer? balancer = null
+    )
     {
         var target = _target with { ClientCertificate = ApiTarget.FromKubeconfig(kubeconfig, null).ClientCertificate };
         return target.Connect(handler =>
         {
-            handler.ConnectCallback = (_, cancel) => DialAsync(connected, cancel);
+            handler.ConnectCallback = (_, cancel) =>
+                balancer is null ? DialAsync(connected, cancel) : balancer.DialAsync(connected, cancel);
             handler.KeepAlivePingDelay = pingAfter ?? Timeout.InfiniteTimeSpan;
             // As client-go.
             handler.KeepAlivePingTimeout = TimeSpan.FromSeconds(15);

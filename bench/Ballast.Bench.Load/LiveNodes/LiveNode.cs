@@ -33,6 +33,7 @@ internal sealed class LiveNode : IDisposable
     private readonly ApiConnection _api; // The kubelet's.
     private readonly ApiConnection _proxy;
     private readonly ApiConnection _balancer;
+    private readonly NodeBalancer? _local;
     private readonly Reflector[] _reflectors;
     private string _uid = "";
     private string? _leaseVersion;
@@ -43,9 +44,10 @@ internal sealed class LiveNode : IDisposable
         (_number, _name, _timings, _planes) = (number, LiveObjects.NodeName(number), timings, planes);
         _kubeconfig = planes.Admit(HostFiles.NodeUser(_name));
         var pingAfter = TimeSpan.FromSeconds(planes.AreOurs ? 2 : 30);
-        _api = planes.Connect(_kubeconfig, pingAfter, server => Server = server);
-        _proxy = planes.Connect(_kubeconfig, pingAfter);
-        _balancer = planes.Connect(_kubeconfig);
+        _local = planes.AreOurs ? new(_kubeconfig, planes.Addresses, OnEjection) : null;
+        _api = planes.Connect(_kubeconfig, pingAfter, server => Server = server, _local);
+        _proxy = planes.Connect(_kubeconfig, pingAfter, balancer: _local);
+        _balancer = planes.Connect(_kubeconfig, balancer: _local);
         _reflectors = [.. planes.AreOurs ? OurWatches() : UpstreamsWatches()];
     }
 
@@ -94,7 +96,7 @@ internal sealed class LiveNode : IDisposable
                         ? EveryAsync(ReadInterval, token => ReadAsync($"/api/v1/nodes/{_name}", token), stop)
                         : Task.CompletedTask,
                 StartPodsAsync,
-                stop => _planes.AreOurs ? NodeBalancer.RunAsync(_kubeconfig, _planes.Addresses, OnEjection, stop) : Task.CompletedTask,
+                stop => _local?.RunAsync(stop) ?? Task.CompletedTask,
                 .. _reflectors.Select(watch => (Func<CancellationToken, Task>)watch.RunAsync),
             ],
             cancel
@@ -105,6 +107,7 @@ internal sealed class LiveNode : IDisposable
         _api.Dispose();
         _proxy.Dispose();
         _balancer.Dispose();
+        _local?.Dispose();
     }
 
     private IEnumerable<Reflector> UpstreamsWatches() =>

@@ -1,39 +1,63 @@
+using System.Net.Sockets;
 using Ballast.LoadBalancer;
 using Ballast.LoadBalancer.Backends;
+using Ballast.LoadBalancer.Balancing;
 using Ballast.LoadBalancer.Health;
+using Ballast.LoadBalancer.Proxy;
+using Ballast.LoadBalancer.Status;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Bench.Load.LiveNodes;
 
-/// <summary>The real health checks of a node's load balancer. It relays nothing, because a real one does that on its own machine.</summary>
-internal static class NodeBalancer
+/// <summary>
+/// The real health checks of a node's load balancer, and its choice of a server. It relays nothing, because a real one does that on its
+/// own machine.
+/// </summary>
+internal sealed class NodeBalancer : IDisposable
 {
+    private readonly BackendPool _pool;
+    private readonly ReadyzProbe _probe;
+    private readonly HealthMonitor _health;
+    private readonly BackendConnector _connector;
+
     /// <param name="ejected">Hears the address of each server that is ejected.</param>
-    public static async Task RunAsync(
-        string kubeconfig,
-        IReadOnlyList<BackendAddress> servers,
-        Action<BackendAddress> ejected,
-        CancellationToken stop
-    )
+    public NodeBalancer(string kubeconfig, IReadOnlyList<BackendAddress> servers, Action<BackendAddress> ejected)
     {
         var time = new OwnMachine();
-        var pool = new BackendPool(time);
-        pool.Start(servers, []);
-        using var probe = new ReadyzProbe(new ClusterTrust("", kubeconfig, time), time);
-        var health = new HealthMonitor(
-            pool,
-            probe,
-            new(Interval: TimeSpan.FromSeconds(2), DrainTimeout: TimeSpan.FromSeconds(15)),
-            new(Prometheus.Metrics.NewCustomRegistry(), pool),
-            time,
-            NullLogger<HealthMonitor>.Instance
-        );
-        health.Changed += () =>
+        (_pool, _probe) = (new(time), new(new ClusterTrust("", kubeconfig, time), time));
+        _pool.Start(servers, []);
+        var metrics = new LoadBalancerMetrics(Prometheus.Metrics.NewCustomRegistry(), _pool);
+        var options = new HealthMonitorOptions(Interval: TimeSpan.FromSeconds(2), DrainTimeout: TimeSpan.FromSeconds(15));
+        _health = new(_pool, _probe, options, metrics, time, NullLogger<HealthMonitor>.Instance);
+        _connector = new(new(_pool, new LeastConnectionsPolicy()), _health, metrics, time);
+        _health.Changed += () =>
         {
-            foreach (var server in pool.Backends.Where(server => server.IsEjected))
+            foreach (var server in _pool.Backends.Where(server => server.IsEjected))
                 ejected(server.Address);
         };
-        await health.RunAsync(stop);
+    }
+
+    public Task RunAsync(CancellationToken stop) => _health.RunAsync(stop);
+
+    /// <param name="connected">Hears the number of the server.</param>
+    public async ValueTask<Stream> DialAsync(Action<int>? connected, CancellationToken cancel)
+    {
+        BackendConnection? connection;
+        while ((connection = await _connector.ConnectAsync([], cancel)) is null)
+            await Task.Delay(TimeSpan.FromMilliseconds(500), cancel);
+        connected?.Invoke(_pool.Backends.IndexOf(connection.Backend));
+        return new CountedStream(connection);
+    }
+
+    public void Dispose() => _probe.Dispose();
+
+    private sealed class CountedStream(BackendConnection connection) : NetworkStream(connection.Socket)
+    {
+        protected override void Dispose(bool disposing)
+        {
+            connection.Dispose();
+            base.Dispose(disposing);
+        }
     }
 
     /// <summary>Machines boot at different times, so their loops do not wake together.</summary>

@@ -13,24 +13,34 @@ namespace Ballast.ApiServer.Server;
 /// <param name="isReady">Runs the checks of <c>/readyz</c>.</param>
 internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider time)
 {
+    /// <summary>A node needs one. The balancers in front share an account.</summary>
+    internal const int MostPerUser = 32;
+
+    private const int MostInAll = 20_000;
+
+    /// <summary>The client is then authenticated again. A balancer ends its stream sooner.</summary>
+    private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(20);
     private static readonly TimeSpan ShortestPeriod = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LongestPeriod = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Prompt = TimeSpan.FromMilliseconds(250);
 
-    private readonly Lock _gate = new(); // Guards the field below.
+    private readonly Lock _gate = new(); // Guards the fields below.
+    private readonly Dictionary<string, int> _streams = []; // by user
+    private int _allStreams;
     private (long AskedAt, Task<bool> IsReady)? _last;
 
     /// <summary>Ends the answer when the server is no longer ready.</summary>
     /// <returns>False, with nothing sent, if the request is to get the usual answer.</returns>
     public async Task<bool> TryServeAsync(ApiRequest request, CancellationToken shuttingDown)
     {
-        if (PeriodOf(request) is not { } period || !await Ask().IsReady.WaitAsync(request.Cancel))
+        if (PeriodOf(request) is not { } period || !await Ask().IsReady.WaitAsync(request.Cancel) || !TryCount(request.User.Name, +1))
             return false;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, shuttingDown);
+        using var deadline = new CancellationTokenSource(Lifetime, time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, shuttingDown, deadline.Token);
         var output = request.Http.Response.BodyWriter;
-        Answer.Begin(request, 200, HeartbeatApi.MediaType);
         try
         {
+            Answer.Begin(request, 200, HeartbeatApi.MediaType);
             await output.FlushAsync(end.Token);
             while (await NextAsync(period, end.Token) is { } heartbeat)
             {
@@ -39,6 +49,10 @@ internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider ti
             }
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested) { }
+        finally
+        {
+            TryCount(request.User.Name, -1);
+        }
         return true;
     }
 
@@ -61,6 +75,20 @@ internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider ti
         && period <= LongestPeriod
             ? period
             : null;
+
+    private bool TryCount(string user, int change)
+    {
+        lock (_gate)
+        {
+            var count = _streams.GetValueOrDefault(user) + change;
+            if (count > MostPerUser || _allStreams + change > MostInAll)
+                return false;
+            (_streams[user], _allStreams) = (count, _allStreams + change);
+            if (count == 0)
+                _streams.Remove(user);
+            return true;
+        }
+    }
 
     private (long AskedAt, Task<bool> IsReady) Ask()
     {

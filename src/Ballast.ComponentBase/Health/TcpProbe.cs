@@ -76,14 +76,6 @@ public static class TcpProbe
         return socket;
     }
 
-    /// <summary>Asks the kernel, tcp(7). A race between a callback and a timer would blame the peer when this process is slow.</summary>
-    private static bool IsEstablished(Socket socket)
-    {
-        const int tcpInfo = 11;
-        const byte established = 1;
-        const byte closedByPeer = 8;
-        Span<byte> state = stackalloc byte[1];
-        socket.GetRawSocketOption((int)ProtocolType.Tcp, tcpInfo, state);
-        return state[0] is established or closedByPeer;
-    }
+    /// <summary>Asks the kernel. A race between a callback and a timer would blame the peer when this process is slow.</summary>
+    private static bool IsEstablished(Socket socket) => TcpInfo.Of(socket) is not null;
 }

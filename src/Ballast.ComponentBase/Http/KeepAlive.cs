@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Ballast.ComponentBase.Health;
 
 namespace Ballast.ComponentBase.Http;
 
@@ -19,22 +20,26 @@ public sealed record KeepAlive(TimeSpan PingAfter, TimeSpan AcknowledgeWithin, T
     /// <summary>By default, only a connection with a request under way is pinged.</summary>
     public bool WhileIdle { get; init; }
 
-    internal async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    /// <returns>A <see cref="NetworkStream"/>.</returns>
+    public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(context.DnsEndPoint, cancel).AsTask().WaitAsync(AcknowledgeWithin, cancel).ConfigureAwait(false);
+            var connecting = socket.ConnectAsync(context.DnsEndPoint, cancel).AsTask();
+            await connecting.WaitAsync(AcknowledgeWithin, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The kernel has the last word, in case it is this process that was slow.
+            if (!connecting.IsCompleted && TcpInfo.Of(socket) is null)
+                throw new SocketException((int)SocketError.TimedOut);
+            await connecting.ConfigureAwait(false);
             // Afterwards, because a socket with raw options cannot try the second address of a name.
             if (OperatingSystem.IsLinux())
                 socket.SetRawSocketOption(Tcp, UserTimeout, BitConverter.GetBytes((int)AcknowledgeWithin.TotalMilliseconds));
             return new NetworkStream(socket, ownsSocket: true);
         }
-        catch (Exception failure)
+        catch
         {
             socket.Dispose();
-            if (failure is TimeoutException)
-                throw new SocketException((int)SocketError.TimedOut);
             throw;
         }
     }

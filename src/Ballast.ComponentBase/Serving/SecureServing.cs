@@ -109,6 +109,8 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
         builder.Services.AddSingleton(logs);
         builder
             .WebHost.UseKestrelCore()
+            // After a restart, all nodes connect at once. The kernel lowers this to net.core.somaxconn, as it does for upstream.
+            .UseSockets(sockets => sockets.Backlog = ushort.MaxValue)
             .UseKestrelHttpsConfiguration()
             .ConfigureKestrel(kestrel =>
             {

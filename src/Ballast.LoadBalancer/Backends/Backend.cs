@@ -9,7 +9,7 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
     private const long Never = long.MinValue;
 
     private readonly Lock _gate = new();
-    private volatile BackendHealth _health = new(BackendState.Unknown, null, time.GetUtcNow(), 0) { SinceTimestamp = time.GetTimestamp() };
+    private volatile BackendHealth _health = new(BackendState.Unknown, null, time.GetUtcNow()) { SinceTimestamp = time.GetTimestamp() };
     private CancellationTokenSource _unanswered = new();
     private CancellationTokenSource _evicted = new();
     private volatile object? _unlistedSince;
@@ -18,9 +18,7 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
     private volatile bool _wasInService = !seed;
     private int _connections;
     private long _heard = Never;
-    private long _heartbeat = Never;
     private long _asked = Never;
-    private long _givenUp = Never;
     private int _isAwaited;
 
     public BackendAddress Address { get; } = address;
@@ -35,45 +33,25 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
 
     public bool Listed => _unlistedSince is null;
 
-    /// <summary>At the last check it said that it is shutting down, or had closed its port. Used by its health checks only.</summary>
-    internal bool IsShuttingDown { get; set; }
-
-    /// <summary>The timestamp at which its connections were closed because it seemed to have failed; null once it is ready again.</summary>
-    internal long? GivenUpAt
-    {
-        get => Volatile.Read(ref _givenUp) is var at && at == Never ? null : at;
-        set => Volatile.Write(ref _givenUp, value ?? Never);
-    }
-
-    /// <summary>The timestamp of its last heartbeat; before any, the least there is.</summary>
-    internal long LastHeartbeat
-    {
-        get => Volatile.Read(ref _heartbeat);
-        set => Volatile.Write(ref _heartbeat, value);
-    }
-
-    internal Lateness Lateness { get; } = new();
-
     /// <summary>Whether it has ever been ready. If not, it may still be starting.</summary>
     internal bool WasReady => _wasReady;
 
     /// <summary>Its connections were closed, and it has not been ready since.</summary>
     public bool IsEjected => _isEjected;
 
-    /// <summary>Whether a verdict would move anybody. Pods reach the listed servers directly, so their connections are not known.</summary>
-    internal bool MayHaveClients => Connections > 0 || (Listed && !IsEjected);
+    /// <summary>Pods may still be connected to it, even if it has left the cluster's list.</summary>
+    internal bool HasFailedInService => _wasInService && IsOut;
 
-    /// <summary>It has failed, and pods may still be connected to it, even if it has left the cluster's list.</summary>
-    internal bool AwaitsVerdict =>
-        _wasInService && !IsEjected && !IsShuttingDown && Health.State is BackendState.NotReady or BackendState.Down;
+    /// <summary>For how long it has not been ready, or has been off the list, whichever is longer; null if neither.</summary>
+    internal TimeSpan? DrainingFor =>
+        IsOut && time.GetElapsedTime(_health.SinceTimestamp) is var failed && !(UnlistedFor > failed) ? failed : UnlistedFor;
 
-    /// <summary>The timestamp at which its connections were last closed. Used by its health checks only.</summary>
-    internal long EvictedAt { get; set; }
+    private bool IsOut => _health.State is BackendState.NotReady or BackendState.Down;
 
     /// <summary>Connections open or being opened.</summary>
     public int Connections => Volatile.Read(ref _connections);
 
-    /// <summary>Fires when a check goes unanswered: connections still waiting for this server's first byte move to another.</summary>
+    /// <summary>Fires when it is down: connections still waiting for this server's first byte move to another.</summary>
     public CancellationToken Unanswered => Volatile.Read(ref _unanswered).Token;
 
     /// <summary>Fires when its connections have to end now.</summary>
@@ -114,16 +92,7 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
 
     public void Unlist() => _unlistedSince ??= time.GetTimestamp();
 
-    /// <summary>Records that it answered. True when the state changed.</summary>
-    public bool Answered(bool ready, string? reason) => Become(ready ? BackendState.Ready : BackendState.NotReady, reason, failures: 0);
-
-    /// <summary>Records that it did not answer, and redirects waiting clients. True when the state changed.</summary>
-    public bool Failed(string reason)
-    {
-        var changed = Become(BackendState.Down, reason, _health.Failures + 1);
-        Fire(ref _unanswered);
-        return changed;
-    }
+    public void RedirectWaitingClients() => Fire(ref _unanswered);
 
     /// <summary>Ends every connection it has now; later ones are not touched.</summary>
     public void Evict()
@@ -133,16 +102,17 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
         Fire(ref _evicted);
     }
 
-    private bool Become(BackendState state, string? reason, int failures)
+    /// <returns>Whether that is another state than before.</returns>
+    public bool Become(BackendState state, string? reason = null)
     {
         lock (_gate)
         {
             var changed = _health.State != state;
-            var stillOut = state != BackendState.Ready && _health.State is BackendState.NotReady or BackendState.Down;
+            var stillOut = state != BackendState.Ready && IsOut;
             if (state == BackendState.Ready)
                 (_isEjected, _wasReady) = (false, true);
             var before = changed && !stillOut ? _health with { Since = time.GetUtcNow(), SinceTimestamp = time.GetTimestamp() } : _health;
-            _health = before with { State = state, Reason = reason, Failures = failures };
+            _health = before with { State = state, Reason = reason };
             return changed;
         }
     }

@@ -20,8 +20,7 @@ public enum BackendState
 /// <param name="State">The last answer.</param>
 /// <param name="Reason">Why it is not ready, for people.</param>
 /// <param name="Since">When it became ready, or stopped being ready.</param>
-/// <param name="Failures">Checks in a row that got no answer.</param>
-public sealed record BackendHealth(BackendState State, string? Reason, DateTimeOffset Since, int Failures)
+public sealed record BackendHealth(BackendState State, string? Reason, DateTimeOffset Since)
 {
     /// <summary><see cref="Since"/> on the monotonic clock, so that a step of the wall clock cuts no drain short.</summary>
     internal long SinceTimestamp { get; init; }

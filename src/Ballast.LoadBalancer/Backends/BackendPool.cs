@@ -10,8 +10,8 @@ public sealed class BackendPool(TimeProvider time)
 
     public ImmutableArray<Backend> Backends => ImmutableInterlocked.InterlockedCompareExchange(ref _backends, default, default);
 
-    /// <summary>Called for each server that joins, before anyone can be sent to it.</summary>
-    public event Action<Backend>? Added;
+    /// <summary>Called when a server has joined.</summary>
+    public event Action? Added;
 
     /// <summary>Called for each server that is forgotten.</summary>
     public event Action<Backend>? Removed;
@@ -68,7 +68,7 @@ public sealed class BackendPool(TimeProvider time)
 
     private void Add(Backend backend)
     {
-        Added?.Invoke(backend);
         ImmutableInterlocked.Update(ref _backends, list => list.Add(backend));
+        Added?.Invoke();
     }
 }

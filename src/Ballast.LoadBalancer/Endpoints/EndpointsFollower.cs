@@ -36,7 +36,7 @@ internal sealed class EndpointsFollower : IDisposable
     )
     {
         (_pool, _state, _time, _log) = (pool, state, time, log);
-        var handler = trust.CreateHandler(ConnectionLifetime, async cancel =>
+        var handler = trust.CreateHandler(ConnectionLifetime, async (_, cancel) =>
         {
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try

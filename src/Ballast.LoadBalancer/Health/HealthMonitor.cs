@@ -1,14 +1,15 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
-using System.Runtime.CompilerServices;
-using Ballast.ComponentBase.Waiting;
+using System.Threading.Channels;
 using Ballast.LoadBalancer.Backends;
 using Ballast.LoadBalancer.Status;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.Health;
 
-/// <summary>Checks every server in a loop of its own, and has the <see cref="Ejector"/> judge those that fail.</summary>
+/// <summary>
+/// One loop for the health of all servers: each <see cref="ServerObserver"/> gives an <see cref="Observation"/>,
+/// <see cref="HealthPolicy"/> makes verdicts of them, and <see cref="VerdictExecutor"/> carries those out.
+/// </summary>
 internal sealed class HealthMonitor(
     BackendPool pool,
     IHealthProbe probe,
@@ -18,67 +19,42 @@ internal sealed class HealthMonitor(
     ILogger<HealthMonitor> log
 )
 {
-    // While etcd is slow, checks pass and fail by chance. So many in a row do not.
-    private const int PromptChecks = 5;
+    // A timer that fired a moment early would cost another pass.
+    private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(5);
 
-    // A timer that fired before a heartbeat's validity had quite ended would cost another round.
-    private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(10);
-
-    internal static readonly TimeSpan SlowCheck = TimeSpan.FromMilliseconds(250);
-
-    private readonly ConcurrentDictionary<Backend, SemaphoreSlim> _wakeups = new();
-    private readonly ConditionalWeakTable<Backend, PromptStreak> _streaks = [];
+    private readonly ConcurrentDictionary<Backend, ServerObserver> _observers = new();
+    private readonly Channel<bool> _news = Channel.CreateBounded<bool>(1);
+    private readonly VerdictExecutor _executor = new(pool, options, metrics, time, log);
 
     /// <summary>A server has another state, or was ejected.</summary>
     public event Action? Changed;
 
-    internal Ejector Ejector => LazyInitializer.EnsureInitialized(ref field, () => new(this, pool, probe, options, metrics, time, log));
-
     public async Task RunAsync(CancellationToken cancel)
     {
-        var loops = new ConcurrentDictionary<Backend, (Task Loop, CancellationTokenSource Stop)>();
-        void Start(Backend backend) => loops.GetOrAdd(backend, added =>
-            {
-                var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-                return (CheckRegularlyAsync(added, stop.Token), stop);
-            });
-        void Stop(Backend backend)
+        using var timer = time.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        await using var stopping = cancel.Register(Wake);
+        pool.Added += Wake;
+        while (!cancel.IsCancellationRequested)
         {
-            if (loops.TryRemove(backend, out var loop))
-                _ = loop.Stop.CancelAsync();
+            timer.Change(Pass() + TimerResolution, Timeout.InfiniteTimeSpan);
+            await _news.Reader.ReadAsync(CancellationToken.None);
         }
-
-        pool.Added += Start;
-        pool.Removed += Stop;
-        foreach (var backend in pool.Backends)
-            Start(backend);
-        var ended = new TaskCompletionSource();
-        await using var registration = cancel.UnsafeRegister(_ => ended.TrySetResult(), null);
-        await ended.Task;
-        pool.Added -= Start;
-        pool.Removed -= Stop;
-        await Task.WhenAll(loops.Values.Select(l => l.Loop));
+        pool.Added -= Wake;
+        ObserveOnly([]);
     }
 
-    /// <summary>Whether it has passed several checks in a row with time to spare, up to now.</summary>
-    public bool IsPrompt(Backend backend) => backend.Health.State == BackendState.Ready && StreakOf(backend).IsPrompt;
+    /// <inheritdoc cref="Observation.IsPrompt"/>
+    public bool IsPrompt(Backend backend) => _observers.GetValueOrDefault(backend)?.IsPrompt == true;
 
-    /// <summary>A connection to it failed: it is out at once, whatever the last check said.</summary>
+    /// <summary>A connection to it failed: it is out, whatever the last check said.</summary>
     public void ReportFailure(Backend backend, string reason)
     {
-        // If it is already marked down, leave recovery to the periodic check: waiting clients report failures over and over.
-        if (!backend.Failed(reason))
-            return;
-        ReportChange(backend);
         RequestCheck(backend);
+        _observers.GetValueOrDefault(backend)?.NoteFailure(reason);
     }
 
-    /// <summary>Triggers an immediate health check.</summary>
-    public void RequestCheck(Backend backend)
-    {
-        if (_wakeups.TryGetValue(backend, out var wakeup) && wakeup.CurrentCount == 0)
-            wakeup.Release();
-    }
+    /// <summary>Asks for a check ahead of its turn.</summary>
+    public void RequestCheck(Backend backend) => _observers.GetValueOrDefault(backend)?.RequestCheck();
 
     /// <summary>A client has sent it bytes. If nothing comes back on any connection, it is checked ahead of its turn.</summary>
     public void ExpectAnswer(Backend backend)
@@ -87,204 +63,49 @@ internal sealed class HealthMonitor(
             _ = CheckIfUnansweredAsync(backend);
     }
 
+    /// <returns>How long the next can wait, unless there is news.</returns>
+    private TimeSpan Pass()
+    {
+        var observers = ObserveOnly(pool.Backends);
+        var snapshot = observers.ConvertAll(observer => observer.Observe());
+        var (wait, hasChanged) = (options.Interval, false);
+        foreach (var (observer, seen) in observers.Zip(snapshot))
+        {
+            var verdict = new HealthPolicy(snapshot, options, _executor.Patience, _executor.ExpectsPauses).Judge(seen);
+            hasChanged |= _executor.Execute(verdict, observer, seen);
+            // While an answer or a heartbeat is late, time alone can change a verdict.
+            var isLate = verdict.CheckIn is not { Ticks: > 0 } || seen.StalledFor + seen.SilentFor > TimeSpan.Zero || seen.IsOverloaded;
+            if (isLate && seen.MayHaveClients && HealthPolicy.Pace < wait)
+                wait = HealthPolicy.Pace;
+            if (verdict.CheckIn is { Ticks: > 0 } due && due < wait)
+                wait = due;
+        }
+        if (hasChanged)
+            Changed?.Invoke();
+        return wait;
+    }
+
+    private List<ServerObserver> ObserveOnly(IReadOnlyList<Backend> backends)
+    {
+        foreach (var forgotten in _observers.Where(known => !backends.Contains(known.Key) && _observers.TryRemove(known)))
+            forgotten.Value.Dispose();
+        return [.. backends.Select(backend => _observers.GetOrAdd(backend, added => new(added, probe, options, Wake, time, log)))];
+    }
+
+    private void Wake() => _news.Writer.TryWrite(true);
+
     private async Task CheckIfUnansweredAsync(Backend backend)
     {
         while (backend.UnansweredSince is { } asked)
         {
-            if (time.GetElapsedTime(asked) is var waited && waited >= SlowCheck)
+            var left = HealthMonitorOptions.SlowAnswer - time.GetElapsedTime(asked);
+            if (left <= TimeSpan.Zero)
             {
                 RequestCheck(backend);
                 break;
             }
-            await Task.Delay(SlowCheck - waited + SlowCheck / 10, time);
+            await Task.Delay(left + TimerResolution, time);
         }
         backend.StopAwaiting();
     }
-
-    private async Task CheckRegularlyAsync(Backend backend, CancellationToken cancel)
-    {
-        await Task.Yield();
-        using var wakeup = new SemaphoreSlim(0);
-        _wakeups[backend] = wakeup;
-        (Task Verdict, CancellationTokenSource Stop)? doubt = null; // One for each time that it stops being ready.
-        var heartbeats = new Heartbeats(backend, probe, StreakOf(backend), options.Interval, () => RequestCheck(backend), time, log);
-        try
-        {
-            for (var isRequested = false; !cancel.IsCancellationRequested; )
-            {
-                var spared = SparedFor(backend, heartbeats, isRequested);
-                var next = spared is { } pause ? Task.Delay(pause, time, cancel) : Ticker.NextAsync(options.Interval, time, cancel);
-                if (spared is not null)
-                    TakeHeartbeat(backend);
-                else if (heartbeats.StillCome && AreAllOverloaded(backend))
-                    await ProbeHostAsync();
-                else
-                    await CheckAndJudgeAsync(isRequested ? TimeSpan.Zero : heartbeats.UntilOverdue);
-                if (Ejector.MustEvict(backend))
-                    await Ejector.EjectAsync(backend, cancel);
-                if (Ejector.MayForget(backend))
-                    pool.Forget(backend);
-                isRequested = await PauseAsync(wakeup, next, hasChecked: spared is null, cancel);
-            }
-        }
-        catch (OperationCanceledException) when (cancel.IsCancellationRequested) { }
-        finally
-        {
-            _wakeups.TryRemove(backend, out _);
-            await EndDoubtAsync();
-        }
-        await heartbeats.Listening;
-
-        // A check would only add to the overload. A host without power is found as soon without one.
-        async Task ProbeHostAsync()
-        {
-            var overdue = time.GetTimestamp();
-            await Task.Delay(SlowCheck, time, cancel);
-            if (backend.LastHeartbeat <= overdue)
-                await Ejector.EvictIfHostIsGoneAsync(backend, overdue, cancel);
-        }
-
-        // A slow check is no reason for doubt while the server's next heartbeat is not even due.
-        async Task CheckAndJudgeAsync(TimeSpan grace)
-        {
-            var started = time.GetTimestamp();
-            var check = CheckAsync(backend, cancel);
-            await check.WaitAsync(grace + SlowCheck, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var isSilent = !check.IsCompleted && backend.LastHeartbeat <= started;
-            var isSuspect = isSilent || backend.Health.Reason == IHealthProbe.WithoutEtcd;
-            if (isSuspect && backend.MayHaveClients && !AreAllOverloaded(backend))
-                doubt ??= Doubt(started);
-            if (isSilent)
-                await Ejector.EvictIfHostIsGoneAsync(backend, started, cancel);
-            await check;
-            if (backend.Health.State == BackendState.Ready)
-                await EndDoubtAsync();
-            heartbeats.Listen(wasSlow: time.GetElapsedTime(started) > SlowCheck, cancel);
-        }
-
-        (Task, CancellationTokenSource) Doubt(long since)
-        {
-            var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            return (Ejector.EjectIfOutlierAsync(backend, since, stop.Token), stop);
-        }
-
-        // Its own question may still wait for a read from before the server was ready again.
-        async Task EndDoubtAsync()
-        {
-            if (doubt is not var (verdict, stop))
-                return;
-            doubt = null;
-            using (stop)
-            {
-                await stop.CancelAsync();
-                await verdict.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (verdict.IsFaulted)
-                    await verdict;
-            }
-        }
-    }
-
-    /// <summary>For how long its heartbeats stand in for a check; null if one is due.</summary>
-    private TimeSpan? SparedFor(Backend backend, Heartbeats heartbeats, bool isRequested)
-    {
-        var validity =
-            AreAllOverloaded(backend) ? heartbeats.UntilOverdue
-            : isRequested ? TimeSpan.Zero
-            : heartbeats.Validity;
-        return validity > TimeSpan.Zero ? validity + TimerResolution : null;
-    }
-
-    /// <summary>There is then no better server to move clients to, and the search of a thousand nodes for one would keep it so.</summary>
-    private bool AreAllOverloaded(Backend backend) =>
-        backend.Lateness.IsChronic && !pool.Backends.Any(b => b.Listed && b.Health.State == BackendState.Ready && !b.Lateness.IsChronic);
-
-    private void TakeHeartbeat(Backend backend)
-    {
-        if (
-            backend.Health is { State: BackendState.Down } down
-            && backend.LastHeartbeat > down.SinceTimestamp
-            && backend.Answered(true, null)
-        )
-            ReportChange(backend);
-        metrics.Checked(backend);
-    }
-
-    internal async Task CheckAsync(Backend backend, CancellationToken cancel)
-    {
-        using var deadline = new CancellationTokenSource(options.Timeout, time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
-        var started = time.GetTimestamp();
-        bool changed;
-        backend.IsShuttingDown = false;
-        try
-        {
-            var reason = await probe.ProbeAsync(backend.Address, both.Token);
-            backend.IsShuttingDown = reason == IHealthProbe.ShuttingDown;
-            changed = backend.Answered(reason is null, reason);
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            changed = backend.Failed($"no answer to /readyz within {options.Timeout.TotalMilliseconds:0} ms");
-        }
-        catch (Exception e) when (e is not OperationCanceledException)
-        {
-            // Of any kind: a check that threw would be this server's last.
-            backend.IsShuttingDown = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
-            changed = backend.Failed((e.InnerException ?? e).Message);
-        }
-        metrics.Checked(backend);
-        Remember(backend, time.GetElapsedTime(started));
-        if (changed)
-            ReportChange(backend);
-    }
-
-    private void Remember(Backend checkedNow, TimeSpan took)
-    {
-        var isReady = checkedNow.Health.State == BackendState.Ready;
-        // On a slow network, a server beside this balancer and etcd's leader needs one round trip, and the others need three.
-        var isInTime = took <= SlowCheck || took <= options.Timeout / 4;
-        StreakOf(checkedNow).Answered(isReady && isInTime);
-        checkedNow.Lateness.Count(isLate: !isInTime);
-        if (isReady)
-            Ejector.NoteReady(checkedNow);
-    }
-
-    private PromptStreak StreakOf(Backend backend) => _streaks.GetValue(backend, _ => new(PromptChecks, 2 * options.Interval, time));
-
-    /// <summary>A report of trouble cuts the wait short, but a broken server is not asked in a tight loop.</summary>
-    /// <returns>Whether there was such a report.</returns>
-    private async Task<bool> PauseAsync(SemaphoreSlim wakeup, Task next, bool hasChecked, CancellationToken cancel)
-    {
-        var ended = time.GetTimestamp();
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var woken = wakeup.WaitAsync(enough.Token);
-        _ = await Task.WhenAny(next, woken);
-        enough.Cancel();
-        await woken.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (hasChecked && options.Interval / 10 - time.GetElapsedTime(ended) is { Ticks: > 0 } rest)
-            await Task.Delay(rest, time, cancel);
-        cancel.ThrowIfCancellationRequested();
-        // What was asked for meanwhile is answered by the check that begins now.
-        return wakeup.Wait(0, CancellationToken.None) || woken.IsCompletedSuccessfully;
-    }
-
-    internal void ReportEjection() => Changed?.Invoke();
-
-    internal void ReportChange(Backend backend)
-    {
-        var health = backend.Health;
-        if (health.State == BackendState.Ready)
-            log.LogInformation("Server {Backend} is ready", backend);
-        else
-            log.LogWarning("Server {Backend} is {State}: {Reason}", backend, health.State, health.Reason);
-        Changed?.Invoke();
-    }
-}
-
-/// <param name="Interval">Between the starts of two checks of a server.</param>
-/// <param name="DrainTimeout">How long a server that is not ready, or off the list, keeps its connections.</param>
-internal sealed record HealthMonitorOptions(TimeSpan Interval, TimeSpan DrainTimeout)
-{
-    /// <summary>Shorter than the interval, so that a hanging server costs at most one check.</summary>
-    public TimeSpan Timeout => Interval * 0.8;
 }

@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using Ballast.ComponentBase.Health;
 using Ballast.LoadBalancer.Backends;
+using Ballast.LoadBalancer.Proxy;
 
 namespace Ballast.LoadBalancer.Health;
 
@@ -10,6 +13,7 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     private readonly ClusterTrust _trust;
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
+    private readonly ConcurrentDictionary<string, Socket[]> _sockets = []; // by HOST:PORT, the newest first
 
     // Connections are kept to spare the servers handshakes, but not for ever: accepting is checked too. Each balancer has its own
     // lifetime, or those that connected together after a restart would stay together.
@@ -18,14 +22,18 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     public ReadyzProbe(ClusterTrust trust, TimeProvider time)
     {
         (_trust, _time) = (trust, time);
-        _http = new(trust.CreateHandler(_lifetime))
+        _http = new(trust.CreateHandler(_lifetime, ConnectAsync))
         {
             Timeout = Timeout.InfiniteTimeSpan,
-            // With HTTP/1.1, each check that times out or overlaps another costs a handshake, and those of all balancers stall a busy
-            // server. But upstream closes an anonymous client's HTTP/2 connection after every request.
+            // Upstream closes an anonymous client's HTTP/2 connection after every request.
             DefaultRequestVersion = trust.HasClientCertificate ? HttpVersion.Version20 : HttpVersion.Version11,
         };
     }
+
+    public bool SharesConnection => _http.DefaultRequestVersion == HttpVersion.Version20;
+
+    public TcpInfo? TcpInfoOf(BackendAddress address) =>
+        _sockets.GetValueOrDefault(new Uri($"https://{address}").Authority)?.Select(TcpInfo.Of).FirstOrDefault(info => info is not null);
 
     public async ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel)
     {
@@ -39,21 +47,20 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     }
 
     /// <remarks>It ends with its connection's lifetime, so that the next handshake is made in calm, and not by an urgent check.</remarks>
-    public async Task<bool> ListenAsync(BackendAddress address, TimeSpan period, Action<byte> heartbeat, CancellationToken cancel)
+    public async Task ListenAsync(BackendAddress address, TimeSpan period, Action<byte> heartbeat, CancellationToken cancel)
     {
         if (!_trust.HasClientCertificate)
-            return false;
+            return;
         using var expiry = new CancellationTokenSource(_lifetime, _time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, expiry.Token);
         var uri = new Uri($"https://{address}/readyz?{HeartbeatApi.Parameter}={(long)period.TotalMilliseconds}ms");
         using var response = await _http.GetAsync(uri, HttpCompletionOption.ResponseHeadersRead, both.Token).ConfigureAwait(false);
         if (response.EnsureSuccessStatusCode().Content.Headers.ContentType?.MediaType != HeartbeatApi.MediaType)
-            return false;
+            return;
         await using var body = await response.Content.ReadAsStreamAsync(both.Token).ConfigureAwait(false);
         // Heartbeats that have piled up count as one.
         for (var buffer = new byte[256]; await body.ReadAsync(buffer, both.Token).ConfigureAwait(false) is > 0 and var read; )
             heartbeat(buffer[read - 1]);
-        return true;
     }
 
     public async Task PingAsync(BackendAddress address, CancellationToken cancel) =>
@@ -70,8 +77,20 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
         response.EnsureSuccessStatusCode();
     }
 
+    /// <summary>Whether the server's host accepts a new connection for it. Null if that cannot be determined.</summary>
     public async Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel) =>
         IPAddress.TryParse(address.Host, out var host) ? await TcpProbe.AcceptsAsync(new(host, address.Port), _time, cancel) : null;
 
     public void Dispose() => _http.Dispose();
+
+    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    {
+        var stream = (NetworkStream)await ClusterTrust.KeepAlive.ConnectAsync(context, cancel);
+        var (socket, seconds) = (stream.Socket, (int)IHealthProbe.KeepAliveInterval.TotalSeconds);
+        socket.KeepAlive(idleSeconds: seconds, intervalSeconds: seconds, probes: 10);
+        _sockets.AddOrUpdate(context.InitialRequestMessage.RequestUri!.Authority, [socket], (_, older) =>
+            [socket, .. older.Where(open => open.Connected)]
+        );
+        return stream;
+    }
 }

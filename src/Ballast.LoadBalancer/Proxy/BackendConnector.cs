@@ -9,19 +9,56 @@ namespace Ballast.LoadBalancer.Proxy;
 /// <summary>Opens TCP connections to servers, the fittest first.</summary>
 internal sealed class BackendConnector(BackendSelector selector, HealthMonitor health, LoadBalancerMetrics metrics, TimeProvider time)
 {
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HedgeAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Connects to the best server outside <paramref name="tried"/>, adding each one it asks. Null when none is left.</summary>
+    /// <summary>
+    /// Connects to the best server outside <paramref name="tried"/>, adding each one it asks. If one is slow, the next is asked beside it,
+    /// and the first to accept wins. Null when none is left.
+    /// </summary>
     public async ValueTask<BackendConnection?> ConnectAsync(HashSet<Backend> tried, CancellationToken cancel)
     {
-        while (selector.Next(tried) is { } backend)
+        using var deadline = new CancellationTokenSource(ConnectTimeout, time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
+        Dictionary<Task<BackendConnection?>, Backend> open = [];
+        List<Backend> failed = [];
+        try
         {
-            tried.Add(backend);
-            if (await TryConnectAsync(backend, cancel) is { } connection)
-                return connection;
-            metrics.Retried(backend);
+            while (!over.IsCancellationRequested)
+            {
+                var next = selector.Next(tried);
+                if (next is not null && tried.Add(next))
+                    open.Add(TryConnectAsync(next, over.Token), next);
+                if (open.Count == 0)
+                    break;
+                var first = Task.WhenAny(open.Keys);
+                await ((Task)first)
+                    .WaitAsync(HedgeAfter, time, next?.Unanswered ?? default)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (first.IsCompleted && open.Remove(await first, out var asked))
+                {
+                    if (await await first is { } connection)
+                        return connection;
+                    metrics.Retried(asked);
+                    failed.Add(asked);
+                }
+                else if (next is null)
+                    tried.ExceptWith(failed.Except(open.Values)); // A dead host must not hide that another server is back.
+                else
+                    health.RequestCheck(next);
+            }
+            cancel.ThrowIfCancellationRequested();
+            return null;
         }
-        return null;
+        finally
+        {
+            await over.CancelAsync();
+            foreach (var (attempt, slower) in open)
+            {
+                (await attempt)?.Dispose();
+                metrics.Retried(slower);
+            }
+        }
     }
 
     /// <summary>Whether a server outside <paramref name="tried"/> is known to be ready.</summary>
@@ -38,11 +75,10 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
         health.RequestCheck(backend);
     }
 
-    private async ValueTask<BackendConnection?> TryConnectAsync(Backend backend, CancellationToken cancel)
+    private async Task<BackendConnection?> TryConnectAsync(Backend backend, CancellationToken cancel)
     {
         var connection = new BackendConnection(backend);
-        using var deadline = new CancellationTokenSource(ConnectTimeout, time);
-        using var any = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token, connection.Unanswered);
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(cancel, connection.Evicted);
         try
         {
             await connection.Socket.ConnectAsync(backend.Address.Host, backend.Address.Port, any.Token);
@@ -55,11 +91,9 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
             if (IsTheServers(e.SocketErrorCode))
                 health.ReportFailure(backend, $"connect: {e.Message}");
         }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
             connection.Dispose();
-            if (deadline.IsCancellationRequested)
-                health.ReportFailure(backend, $"connect: no answer within {ConnectTimeout.TotalSeconds:0} s");
         }
         catch
         {

@@ -103,5 +103,9 @@ internal sealed class LoadBalancerMetrics
 
     public void Evicted(Backend backend) => _evictions.WithLabels(backend.ToString()).Inc();
 
-    public void Checked(Backend backend) => _checks.WithLabels(backend.ToString(), backend.Health.State.ToString()).Inc();
+    public void Checked(Backend backend, int times)
+    {
+        if (times > 0)
+            _checks.WithLabels(backend.ToString(), backend.Health.State.ToString()).Inc(times);
+    }
 }

@@ -9,7 +9,7 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 /// slow, or without a quorum, would be the same through every balancer. For the address's loop alone.
 /// </summary>
 /// <param name="servers">Those that the address leads to.</param>
-/// <param name="accepts">As <see cref="IHealthProbe.AcceptsAsync"/>.</param>
+/// <param name="accepts">As <see cref="ReadyzProbe.AcceptsAsync"/>.</param>
 internal sealed class RoutePreference(IEnumerable<Backend> servers, Func<BackendAddress, CancellationToken, Task<bool?>> accepts)
 {
     private Task<bool>? _question;

@@ -186,12 +186,16 @@ internal sealed class PodRoutes
     /// <summary>A node can register with any range. It gets neither addresses outside the cluster's nor those of an older node.</summary>
     private IEnumerable<(V1Node Node, IPNetwork Range)> Ranges(V1Node? own)
     {
-        var taken = ClusterNodes.PodRangesOf(own).ToList();
+        var taken = ClusterNodes.PodRangesOf(own).ToHashSet();
+        var lengths = taken.Select(range => range.PrefixLength).ToHashSet();
         foreach (var node in _nodes.Others.OrderBy(n => n.CreationTimestamp()).ThenBy(n => n.Name(), StringComparer.Ordinal))
         {
             foreach (var range in ClusterNodes.PodRangesOf(node))
             {
-                if (!_clusterCidrs.Any(all => Covers(all, range)) || taken.Any(older => Covers(older, range)))
+                if (
+                    !_clusterCidrs.Any(all => Covers(all, range))
+                    || lengths.Any(length => length <= range.PrefixLength && taken.Contains(new(range.BaseAddress, length)))
+                )
                 {
                     _log.LogWarning(
                         "No route to {Range} of {Node}: it is outside --cluster-cidr, or another node has it",
@@ -201,6 +205,7 @@ internal sealed class PodRoutes
                     continue;
                 }
                 taken.Add(range);
+                lengths.Add(range.PrefixLength);
                 yield return (node, range);
             }
         }

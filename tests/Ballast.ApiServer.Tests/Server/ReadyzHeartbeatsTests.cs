@@ -18,7 +18,7 @@ public sealed class ReadyzHeartbeatsTests(ApiServerFixture fixture)
         await using var server = await TestApiServer.StartAsync(fixture.Etcd, o =>
             o with
             {
-                ShutdownDelayDuration = TimeSpan.FromSeconds(3),
+                ShutdownDelayDuration = TimeSpan.FromSeconds(6),
             }
         );
         using var node = server.ClientFor("system:node:worker", "system:nodes");
@@ -32,7 +32,34 @@ public sealed class ReadyzHeartbeatsTests(ApiServerFixture fixture)
         var stopped = server.Server.StopAsync();
 
         await body.CopyToAsync(Stream.Null, Cancel).WaitAsync(Patience.Seconds(60), Cancel);
+        Assert.Contains(
+            "[-]shutdown",
+            await (await node.GetAsync("/readyz", Cancel)).Content.ReadAsStringAsync(Cancel),
+            StringComparison.Ordinal
+        );
         await stopped;
+    }
+
+    [Fact]
+    public async Task One_account_gets_only_so_many_at_once()
+    {
+        using var client = fixture.Server.ClientFor("greedy");
+        List<HttpResponseMessage> streams = [];
+        while (streams.Count < ReadyzHeartbeats.MostPerUser)
+            await Eventually.TrueAsync(OpensAsync, "a stream within the limit");
+        Assert.False(await OpensAsync());
+
+        streams[0].Dispose();
+        await Eventually.TrueAsync(OpensAsync, "a stream in place of the one that has ended");
+        streams.ForEach(stream => stream.Dispose());
+
+        async Task<bool> OpensAsync()
+        {
+            var answer = await client.GetAsync("/readyz?heartbeat=1m", HttpCompletionOption.ResponseHeadersRead, Cancel);
+            if (answer.Content.Headers.ContentType?.MediaType == HeartbeatApi.MediaType)
+                streams.Add(answer);
+            return streams.Contains(answer);
+        }
     }
 
     [Theory]

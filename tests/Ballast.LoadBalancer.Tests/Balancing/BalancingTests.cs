@@ -34,11 +34,11 @@ public class BalancingTests
         var pool = new BackendPool(TimeProvider.System);
         pool.Start([.. Enumerable.Range(1, 5).Select(i => new BackendAddress("10.0.0." + i, 6443))], []);
         var servers = pool.Backends;
-        servers[0].Failed("gone");
-        servers[1].Answered(false, "starting");
-        servers[3].Answered(true, null);
+        servers[0].Become(BackendState.Down, "gone");
+        servers[1].Become(BackendState.NotReady, "starting");
+        servers[3].Become(BackendState.Ready);
         servers[3].Unlist();
-        servers[4].Answered(true, null);
+        servers[4].Become(BackendState.Ready);
         var selector = new BackendSelector(pool, new LeastConnectionsPolicy());
         var tried = new HashSet<Backend>();
         var order = new List<Backend>();

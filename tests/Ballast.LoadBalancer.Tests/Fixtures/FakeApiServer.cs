@@ -37,6 +37,8 @@ internal sealed class FakeApiServer : IAsyncDisposable
 
     public bool Ready { get; set; } = true;
 
+    public int Accepted { get; private set; }
+
     /// <summary>Requests answered, health checks apart.</summary>
     public int Served => Volatile.Read(ref _served);
 
@@ -80,6 +82,7 @@ internal sealed class FakeApiServer : IAsyncDisposable
                 await _running.Task.WaitAsync(cancel);
                 cancel.ThrowIfCancellationRequested();
                 var socket = await listener.AcceptSocketAsync(cancel);
+                Accepted++;
                 _open[socket] = true;
                 _ = ServeAsync(socket, cancel);
             }

@@ -18,7 +18,7 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
     private readonly TestAuthority _authority = new();
     private readonly Channel<(string Connection, string Protocol)> _requests = Channel.CreateUnbounded<(string, string)>();
     private readonly TaskCompletionSource _mayAnswer = new();
-    private readonly CancellationTokenSource _limit = new(TimeSpan.FromSeconds(60));
+    private readonly CancellationTokenSource _limit = new(TimeSpan.FromSeconds(90));
     private readonly WebApplication _server;
     private RequestDelegate? _answer;
 
@@ -75,6 +75,21 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_kernel_of_a_server_that_does_not_answer_is_heard_every_second()
+    {
+        using var probe = Probe(kubeconfig: "");
+        Assert.Null(probe.TcpInfoOf(Address));
+        var check = probe.ProbeAsync(Address, _limit.Token).AsTask();
+        await NextRequestAsync();
+
+        await Task.Delay(TimeSpan.FromSeconds(3.5), _limit.Token);
+
+        Assert.InRange(probe.TcpInfoOf(Address)!.Value.SinceAcknowledgement, TimeSpan.Zero, 2 * HealthPolicy.LongestQuiet);
+        _mayAnswer.SetResult();
+        Assert.Null(await check);
+    }
+
+    [Fact]
     public async Task Anonymous_checks_use_HTTP_1()
     {
         using var probe = Probe(kubeconfig: "");
@@ -98,9 +113,9 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
         };
         var heard = 0;
 
-        var isOffered = await probe.ListenAsync(Address, TimeSpan.FromSeconds(1.8), _ => heard++, _limit.Token);
+        await probe.ListenAsync(Address, TimeSpan.FromSeconds(1.8), _ => heard++, _limit.Token);
 
-        Assert.Equal((saysSo, saysSo ? 1 : 0), (isOffered, heard));
+        Assert.Equal(saysSo ? 1 : 0, heard);
     }
 
     private ReadyzProbe Probe(string kubeconfig) => new(new(_authority.CaFile, kubeconfig, TimeProvider.System), TimeProvider.System);

@@ -97,8 +97,26 @@ public class FailoverTests
         cluster.Start(o => o with { HealthCheckInterval = TimeSpan.FromMilliseconds(200) });
         await using var connection = await HoldAtAsync(cluster, "only");
         only.Hang();
-        await BalancerFixture.EventuallyAsync(() => cluster.Backend(only).Health.Failures > 5, "several missed checks");
+        await cluster.BecomesAsync(only, BackendState.Down);
+        await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
         Assert.Equal(1, cluster.Backend(only).Connections);
+    }
+
+    [Fact]
+    public async Task A_server_that_answers_fifteen_intervals_late_is_asked_on_its_one_connection()
+    {
+        await using var cluster = new BalancerFixture();
+        var slow = cluster.AddServer("slow");
+        cluster.AddServer("prompt");
+        cluster.Start(o => o with { HealthCheckInterval = TimeSpan.FromMilliseconds(200) });
+        await cluster.BecomesAsync(slow, BackendState.Ready);
+
+        slow.Hang();
+        await Task.Delay(TimeSpan.FromSeconds(3), TestContext.Current.CancellationToken);
+        slow.Continue();
+
+        await cluster.BecomesAsync(slow, BackendState.Ready);
+        Assert.Equal(1, slow.Accepted);
     }
 
     [Fact]

@@ -14,17 +14,17 @@ public sealed class RoutePreferenceTests
     public void Without_a_ready_server_a_balancer_gives_way_only_if_it_is_cut_off(string unreachable, bool stays)
     {
         var route = new RoutePreference(_servers, (server, _) => Task.FromResult<bool?>(!unreachable.Contains(server.Host)));
-        _servers[0].Failed("refused");
+        _servers[0].Become(BackendState.Down, "refused");
         Assert.Null(route.IsPreferred());
-        _servers[0].Answered(ready: false, "it is starting");
+        _servers[0].Become(BackendState.NotReady, "it is starting");
         Assert.False(route.IsPreferred());
-        _servers[0].Answered(ready: true, null);
+        _servers[0].Become(BackendState.Ready);
         Assert.True(route.IsPreferred());
 
-        Array.ForEach(_servers, server => server.Failed("no answer"));
+        Array.ForEach(_servers, server => server.Become(BackendState.Down, "no answer"));
         Assert.Equal((true, stays, stays), (route.IsPreferred(), route.IsPreferred(), route.IsPreferred()));
 
-        _servers[0].Answered(ready: true, null);
+        _servers[0].Become(BackendState.Ready);
         Assert.True(route.IsPreferred());
     }
 }

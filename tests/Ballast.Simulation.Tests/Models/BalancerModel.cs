@@ -1,4 +1,5 @@
 using Ballast.Client;
+using Ballast.ComponentBase.Health;
 using Ballast.LoadBalancer.Backends;
 using Ballast.LoadBalancer.Balancing;
 using Ballast.LoadBalancer.Health;
@@ -19,6 +20,7 @@ internal sealed class BalancerModel : IHealthProbe
     private readonly BackendSelector _selector;
     private readonly Dictionary<string, (Host Host, Channel Checks)> _servers;
     private readonly HashSet<Backend> _ejected = [];
+    private readonly Dictionary<string, TcpModel> _tcp = [];
 
     /// <param name="interval">Between two health checks, in seconds.</param>
     public BalancerModel(Process process, IReadOnlyList<Host> servers, double interval)
@@ -36,6 +38,8 @@ internal sealed class BalancerModel : IHealthProbe
         process.Listener = this;
         process.RunMain(Health.RunAsync(CancellationToken.None));
     }
+
+    public bool SharesConnection => true;
 
     public HealthMonitor Health { get; }
 
@@ -77,34 +81,44 @@ internal sealed class BalancerModel : IHealthProbe
     {
         Requests++;
         if (ChecksOnlyTcp)
-            return await AcceptsAsync(address, cancel) == true ? null : throw new HttpRequestException("refused");
+            return await Probes.AcceptsAsync(_process, _servers[address.Host].Host, ApiServerModel.Service, cancel)
+                ? null
+                : throw new HttpRequestException("refused");
+        await SendAsync(address, cancel);
         var failure = await _servers[address.Host]
             .Checks.CallAsync((ApiServerModel server, CancellationToken token) => server.Storage.ProbeAsync(token), cancel);
         return failure is null ? null : IHealthProbe.WithoutEtcd;
     }
 
     /// <summary>The network has no streams, so each heartbeat is the answer to a call that waits for it.</summary>
-    public async Task<bool> ListenAsync(BackendAddress address, TimeSpan period, Action<byte> heartbeat, CancellationToken cancel)
+    public async Task ListenAsync(BackendAddress address, TimeSpan period, Action<byte> heartbeat, CancellationToken cancel)
     {
         Requests++;
         if (ChecksOnlyTcp || GetsNoHeartbeats)
-            return false;
+            return;
         var checks = _servers[address.Host].Checks;
         while (
             await checks.CallAsync((ApiServerModel server, CancellationToken token) => server.Heartbeats.NextAsync(period, token), cancel)
                 is { } sent
         )
             heartbeat(sent);
-        return true;
     }
 
     public async Task PingAsync(BackendAddress address, CancellationToken cancel) =>
-        await (await _servers[address.Host].Checks.OpenAsync(cancel)).PingAsync(cancel);
+        await (await SendAsync(address, cancel)).PingAsync(cancel);
 
     public Task ReportEjectionAsync(BackendAddress address, CancellationToken cancel) => PingAsync(address, cancel);
 
-    public async Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel) =>
-        await Probes.AcceptsAsync(_process, _servers[address.Host].Host, ApiServerModel.Service, cancel);
+    public TcpInfo? TcpInfoOf(BackendAddress address) => _tcp.GetValueOrDefault(address.Host)?.Info;
+
+    private async Task<Connection> SendAsync(BackendAddress address, CancellationToken cancel)
+    {
+        var connection = await _servers[address.Host].Checks.OpenAsync(cancel);
+        if (_tcp.GetValueOrDefault(address.Host)?.Connection != connection)
+            _tcp[address.Host] = new(connection);
+        _tcp[address.Host].Send();
+        return connection;
+    }
 
     private void NoteEjections()
     {
@@ -129,6 +143,7 @@ internal sealed class BalancerModel : IHealthProbe
         return null;
     }
 
+    /// <summary>Unlike <c>BackendConnector</c>, it gives a slow attempt up when it begins the next.</summary>
     private async Task<Process?> ConnectAsync(Backend backend, CancellationToken cancel)
     {
         var connecting = Connection.ConnectAsync(_process, _servers[backend.Address.Host].Host, ApiServerModel.Service, cancel);
@@ -137,8 +152,10 @@ internal sealed class BalancerModel : IHealthProbe
         if (connecting is { IsCompletedSuccessfully: true, Result: { } server })
             return server;
         cancel.ThrowIfCancellationRequested();
-        if (!unanswered.IsCancellationRequested)
-            Health.ReportFailure(backend, "connect: refused, or no answer within 1 s");
+        if (connecting.IsCompleted)
+            Health.ReportFailure(backend, "connect: refused");
+        else
+            Health.RequestCheck(backend);
         return null;
     }
 

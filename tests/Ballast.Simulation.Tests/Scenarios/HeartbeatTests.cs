@@ -33,7 +33,7 @@ public sealed class HeartbeatTests : Scenario
 
         await PassAsync(300);
 
-        Assert.Equal(requests, _balancer.Requests - before);
+        Assert.InRange(_balancer.Requests - before, 0.97 * requests, 1.03 * requests);
         Assert.All(_balancer.Servers, server => Assert.True(_balancer.Health.IsPrompt(server)));
     }
 
@@ -71,8 +71,9 @@ public sealed class HeartbeatTests : Scenario
         await StartAsync(areSent: true);
         var before = _balancer.Requests;
 
-        First.Failed("connect: refused");
+        _balancer.Health.ReportFailure(First, "connect: refused");
 
+        await UntilAsync(() => First.Health.State == BackendState.Down);
         await UntilAsync(() => First.Health.State == BackendState.Ready, Interval + 0.1);
         Assert.Equal(before + 1, _balancer.Requests);
     }

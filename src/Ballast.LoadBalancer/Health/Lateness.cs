@@ -1,14 +1,14 @@
-namespace Ballast.LoadBalancer.Backends;
+namespace Ballast.LoadBalancer.Health;
 
 /// <summary>
 /// Whether a server's checks and heartbeats are late again and again. One stall, such as an election of etcd, makes one of each late,
-/// which is not enough. Two that are in time end it. An estimate: of two concurrent counts, one may get lost.
+/// which is not enough. Two that are in time end it.
 /// </summary>
 internal sealed class Lateness
 {
     private const int Chronic = 5;
 
-    private volatile int _score;
+    private int _score;
 
     public bool IsChronic => _score >= Chronic;
 

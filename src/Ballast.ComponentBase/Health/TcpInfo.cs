@@ -1,0 +1,47 @@
+using System.Net.Sockets;
+
+namespace Ballast.ComponentBase.Health;
+
+/// <summary>What Linux knows of a connection: <c>TCP_INFO</c> in tcp(7). No slow process on either side can distort it.</summary>
+/// <param name="SinceAcknowledgement">Every packet of the other kernel has one.</param>
+/// <param name="IsWaiting">Data or a keepalive probe has not been acknowledged yet.</param>
+/// <param name="Retransmissions">Of the same data, in a row.</param>
+/// <param name="RoundTrip">Its mean and four deviations, so one slow packet shows in it.</param>
+public readonly record struct TcpInfo(TimeSpan SinceAcknowledgement, bool IsWaiting, int Retransmissions, TimeSpan RoundTrip)
+{
+    private const int TCP_INFO = 11;
+    private const byte TCP_ESTABLISHED = 1;
+    private const byte TCP_CLOSE_WAIT = 8;
+
+    /// <summary>Null before the handshake is complete, after this side has closed it, and on other systems.</summary>
+    public static TcpInfo? Of(Socket socket)
+    {
+        const int State = 0,
+            Retransmits = 2,
+            Probes = 3,
+            Unacked = 24,
+            LastAckReceived = 56,
+            Rtt = 68,
+            RttVariance = 72;
+        var info = new byte[76];
+        try
+        {
+            if (OperatingSystem.IsLinux())
+                socket.GetRawSocketOption((int)ProtocolType.Tcp, TCP_INFO, info);
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
+        }
+        if (info[State] is not (TCP_ESTABLISHED or TCP_CLOSE_WAIT))
+            return null;
+        return new(
+            TimeSpan.FromMilliseconds(At(LastAckReceived)),
+            At(Unacked) + info[Probes] > 0,
+            info[Retransmits],
+            TimeSpan.FromMicroseconds(At(Rtt) + 4 * At(RttVariance))
+        );
+
+        long At(int offset) => BitConverter.ToUInt32(info, offset);
+    }
+}
