@@ -20,6 +20,7 @@ public readonly record struct TcpInfo(TimeSpan SinceAcknowledgement, bool IsWait
             Retransmits = 2,
             Probes = 3,
             Unacked = 24,
+            LastDataReceived = 52,
             LastAckReceived = 56,
             Rtt = 68,
             RttVariance = 72;
@@ -36,7 +37,8 @@ public readonly record struct TcpInfo(TimeSpan SinceAcknowledgement, bool IsWait
         if (info[State] is not (TCP_ESTABLISHED or TCP_CLOSE_WAIT))
             return null;
         return new(
-            TimeSpan.FromMilliseconds(At(LastAckReceived)),
+            // The kernel's fast path notes only the second for data that acknowledges nothing new.
+            TimeSpan.FromMilliseconds(Math.Min(At(LastAckReceived), At(LastDataReceived))),
             At(Unacked) + info[Probes] > 0,
             info[Retransmits],
             TimeSpan.FromMicroseconds(At(Rtt) + 4 * At(RttVariance))

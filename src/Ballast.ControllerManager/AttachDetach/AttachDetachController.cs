@@ -4,6 +4,7 @@ using Ballast.Client.Controllers;
 using Ballast.Client.Events;
 using Ballast.Client.Fencing;
 using Ballast.Client.Informers;
+using Ballast.Client.Nodes;
 using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.Pods;
 using Ballast.ControllerManager.VolumeBinding;
@@ -112,7 +113,7 @@ public sealed class AttachDetachController : IController
     private void OnNode(V1Node old, V1Node now)
     {
         if (
-            old.IsReady != now.IsReady
+            (old.IsReady, old.IsUnheard) != (now.IsReady, now.IsUnheard)
             || !Json.Same(old.Status?.VolumesInUse, now.Status?.VolumesInUse)
             || !Json.Same(old.Status?.VolumesAttached, now.Status?.VolumesAttached)
             || !Json.Same(old.Spec?.Taints, now.Spec?.Taints)
@@ -313,7 +314,7 @@ public sealed class AttachDetachController : IController
             return false;
         var waited = _context.Time.GetElapsedTime(_unwantedSince.GetOrAdd(key, _ => _context.Time.GetTimestamp()));
         if (waited >= ForceAfter)
-            return node?.IsReady != true;
+            return node is null || !(node.IsReady || node.IsUnheard);
         _loop.Queue.AddAfter(nodeName, ForceAfter - waited);
         return false;
     }

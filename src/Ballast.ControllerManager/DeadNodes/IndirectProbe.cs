@@ -8,7 +8,9 @@ namespace Ballast.ControllerManager.DeadNodes;
 /// Who is asked whether a node is gone: a few, whatever the cluster's size. One that reaches it saves it. Only workers can confirm,
 /// because control planes that are cut off together reach nobody.
 /// </summary>
-/// <param name="Needed">How many of <paramref name="Workers"/> must confirm. Two where there are two, so that one liar is not enough.</param>
+/// <param name="Needed">
+/// How many of <paramref name="Workers"/> must confirm. Two where there are two, so that one liar is not enough.
+/// </param>
 internal sealed record IndirectProbe(IReadOnlyList<KubeletAddress> ControlPlanes, IReadOnlyList<KubeletAddress> Workers, int Needed)
 {
     private const int MostOfEach = 4;
@@ -25,7 +27,7 @@ internal sealed record IndirectProbe(IReadOnlyList<KubeletAddress> ControlPlanes
         List<KubeletAddress> Pick(IEnumerable<V1Node> nodes) =>
             [
                 .. nodes
-                    .Where(other => other.IsReady)
+                    .Where(other => other.IsReady || other.IsUnheard)
                     .OrderBy(_ => random.Next())
                     .Take(MostOfEach)
                     .Select(other => KubeletAddress.Of(other)!),

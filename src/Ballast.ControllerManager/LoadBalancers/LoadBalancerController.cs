@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Informers;
+using Ballast.Client.Nodes;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ControllerManager.Nodes;
 using k8s.Autorest;
@@ -143,7 +144,7 @@ public sealed class LoadBalancerController : IController
     private static ObjectKey ServiceOf(V1EndpointSlice slice) => new(slice.Namespace(), slice.GetLabel("kubernetes.io/service-name") ?? "");
 
     private static (bool, bool, string) Summary(V1Node node) =>
-        (node.IsReady, node.GetLabel(AssignedAddresses.ExcludeLabel) is null, string.Join(',', Addresses.Of(node)));
+        (node.IsReady || node.IsUnheard, node.GetLabel(AssignedAddresses.ExcludeLabel) is null, string.Join(',', Addresses.Of(node)));
 
     private static IEnumerable<string> HostPorts(V1Pod pod) =>
         string.IsNullOrEmpty(pod.Spec?.NodeName) || pod.Status?.Phase is "Succeeded" or "Failed"

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.Client;
+using Ballast.Client.Nodes;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ControllerManager.Nodes;
 using k8s.Models;
@@ -74,7 +75,7 @@ internal sealed class NodeSource(
         var serving = service.Spec.ExternalTrafficPolicy == "Local" ? nodesWithEndpoints(service).ToHashSet() : [];
         Predicate<V1Node>[] wishes =
         [
-            node => node.IsReady,
+            node => node.IsReady || node.IsUnheard,
             node => serving.Contains(node.Name()),
             node => node.GetLabel(AssignedAddresses.ExcludeLabel) is null,
         ];

@@ -160,7 +160,7 @@ public sealed class NodeLifecycleController : IController
         }
         _marked.TryRemove(node.Metadata.Name, out _);
         // If all nodes are silent, Services are better off with pods that may be running than with none.
-        if (!node.IsReady && !node.IsUnheard && !_zones.IsOnHold)
+        if (!node.IsReady && !node.IsUnheard && (!_zones.IsOnHold || (node.IsGivenUp && _unheard?.AreAnswering == true)))
             await MarkPodsNotReadyAsync(node, [], cancel);
         return node;
     }

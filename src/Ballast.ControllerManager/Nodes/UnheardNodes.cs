@@ -21,6 +21,9 @@ internal sealed class UnheardNodes(IKubelets kubelets, TimeSpan grace, TimeProvi
     private Dictionary<string, LateHost> _late = []; // by uid
     private long? _manyAt;
 
+    /// <summary>Many have answered their last probe, so the network to the nodes is not lost.</summary>
+    public bool AreAnswering { get; private set; }
+
     private bool AreMany => _manyAt is { } at && time.GetElapsedTime(at) < grace;
 
     public bool Contains(V1Node node) => AreMany && _late.GetValueOrDefault(node.Uid())?.Misses < MissesOfALostHost;
@@ -33,7 +36,10 @@ internal sealed class UnheardNodes(IKubelets kubelets, TimeSpan grace, TimeProvi
         _late = late.ToDictionary(n => n.Uid(), n => _late.GetValueOrDefault(n.Uid()) ?? new() { HasAnswered = n.IsUnheard });
         foreach (var host in _late.Values)
             host.TakeResult();
-        if (IsMany(_late.Values.Count(host => host is { HasAnswered: true, Misses: < MissesOfALostHost }), nodes))
+        // Half as many keep it up, or the loss of one host would turn against all the others.
+        var weight = late.Exists(node => node.IsUnheard) ? 2 : 1;
+        AreAnswering = IsMany(weight * _late.Values.Count(host => host is { HasAnswered: true, Misses: 0 }), nodes);
+        if (AreAnswering)
             _manyAt = time.GetTimestamp();
         if (AreMany || IsMany(late.Count, nodes))
             Probe(late, cancel);

@@ -47,6 +47,22 @@ public sealed class UnheardNodesTests : IAsyncDisposable
         Assert.Equal(Muted[2..], await NodesAsync(node => node.IsUnheard));
     }
 
+    [Theory]
+    [InlineData(10)] // Without that one, they would not have been many.
+    [InlineData(24)] // No node is ready.
+    public async Task Only_the_host_that_is_switched_off_loses_its_pods(int silent)
+    {
+        await MuteAsync(findsDeadNodes: true);
+        _nodes.Overloaded.Clear();
+        _nodes.Overloaded.UnionWith(All[..silent]);
+        await _nodes.PassAsync(65);
+
+        _nodes.Hosts.Gone = [All[0]];
+        await _nodes.PassAsync(100);
+
+        Assert.Equal(All[..1], await NotReadyPodsAsync());
+    }
+
     [Fact]
     public async Task One_that_stays_silent_after_the_others_have_returned_is_judged_in_the_end()
     {
