@@ -4,7 +4,7 @@ using Ballast.Commands;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Memory;
 
-var arguments = ProgramName.WithComponent(args);
+var arguments = CommandTree.WithoutAlias(ProgramName.WithComponent(args));
 if (arguments is ["kube-apiserver", ..])
     Gen0Budget.RestartWithRange();
 JsonMessages.TakeRequest();

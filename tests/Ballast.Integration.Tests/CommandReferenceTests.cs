@@ -15,6 +15,7 @@ public sealed class CommandReferenceTests
         Generated from the program's help: `UPDATE=1 ./ballast test CommandReferenceTests` writes this page.
 
         `--help` also shows defaults and examples. A component's flags are upstream's: see its `--help`, and its page.
+        `ballast backup` is short for `ballast etcd snapshot`, and `ballast restore` for `ballast etcd snapshot restore`.
 
         ## Common flags
 
@@ -39,6 +40,29 @@ public sealed class CommandReferenceTests
         if (Environment.GetEnvironmentVariable("UPDATE") == "1")
             File.WriteAllText(file, page.ToString());
         Assert.True(page.ToString() == File.ReadAllText(file), "it is outdated: UPDATE=1 ./ballast test CommandReferenceTests");
+    }
+
+    [Fact]
+    public void The_help_lists_every_command_under_a_heading()
+    {
+        var help = HelpOf("--help");
+        Assert.Contains("from one file:\n  apply ", help, StringComparison.Ordinal);
+        Assert.All(CommandTree.For([]).Subcommands, command =>
+            Assert.Equal(!command.Hidden, help.Contains($"\n  {command.Name} ", StringComparison.Ordinal))
+        );
+    }
+
+    [Theory]
+    [InlineData("backup list --help", "etcd snapshot list --help")]
+    [InlineData("restore --help", "etcd snapshot restore --help")]
+    public void An_alias_is_its_command(string alias, string command) => Assert.Equal(HelpOf(command), HelpOf(alias));
+
+    private static string HelpOf(string line)
+    {
+        var arguments = CommandTree.WithoutAlias(line.Split(' '));
+        using var output = new StringWriter();
+        Assert.Equal(0, CommandTree.For(arguments).Parse(arguments).Invoke(new() { Output = output }));
+        return $"{output}";
     }
 
     private static void Describe(Command command, string parent, StringBuilder page)

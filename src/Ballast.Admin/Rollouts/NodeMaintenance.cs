@@ -128,7 +128,8 @@ public sealed class NodeMaintenance(ApiClient api, string node, TimeProvider tim
         {
             var starting = (await pods.ListAsync(new(owners.Key), cancel)).Items.FirstOrDefault(pod =>
                 owners.Contains(OwnerOf(pod))
-                && pod is { IsReady: false, Metadata.DeletionTimestamp: null, Status.Phase: "Pending" or "Running" }
+                && pod is { IsReady: false, Metadata.DeletionTimestamp: null }
+                && pod.Status?.Phase is "Pending" or "Running"
                 && pod.Metadata.CreationTimestamp >= since
             );
             if (starting is not null)

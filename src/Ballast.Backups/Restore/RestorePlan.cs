@@ -35,7 +35,7 @@ public sealed record RestorePlan(
             yield return then;
         else if (Leaving.Count > 0)
             yield return $"Leaving    {string.Join(", ", Leaving)}: give each a new member afterwards, with ballast etcd replace on it";
-        yield return "Everything written since the snapshot will be lost. The API will be unavailable. resourceVersions continue from "
+        yield return $"Everything written after revision {Revision} will be lost. The API will be unavailable. resourceVersions continue from "
             + $"{Begins}, so every client lists again.";
     }
 }

@@ -41,6 +41,10 @@ public sealed class UndoStep
 
     public IReadOnlyList<FieldChange> Diff { get; internal init; } = [];
 
+    internal bool WritesObject => Action is UndoAction.Create or UndoAction.Revert or UndoAction.Replace;
+
+    internal bool Restores => WritesObject || Action == UndoAction.Link;
+
     /// <summary>As it was then; as it is now if it did not exist.</summary>
     internal ApiObject Item { get; }
 

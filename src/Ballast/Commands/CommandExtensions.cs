@@ -83,11 +83,11 @@ internal static class CommandExtensions
             );
     }
 
-    /// <summary>Adds the examples to the help of every command below <paramref name="root"/>.</summary>
-    public static void ShowExamplesInHelp(this RootCommand root)
+    /// <summary>Adds the examples to the help of every command below <paramref name="root"/>, and replaces its own.</summary>
+    public static void ExtendHelp(this RootCommand root, Action<TextWriter> ofRoot)
     {
         var help = root.Options.OfType<HelpOption>().Single();
-        help.Action = new HelpWithExamples((SynchronousCommandLineAction)help.Action!);
+        help.Action = new HelpWithExamples((SynchronousCommandLineAction)help.Action!, ofRoot);
     }
 
     /// <summary>The flag or argument that was given as <c>""</c>, usually by a shell variable that is not set.</summary>
@@ -109,12 +109,17 @@ internal static class CommandExtensions
         return exitCode;
     }
 
-    private sealed class HelpWithExamples(SynchronousCommandLineAction inner) : SynchronousCommandLineAction
+    private sealed class HelpWithExamples(SynchronousCommandLineAction inner, Action<TextWriter> ofRoot) : SynchronousCommandLineAction
     {
         public override bool ClearsParseErrors => true;
 
         public override int Invoke(ParseResult parseResult)
         {
+            if (parseResult.CommandResult.Command is RootCommand)
+            {
+                ofRoot(parseResult.InvocationConfiguration.Output);
+                return 0;
+            }
             var code = inner.Invoke(parseResult);
             if (Examples.TryGetValue(parseResult.CommandResult.Command, out var examples))
             {

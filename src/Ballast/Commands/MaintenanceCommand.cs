@@ -46,7 +46,7 @@ internal sealed class MaintenanceCommand
     }
 
     public static Command CreateReboot() =>
-        Create(new("reboot", "Drain and reboot the machines of a cluster in turn, without an outage."), patches: false)
+        Create(new("reboot", "Drain and reboot the machines of a cluster in turn."), patches: false)
             .WithExamples("ballast reboot -f cluster.yaml", "ballast reboot -f cluster.yaml w1 w2");
 
     public static Command CreatePatch() =>

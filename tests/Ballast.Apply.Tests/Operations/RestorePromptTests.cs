@@ -11,7 +11,7 @@ public sealed class RestorePromptTests
     private const string Upload = "/var/lib/ballast/.restore/uploads/a.db";
 
     private const string Lost =
-        "Everything written since the snapshot will be lost. The API will be unavailable. resourceVersions continue from 1000, "
+        "Everything written after revision 34 will be lost. The API will be unavailable. resourceVersions continue from 1000, "
         + "so every client lists again.";
 
     private const string Printed = $"""

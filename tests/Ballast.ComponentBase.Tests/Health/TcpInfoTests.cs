@@ -7,7 +7,7 @@ namespace Ballast.ComponentBase.Tests.Health;
 public sealed class TcpInfoTests
 {
     [Fact]
-    public async Task Data_that_only_comes_in_is_a_sign_of_life()
+    public async Task Data_that_a_paused_process_has_not_read_is_a_sign_of_life()
     {
         var cancel = TestContext.Current.CancellationToken;
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -20,7 +20,6 @@ public sealed class TcpInfoTests
         {
             await Task.Delay(TimeSpan.FromMilliseconds(300), cancel);
             server.Send("+"u8);
-            client.Receive(new byte[1]);
         }
 
         Assert.InRange(TcpInfo.Of(client)!.Value.SinceAcknowledgement.TotalSeconds, 0, 2);

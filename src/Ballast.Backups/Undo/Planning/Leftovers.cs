@@ -40,7 +40,7 @@ internal sealed class Leftovers(ClusterState past, ClusterState live, OrderedDic
                 item.Kind == Kinds.Claim
                 && owner.Kind is "Pod" or "StatefulSet"
                 && plan.Values.Any(step =>
-                    step is { Action: < UndoAction.Link, Item.Kind: Kinds.StatefulSet } && StatefulSets.Uses(step.Item, item.Id)
+                    step is { WritesObject: true, Item.Kind: Kinds.StatefulSet } && StatefulSets.Uses(step.Item, item.Id)
                 )
             );
     }

@@ -4,7 +4,10 @@ using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.Backups.Undo.Planning;
 
-/// <summary>Plans what is deleted: by the undo, and by the controllers that follow it. Nothing is without <c>--prune</c>.</summary>
+/// <summary>
+/// Plans what is deleted: by the undo, and by the controllers that follow it. Without <c>--prune</c>, only Helm's records of later
+/// revisions are.
+/// </summary>
 /// <param name="plan">The steps for the objects of the past, which this completes.</param>
 internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions options, OrderedDictionary<ObjectId, UndoStep> plan)
 {
@@ -13,7 +16,7 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
     /// <exception cref="ClusterException">A protected object would be deleted.</exception>
     public void Plan(UndoScope scope)
     {
-        foreach (var step in plan.Values.Where(step => step.Action < UndoAction.Link).ToList())
+        foreach (var step in plan.Values.Where(step => step.WritesObject).ToList())
             ScaleDown(step);
         var releases = scope.Then.Where(item => past.FindLasting(item.Id) is not null).Select(ReleaseOf).OfType<string>().ToHashSet();
         var later = scope.Later.Where(item => live.FindLasting(item.Id) is not null && !Derived.Is(item, live));
@@ -94,7 +97,7 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
                 .FirstOrDefault(set => set is not null && StatefulSets.Uses(set, claim.Id));
 
     private ApiObject? Afterwards(ObjectId id) =>
-        plan.GetValueOrDefault(id) is { Action: < UndoAction.Link } written ? written.Item
+        plan.GetValueOrDefault(id) is { WritesObject: true } written ? written.Item
         : live.FindLasting(id) is { } present && !Goes(present, []) ? present
         : null;
 

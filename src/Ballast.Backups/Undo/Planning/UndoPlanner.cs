@@ -44,12 +44,12 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
             plan[revision.Id] = Create(revision, CreationOf(revision));
         foreach (var step in plan.Values)
             step.Needs.AddRange(NeedsOf(step));
-        foreach (var step in plan.Values.Where(step => step.Action < UndoAction.Link))
+        foreach (var step in plan.Values.Where(step => step.WritesObject))
             Spare(step, plan);
         new Leftovers(Past, Live, plan).Name(scope);
         return
         [
-            .. plan.Values.OrderBy(step => step.Action >= UndoAction.Delete ? (int)step.Action : 0).ThenBy(StageOf),
+            .. plan.Values.OrderBy(step => (!step.Restores, step.Action == UndoAction.Skip)).ThenBy(StageOf),
             .. scope.Unreadable.Select(kind => Unreadable(Past.ResourceOf(kind.Key)!, kind.Value)),
         ];
     }
@@ -74,7 +74,7 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
     /// <summary>A set would make an empty claim in place of one that the plan cannot bring back.</summary>
     private void HoldBackSets(OrderedDictionary<ObjectId, UndoStep> plan)
     {
-        foreach (var step in plan.Values.Where(step => step.Action < UndoAction.Link).ToList())
+        foreach (var step in plan.Values.Where(step => step.WritesObject).ToList())
         {
             var claims = StatefulSets.Below(step.Item, Past).SelectMany(set => StatefulSets.ClaimsOf(set, Past));
             if (claims.FirstOrDefault(IsLeftOut) is { } missing)

@@ -28,14 +28,11 @@ internal sealed class UndoRun(
 
     public async Task RunAsync(CancellationToken cancel)
     {
-        var (restoring, pruning) = (
-            plan.Where(s => s.Action <= UndoAction.Link),
-            plan.Where(s => s is { Action: UndoAction.Delete, Cause: null })
-        );
+        var (restoring, pruning) = (plan.Where(s => s.Restores), plan.Where(s => s is { Action: UndoAction.Delete, Cause: null }));
         await _rounds.RunAsync("Keep the volumes", restoring.Where(MustHold), HoldAsync, cancel);
         await _rounds.RunAsync("Keep the dependents", restoring.Where(step => step.Spared.Count > 0), SpareAsync, cancel);
         await _rounds.RunAsync("Delete later webhooks and policies", pruning.Where(s => Kinds.IsPolicy(s.Item.Kind)), PruneAsync, cancel);
-        await _rounds.RunAsync("Restore the objects", restoring.Where(step => step.Action < UndoAction.Link), WriteAsync, cancel);
+        await _rounds.RunAsync("Restore the objects", restoring.Where(step => step.WritesObject), WriteAsync, cancel);
         await _rounds.RunAsync("Link owners and volumes", restoring, LinkAsync, cancel);
         // What is newer may be all that works until the old is back.
         if (_rounds.Failed.Count == 0)
