@@ -25,6 +25,10 @@ public sealed partial class ForgedMetricTests
                     "ballast_certificate_expiration_timestamp_seconds",
                     "ballast_clock_timestamp_seconds",
                     "ballast_pod_sync_failing",
+                    // Workers compete for the pool. One that lies here could as well take any address of its link.
+                    "ballast_virtual_address_held",
+                    "ballast_virtual_address_unreachable",
+                    "ballast_virtual_address_vacant",
                     "kubeproxy_network_failing",
                     "loadbalancer_backend_state",
                     "loadbalancer_bgp_session_up",
