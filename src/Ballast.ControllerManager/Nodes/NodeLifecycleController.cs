@@ -32,6 +32,7 @@ public sealed class NodeLifecycleController : IController
     private readonly ZoneEvictions _zones;
     private readonly UnheardNodes? _unheard;
     private readonly TokenBucket _marks; // what does not fit waits for the next round
+    private readonly TokenBucket _unheardMarks; // apart, or a host that is off would wait behind thousands of them
     private readonly TaintWriter _taints;
     private readonly ControllerLoop<string> _changed;
     private readonly HashSet<string> _known = [];
@@ -50,6 +51,7 @@ public sealed class NodeLifecycleController : IController
         _zones = new ZoneEvictions(context.Options, context.Time);
         _unheard = context.Nodes is { } access ? new(access.Kubelets, context.Options.NodeMonitorGracePeriod, context.Time) : null;
         _marks = new(perSecond: 20, burst: 100, context.Time);
+        _unheardMarks = new(perSecond: 20, burst: 100, context.Time);
         _taints = new TaintWriter(_client);
         _metrics = new NodeMetrics(context.Metrics, _nodes.Store);
         _logger = context.Logs.CreateLogger<NodeLifecycleController>();
@@ -125,7 +127,9 @@ public sealed class NodeLifecycleController : IController
         var hasReported = node.Condition("Ready") is not null;
         var grace = hasReported ? _health.AllowedSilence : _context.Options.NodeStartupGracePeriod;
         var isUnheard = _unheard?.Contains(node) == true;
-        if (_health.SilenceOf(node) <= grace || node.IsBlamed || (node.IsUnheard && isUnheard) || !_marks.TryTake())
+        if (_health.SilenceOf(node) <= grace || node.IsBlamed || (node.IsUnheard && isUnheard))
+            return node;
+        if (!(isUnheard ? _unheardMarks : _marks).TryTake())
             return node;
         return await HasRenewedUnseenAsync(node, cancel) ? node : await MarkUnknownAsync(node, isUnheard, cancel);
     }

@@ -90,6 +90,20 @@ public sealed class UnheardNodesTests : IAsyncDisposable
         Assert.Equal(250, (await NotReadyPodsAsync()).Length);
     }
 
+    [Fact]
+    public async Task A_host_that_is_off_does_not_wait_until_all_unheard_nodes_are_marked()
+    {
+        string[] many = [.. Enumerable.Range(0, 210).Select(i => $"w{i}-a")];
+        await _nodes.AddNodesAsync([.. many, "heard-a", "dead-a"]);
+        await _nodes.AddPodAsync("lost", "dead-a");
+        _nodes.Overloaded.UnionWith(many);
+        await _nodes.Cluster.RunAsync(c => new NodeLifecycleController(c with { Nodes = _nodes.Hosts.Access(c.Client) }));
+
+        await _nodes.PassAsync(62);
+
+        Assert.Equal(["lost"], await NotReadyPodsAsync());
+    }
+
     private async Task MuteAsync(bool findsDeadNodes = false)
     {
         await (
