@@ -92,6 +92,17 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         _proxies = [.. Enumerable.Range(1, nodes).Select(n => Task.Run(() => RunProxyAsync($"node-{n}")))];
     }
 
+    /// <summary>Creates a Node, or puts it back as it was at first.</summary>
+    internal Task RegisterAsync(int n, int subnet = 0) =>
+        Api.PutAsync<V1Node>(
+            $"node-{n}",
+            $$"""
+            spec: {podCIDRs: [10.244.{{n}}.0/24, 'fd01:{{n}}::/64']},
+            status: {addresses: [{type: InternalIP, address: 192.168.{{subnet}}.{{n}}}, {type: InternalIP, address: 'fd00:{{subnet}}::{{n}}'}]}
+            """,
+            ns: null
+        );
+
     /// <summary>Waits until what a node says of the pod network begins like this: "STATUS REASON: MESSAGE".</summary>
     internal Task ReportsAsync(string node, string report, string type = PodNetworkCondition.Type) =>
         Eventually.TrueAsync(
@@ -198,14 +209,7 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
             await PlugAsync(Add(pod), node, $"10.244.{n}.", $"fd01:{n}::", i + 2, gateway: 1);
             await node.IpAsync($"link set to-{pod} type bridge_slave hairpin on");
         }
-        await Api.PutAsync<V1Node>(
-            node.Name,
-            $$"""
-            spec: {podCIDRs: [10.244.{{n}}.0/24, 'fd01:{{n}}::/64']},
-            status: {addresses: [{type: InternalIP, address: {{v4}}{{n}}}, {type: InternalIP, address: '{{v6}}{{n}}'}]}
-            """,
-            ns: null
-        );
+        await RegisterAsync(n, subnet);
     }
 
     private static Task AddBridgeAsync(NetworkNamespace on, string v4, string v6, string name = "br0") =>

@@ -82,7 +82,7 @@ public sealed class HealthTests(Lab lab) : LabTest(lab)
         Api.Server.Intercept = null;
         await Api.DeleteAsync<V1Node>("node-1", ns: null);
         await AnswersAsync("/healthz", 503);
-        await Api.PutAsync<V1Node>("node-1", "spec: {podCIDR: 10.244.1.0/24}", ns: null);
+        await Lab.RegisterAsync(1);
         await AnswersAsync("/healthz", 200);
     }
 
@@ -123,6 +123,8 @@ public sealed class HealthTests(Lab lab) : LabTest(lab)
     {
         await Lab.StopAsync();
         await Lab["node-1"].RunAsync("nft", "flush ruleset");
+        // The tests run in any order, and one taints it.
+        await Lab.RegisterAsync(1);
         Api.Server.Intercept = (request, _) =>
             Task.FromResult(
                 request.RequestUri!.AbsolutePath.EndsWith(resource, StringComparison.Ordinal) ? new HttpResponseMessage(answer) : null
