@@ -10,6 +10,13 @@ namespace Ballast.Client;
 /// <summary>Reads a watch's body: one JSON document <c>{"type":…,"object":…}</c> per line.</summary>
 internal static class WatchStream
 {
+    private static readonly (byte[] Start, WatchEventType Type)[] UsualStarts =
+    [
+        ("""{"type":"MODIFIED","object":"""u8.ToArray(), WatchEventType.Modified),
+        ("""{"type":"ADDED","object":"""u8.ToArray(), WatchEventType.Added),
+        ("""{"type":"DELETED","object":"""u8.ToArray(), WatchEventType.Deleted),
+    ];
+
     public static async IAsyncEnumerable<WatchEvent<Received<T>>> ReadAsync<T>(
         Stream body,
         Func<ArraySegment<byte>, Received<T>> decode,
@@ -45,7 +52,18 @@ internal static class WatchStream
     private static WatchEvent<Received<T>> Decode<T>(ReadOnlySequence<byte> line, Func<ArraySegment<byte>, Received<T>> decode)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        var frame = RawJson.Fields(line.ToArray());
+        var json = line.ToArray();
+        // Servers write these two fields in this order, which spares a pass over the object. Any other form fails to decode here.
+        foreach (var (start, usual) in UsualStarts)
+        {
+            if (
+                json.AsSpan().StartsWith(start)
+                && json[^1] == '}'
+                && decode(new ArraySegment<byte>(json)[start.Length..^1]) is { Fault: null } item
+            )
+                return new(usual, item);
+        }
+        var frame = RawJson.Fields(json);
         var type = Json.Read<string>(frame["type"]);
         if (type == "ERROR")
         {

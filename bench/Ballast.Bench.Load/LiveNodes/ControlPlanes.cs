@@ -54,6 +54,7 @@ internal sealed class ControlPlanes : IAsyncDisposable
     {
         await Task.WhenAll(_hosts.Select(host => host.StartServersAsync(cancel)));
         Array.Fill(_isReady, true);
+        await MoveEtcdLeaderAsync(cancel);
         StartClients(Leader);
         using var api = Leader.Target.Connect();
         foreach (var path in (string[])[SchedulerLease, "/api/v1/namespaces/default/serviceaccounts/default"])
@@ -132,6 +133,19 @@ internal sealed class ControlPlanes : IAsyncDisposable
         _authority.Dispose();
         foreach (var host in _hosts)
             await host.DisposeAsync();
+    }
+
+    /// <summary>Otherwise chance would decide which side has an election after the death.</summary>
+    private async Task MoveEtcdLeaderAsync(CancellationToken cancel)
+    {
+        using var wanted = Leader.ConnectToEtcd();
+        var status = await wanted.Maintenance.StatusAsync(Leader.EtcdUrl, cancel);
+        foreach (var host in _hosts.Skip(1))
+        {
+            using var etcd = host.ConnectToEtcd();
+            if ((await etcd.Maintenance.StatusAsync(host.EtcdUrl, cancel)).MemberId == status.Leader)
+                await etcd.Maintenance.MoveLeaderAsync(host.EtcdUrl, status.MemberId, cancel);
+        }
     }
 
     private static void StartClients(StandaloneServer host)

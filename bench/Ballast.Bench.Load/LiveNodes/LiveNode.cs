@@ -21,8 +21,8 @@ internal sealed class LiveNode : IDisposable
     private static readonly TimeSpan StatusInterval = TimeSpan.FromMinutes(5);
 
     // Only our kubelet asks for the server's version, and reads its Node beside watching it.
-    private static readonly TimeSpan VersionInterval = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ReadInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan VersionInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReadInterval = TimeSpan.FromMinutes(2);
 
     private readonly Channel<string> _pendingPods = Channel.CreateUnbounded<string>();
     private readonly int _number;
@@ -58,6 +58,12 @@ internal sealed class LiveNode : IDisposable
     public bool IsSchedulable { get; private set; }
 
     public int Renewals { get; private set; }
+
+    /// <summary>Only the node controller does that here.</summary>
+    public int PodsMarkedNotReady { get; private set; }
+
+    /// <summary>The TLS handshakes of its clients so far, and its open connections for health checks. Zero for upstream's.</summary>
+    public (int OfClients, int OfChecks) Handshakes => _local is null ? default : (_local.Dials, _local.HealthConnections);
 
     public bool WasTakenForLost { get; private set; }
 
@@ -226,6 +232,8 @@ internal sealed class LiveNode : IDisposable
     {
         if (WireObject.PodPhase(pod) == "Pending")
             _pendingPods.Writer.TryWrite(WireObject.Name(pod));
+        else if (pod.IndexOf("\n\u0005Ready\u0012\u0005False"u8) >= 0)
+            PodsMarkedNotReady++;
     }
 
     private void OnNode(ReadOnlySpan<byte> node)

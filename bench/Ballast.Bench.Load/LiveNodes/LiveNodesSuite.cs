@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime;
 using Ballast.Bench.Load.Measuring;
 using Ballast.Bench.Load.Reporting;
 using Ballast.Bench.Load.Servers;
@@ -48,9 +49,20 @@ internal sealed class LiveNodesSuite : SerialSuite
             fleet.StartCreatingPods();
             await Task.Delay(options.Phase / 2, cancel);
             await MeasureSteadyAsync();
-            await MeasureDeathAsync();
+            await WithoutCollectionsAsync(MeasureDeathAsync);
             await pass.MeasureAsync(LiveWorks.Balance, MeasureReturnAsync, cancel);
-            await MeasureRestartAsync();
+            await WithoutCollectionsAsync(MeasureRestartAsync);
+        }
+
+        /// <summary>A collection here would stop all nodes at once, which real ones do not.</summary>
+        private static async Task WithoutCollectionsAsync(Func<Task> phase)
+        {
+            // If the budget is refused or used up, the report shows the pauses.
+            _ = GC.TryStartNoGCRegion(totalSize: 3L << 30, lohSize: 1L << 30);
+            await Task.Delay(TimeSpan.FromSeconds(5)); // That has collected once.
+            await phase();
+            if (GCSettings.LatencyMode == GCLatencyMode.NoGCRegion)
+                GC.EndNoGCRegion();
         }
 
         /// <summary>Before there are pods. It includes what the servers use at rest.</summary>
@@ -107,10 +119,25 @@ internal sealed class LiveNodesSuite : SerialSuite
         private async Task MeasureRestartAsync()
         {
             await planes.KillApiServersAsync();
-            var back = TimeAsync(UntilBackAsync);
+            var back = CountHandshakesUntilBackAsync();
             await planes.StartApiServersAsync(cancel);
             await pass.MeasureAsync(LiveWorks.Status, () => TimeAsync(_ => planes.Status.RunAsync(options.Nodes, cancel)), cancel);
             await pass.MeasureAsync(LiveWorks.Restart, () => back, cancel);
+        }
+
+        private async Task<Figures> CountHandshakesUntilBackAsync()
+        {
+            var (before, handshakes) = (fleet.Nodes.Sum(node => node.Handshakes.OfClients), 0.0);
+            var figures = await TimeAsync(since => fleet.UntilAllAsync("all nodes to be back", node => IsBack(node, since), cancel));
+            figures.Details["until a node is back, handshakes"] = planes.AreOurs ? (handshakes - before) / fleet.Nodes.Count : null;
+            return figures;
+
+            bool IsBack(LiveNode node, long since)
+            {
+                var isBack = node.IsBackSince(since);
+                handshakes += isBack ? node.Handshakes.OfClients + node.Handshakes.OfChecks : 0;
+                return isBack;
+            }
         }
 
         private async Task MeasureLatenciesAsync(Slos<Work> works)
@@ -127,6 +154,7 @@ internal sealed class LiveNodesSuite : SerialSuite
         private async Task<Figures> TimeAsync(Func<long, Task> phase)
         {
             var (started, lists) = (Stopwatch.GetTimestamp(), fleet.Nodes.Sum(node => node.Lists));
+            var paused = GC.GetTotalPauseDuration();
             await phase(started);
             return new()
             {
@@ -135,6 +163,8 @@ internal sealed class LiveNodesSuite : SerialSuite
                 {
                     ["taken for lost so far, nodes"] = fleet.Nodes.Count(node => node.WasTakenForLost),
                     ["have ejected a server that outlived the death so far, nodes"] = fleet.Nodes.Count(node => node.HasEjectedSurvivor),
+                    ["marked not ready so far, pods"] = fleet.Nodes.Sum(node => node.PodsMarkedNotReady),
+                    ["the nodes' own garbage collection, s"] = (GC.GetTotalPauseDuration() - paused).TotalSeconds,
                     ["meanwhile, lists"] = fleet.Nodes.Sum(node => node.Lists) - lists,
                 },
             };

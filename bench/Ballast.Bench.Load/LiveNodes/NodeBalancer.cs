@@ -19,6 +19,7 @@ internal sealed class NodeBalancer : IDisposable
     private readonly ReadyzProbe _probe;
     private readonly HealthMonitor _health;
     private readonly BackendConnector _connector;
+    private int _dials;
 
     /// <param name="ejected">Hears the address of each server that is ejected.</param>
     public NodeBalancer(string kubeconfig, IReadOnlyList<BackendAddress> servers, Action<BackendAddress> ejected)
@@ -37,6 +38,10 @@ internal sealed class NodeBalancer : IDisposable
         };
     }
 
+    public int Dials => _dials;
+
+    public int HealthConnections => _pool.Backends.Count(server => _probe.TcpInfoOf(server.Address) is not null);
+
     public Task RunAsync(CancellationToken stop) => _health.RunAsync(stop);
 
     /// <param name="connected">Hears the number of the server.</param>
@@ -46,13 +51,22 @@ internal sealed class NodeBalancer : IDisposable
         while ((connection = await _connector.ConnectAsync([], cancel)) is null)
             await Task.Delay(TimeSpan.FromMilliseconds(500), cancel);
         connected?.Invoke(_pool.Backends.IndexOf(connection.Backend));
-        return new CountedStream(connection);
+        Interlocked.Increment(ref _dials);
+        return new CountedStream(connection, _health.Clients);
     }
 
     public void Dispose() => _probe.Dispose();
 
-    private sealed class CountedStream(BackendConnection connection) : NetworkStream(connection.Socket)
+    private sealed class CountedStream(BackendConnection connection, ReconnectingClients clients) : NetworkStream(connection.Socket)
     {
+        private bool _hasRead;
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            var reading = base.ReadAsync(buffer, cancellationToken);
+            return Interlocked.Exchange(ref _hasRead, true) ? reading : clients.TimeHandshakeAsync(reading);
+        }
+
         protected override void Dispose(bool disposing)
         {
             connection.Dispose();

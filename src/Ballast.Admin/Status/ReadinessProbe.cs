@@ -76,29 +76,18 @@ internal sealed record ReadinessProbe(Uri Url)
         {
             return (
                 null,
-                silent is TimeoutException or { InnerException: TimeoutException }
+                silent is TimeoutException or { InnerException: SocketException { SocketErrorCode: SocketError.TimedOut } }
                     ? $"{url.Authority} does not answer in time"
                     : silent.ApiMessage
             );
         }
     }
 
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    private ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
-        var family = Url.HostNameType == UriHostNameType.IPv6 ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
-        var socket = NetworkNamespace is null
-            ? new(family, SocketType.Stream, ProtocolType.Tcp)
-            : NamespacedSocket.Open(NetworkNamespace, family, SocketType.Stream);
-        try
-        {
-            var address = (await Dns.GetHostAddressesAsync(Url.DnsSafeHost, family, cancel))[0];
-            await socket.ConnectAsync(address, Url.Port, cancel).AsTask().WaitAsync(ConnectTimeout, cancel);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        var dialer = new Dialer { AcknowledgeWithin = ConnectTimeout };
+        if (NetworkNamespace is not null)
+            dialer = dialer with { OpenSocket = family => NamespacedSocket.Open(NetworkNamespace, family, SocketType.Stream) };
+        return dialer.ConnectAsync(context, cancel);
     }
 }

@@ -109,7 +109,9 @@ public sealed class Informer<T> : IInformer
         await caughtUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It fails only by the cancellation.
     }
 
-    /// <summary>Goes on where an informer of the same kind and scope has stopped, without a list; before <see cref="RunAsync"/> only.</summary>
+    /// <summary>
+    /// Goes on where an informer of the same kind and scope has stopped, without a list; before <see cref="RunAsync"/> only.
+    /// </summary>
     internal void Inherit(Informer<T> stopped)
     {
         if ((_reflector.Version = stopped._reflector.Version) is not { } version)
@@ -135,10 +137,10 @@ public sealed class Informer<T> : IInformer
 
     private Received<T> Decode(ArraySegment<byte> json)
     {
+        json = RawJson.WithoutManagedFields(json);
         var received = Store.Count + ++_decoded < ShareFrom ? Received<T>.From(json) : Received<T>.From(json, SharedParts.Read<T>);
         if (received.Object is not { } item)
             return received;
-        item.Metadata.ManagedFields = null;
         item = Transform?.Invoke(item) ?? item;
         return new(item, item.Metadata, null);
     }

@@ -7,7 +7,7 @@ namespace Ballast.Client.Informers;
 
 /// <summary>
 /// Decodes objects so that fields whose JSON is the same are one instance. The pods of a workload differ in little more than their names,
-/// so each costs a fraction, and what is shared is not decoded again. Only <c>metadata.managedFields</c> is left out. Thread-safe.
+/// so each costs a fraction, and what is shared is not decoded again. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Recent values are in a table of fixed size, where a new one displaces an old one. A value gets in when it is seen for the second time:
@@ -30,7 +30,7 @@ internal sealed class SharedParts
 
     // A converter gets a reader, which does not show the bytes that it reads.
     [ThreadStatic]
-    private static (SharedParts? Parts, ArraySegment<byte> Json, bool IsComplete) _reading;
+    private static (SharedParts? Parts, ArraySegment<byte> Json) _reading;
 
     private readonly int[] _seen = new int[Slots];
     private readonly Part?[] _parts = new Part?[Slots];
@@ -39,7 +39,7 @@ internal sealed class SharedParts
     {
         if (!Recent.TryGetTarget(out var parts))
             Recent.SetTarget(parts = new());
-        return parts.Decode(json, (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T)), isWhole: true)!;
+        return parts.Decode(json, (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T)))!;
     }
 
     private static void ShareFields(JsonTypeInfo type)
@@ -52,10 +52,10 @@ internal sealed class SharedParts
         }
     }
 
-    private T? Decode<T>(ArraySegment<byte> json, JsonTypeInfo<T> type, bool isWhole = false)
+    private T? Decode<T>(ArraySegment<byte> json, JsonTypeInfo<T> type)
     {
         var outer = _reading;
-        _reading = (this, json, isWhole);
+        _reading = (this, json);
         try
         {
             return JsonSerializer.Deserialize(json, type);
@@ -98,10 +98,7 @@ internal sealed class SharedParts
         {
             var start = (int)reader.TokenStartIndex;
             reader.Skip();
-            var (parts, json, isWhole) = _reading;
-            // Those of a template are part of the spec, and stay.
-            if (isWhole && typeof(T) == typeof(IList<V1ManagedFieldsEntry>))
-                return null;
+            var (parts, json) = _reading;
             return parts!.Share(json[start..(int)reader.BytesConsumed], _type ??= (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)));
         }
 

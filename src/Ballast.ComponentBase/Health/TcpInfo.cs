@@ -27,7 +27,8 @@ public readonly record struct TcpInfo(TimeSpan SinceAcknowledgement, bool IsWait
         var info = new byte[76];
         try
         {
-            if (OperatingSystem.IsLinux())
+            // A closed one is asked at every pass of a balancer, for which an exception is too costly.
+            if (OperatingSystem.IsLinux() && !socket.SafeHandle.IsClosed)
                 socket.GetRawSocketOption((int)ProtocolType.Tcp, TCP_INFO, info);
         }
         catch (ObjectDisposedException)

@@ -38,7 +38,7 @@ public sealed record HttpTransport
             UseCookies = false,
             UseProxy = Proxy is not null,
             Proxy = Proxy,
-            ConnectCallback = Connect ?? (KeepAlive is null ? null : KeepAlive.ConnectAsync),
+            ConnectCallback = Connect ?? (KeepAlive is null ? new Dialer().ConnectAsync : KeepAlive.ConnectAsync),
             KeepAlivePingPolicy =
                 KeepAlive?.WhileIdle == true ? HttpKeepAlivePingPolicy.Always : HttpKeepAlivePingPolicy.WithActiveRequests,
             KeepAlivePingDelay = KeepAlive?.PingAfter ?? Timeout.InfiniteTimeSpan,

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Ballast.ComponentBase.Health;
 
 namespace Ballast.ComponentBase.Http;
 
@@ -21,26 +20,16 @@ public sealed record KeepAlive(TimeSpan PingAfter, TimeSpan AcknowledgeWithin, T
     public bool WhileIdle { get; init; }
 
     /// <returns>A <see cref="NetworkStream"/>.</returns>
-    public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    public ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
+        return new Dialer { AcknowledgeWithin = AcknowledgeWithin, OpenSocket = Open }.ConnectAsync(context, cancel);
+
+        Socket Open(AddressFamily family)
         {
-            var connecting = socket.ConnectAsync(context.DnsEndPoint, cancel).AsTask();
-            await connecting.WaitAsync(AcknowledgeWithin, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            // The kernel has the last word, in case it is this process that was slow.
-            if (!connecting.IsCompleted && TcpInfo.Of(socket) is null)
-                throw new SocketException((int)SocketError.TimedOut);
-            await connecting.ConfigureAwait(false);
-            // Afterwards, because a socket with raw options cannot try the second address of a name.
+            var socket = new Socket(family, SocketType.Stream, ProtocolType.Tcp);
             if (OperatingSystem.IsLinux())
                 socket.SetRawSocketOption(Tcp, UserTimeout, BitConverter.GetBytes((int)AcknowledgeWithin.TotalMilliseconds));
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
+            return socket;
         }
     }
 }

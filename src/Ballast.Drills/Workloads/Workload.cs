@@ -1,6 +1,6 @@
 using System.Net;
-using System.Net.Sockets;
 using Ballast.Client;
+using Ballast.ComponentBase.Http;
 using Ballast.Drills.Linearizability;
 using Ballast.Drills.Recordings;
 using k8s.Models;
@@ -79,8 +79,7 @@ internal sealed class Workload(Sandbox sandbox, Recording seen, Random random, T
     /// <summary>Adds bare TCP connections to the endpoint. The other clients retry one that is refused, and so would hide it.</summary>
     public void AddBareConnections() => _requests.Request("bare connections", Traffic.Connections, 0.05, async cancel =>
         {
-            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            await socket.ConnectAsync(_clients[0].BaseUri.IdnHost, _clients[0].BaseUri.Port, cancel);
+            using var socket = await new Dialer().ConnectAsync(_clients[0].BaseUri.IdnHost, _clients[0].BaseUri.Port, cancel);
         });
 
     /// <summary>Names a part of the workload that has had no success since a moment; null if all have.</summary>

@@ -28,7 +28,7 @@ internal sealed class NodeReporter(
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     // In case the watch is silently behind.
-    private static readonly TimeSpan ReadInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReadInterval = TimeSpan.FromMinutes(2);
 
     private readonly ResourceClient<V1Node> _nodes = api.Resources<V1Node>();
     private readonly Dictionary<string, string> _told = []; // Condition type to the reason last reported as an event.

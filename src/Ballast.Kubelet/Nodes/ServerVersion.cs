@@ -12,7 +12,7 @@ namespace Ballast.Kubelet.Nodes;
 /// </summary>
 internal sealed class ServerVersion(ApiClient api, TimeProvider time)
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
     private KubernetesVersion _known = KubernetesVersion.Unstated;
     private long? _asked;

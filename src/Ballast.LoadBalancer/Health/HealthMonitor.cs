@@ -29,6 +29,8 @@ internal sealed class HealthMonitor(
     /// <summary>A server has another state, or was ejected.</summary>
     public event Action? Changed;
 
+    public ReconnectingClients Clients { get; } = new(time);
+
     public async Task RunAsync(CancellationToken cancel)
     {
         using var timer = time.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -49,6 +51,7 @@ internal sealed class HealthMonitor(
     /// <summary>A connection to it failed: it is out, whatever the last check said.</summary>
     public void ReportFailure(Backend backend, string reason)
     {
+        Clients.NoteRefusal();
         RequestCheck(backend);
         _observers.GetValueOrDefault(backend)?.NoteFailure(reason);
     }
@@ -68,10 +71,14 @@ internal sealed class HealthMonitor(
     {
         var observers = ObserveOnly(pool.Backends);
         var snapshot = observers.ConvertAll(observer => observer.Observe());
+        var defersChecks = Clients.GoFirst(HealthPolicy.AreAllRestarting(snapshot));
         var (wait, hasChanged) = (options.Interval, false);
         foreach (var (observer, seen) in observers.Zip(snapshot))
         {
-            var verdict = new HealthPolicy(snapshot, options, _executor.Patience, _executor.ExpectsPauses).Judge(seen);
+            var verdict = new HealthPolicy(snapshot, options, _executor.Patience, _executor.ExpectsPauses)
+            {
+                DefersChecks = defersChecks,
+            }.Judge(seen);
             hasChanged |= _executor.Execute(verdict, observer, seen);
             // While an answer or a heartbeat is late, time alone can change a verdict.
             var isLate = verdict.CheckIn is not { Ticks: > 0 } || seen.StalledFor + seen.SilentFor > TimeSpan.Zero || seen.IsOverloaded;

@@ -48,6 +48,12 @@ internal sealed class HealthPolicy(IReadOnlyList<Observation> servers, HealthMon
 
     private static readonly TimeSpan OverloadTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>See <see cref="ReconnectingClients"/>.</summary>
+    public bool DefersChecks { get; init; }
+
+    public static bool AreAllRestarting(IReadOnlyList<Observation> servers) =>
+        servers.Any(server => server.IsRestarting) && servers.All(server => server.IsRestarting || !server.IsListed);
+
     public Verdict Judge(Observation server)
     {
         var (state, reason) = StateOf(server);
@@ -116,6 +122,8 @@ internal sealed class HealthPolicy(IReadOnlyList<Observation> servers, HealthMon
     {
         if (server.Check.IsOpen)
             return null;
+        if (DefersChecks && server.IsRestarting)
+            return HealthMonitorOptions.SlowAnswer;
         if (IsCompared(server) || (server.IsCheckRequested && !server.IsOverloaded))
             return Pace - server.Check.Age;
         var turn = options.Interval - server.Check.Age;

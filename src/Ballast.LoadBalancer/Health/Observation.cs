@@ -50,6 +50,9 @@ internal sealed record Observation(CheckResult Last)
     /// <summary>See <see cref="Lateness"/>.</summary>
     public bool IsOverloaded { get; init; }
 
+    /// <summary>It was ready once, and has closed its port.</summary>
+    public bool IsRestarting { get; init; }
+
     public bool IsListed { get; init; } = true;
 
     public bool IsEjected { get; init; }

@@ -67,6 +67,7 @@ internal sealed class ServerObserver(
                 StalledFor = _stalledSince is { } stalled ? time.GetElapsedTime(stalled) : default,
                 IsPrompt = IsPrompt,
                 IsOverloaded = _lateness.IsChronic,
+                IsRestarting = backend.WasReady && _last is { State: BackendState.Down, IsShuttingDown: true },
                 IsListed = backend.Listed,
                 IsEjected = backend.IsEjected,
                 MayHaveClients =

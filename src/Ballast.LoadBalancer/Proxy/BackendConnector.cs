@@ -12,6 +12,8 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
     private static readonly TimeSpan HedgeAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
+    public ReconnectingClients Clients => health.Clients;
+
     /// <summary>
     /// Connects to the best server outside <paramref name="tried"/>, adding each one it asks. If one is slow, the next is asked beside it,
     /// and the first to accept wins. Null when none is left.

@@ -45,7 +45,7 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
                 accepted = true;
                 try
                 {
-                    if (await IsAnsweredAsync(server, tried, cancel))
+                    if (await connector.Clients.TimeHandshakeAsync(IsAnsweredAsync(server, tried, cancel)))
                         return server;
                 }
                 catch

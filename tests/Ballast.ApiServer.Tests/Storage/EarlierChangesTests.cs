@@ -88,7 +88,7 @@ public sealed class EarlierChangesTests(SingleEtcd etcd) : IClassFixture<SingleE
     [InlineData(50_000, 50_000, new long[0])]
     [InlineData(50_000, 29_999, new long[0])]
     [InlineData(50_000, 30_000, new long[] { 30_001 })]
-    [InlineData(60_000, 49_999, new long[] { 40_001 })]
+    [InlineData(60_000, 49_999, new long[] { 49_000 })]
     [InlineData(70_000, 49_999, new long[0])]
     public async Task Etcd_replays_a_bounded_part_once_for_all_watches_and_only_if_that_helps(long now, long since, long[] replays)
     {
@@ -112,6 +112,19 @@ public sealed class EarlierChangesTests(SingleEtcd etcd) : IClassFixture<SingleE
         await earlier.FetchAsync(caches[0], 35_000, Cancel);
 
         Assert.Equal(40_000, FloorOf(caches[0]));
+    }
+
+    [Fact]
+    public async Task Only_a_much_older_watch_causes_another_replay_and_the_last_goes_back_all_the_way()
+    {
+        var watches = new ScriptedWatches([.. Enumerable.Range(30_001, 20_000)]);
+        var (earlier, caches) = FilledAt50000(now: 50_000, watches);
+
+        foreach (var since in (long[])[49_000, 48_500, 47_000, 45_000, 43_000, 31_000])
+            await earlier.FetchAsync(caches[0], since, Cancel);
+
+        Assert.Equal([48_001, 46_001, 44_001, 30_001], watches.Starts);
+        Assert.Equal(30_000, FloorOf(caches[1]));
     }
 
     private static long FloorOf(ResourceCache cache) => Assert.Throws<StorageException>(() => cache.Subscribe(new("", 1), 50_000)).Version;
@@ -147,7 +160,7 @@ public sealed class EarlierChangesTests(SingleEtcd etcd) : IClassFixture<SingleE
         {
             Starts.Add(startRevision);
             await Task.Yield();
-            foreach (var revision in revisions)
+            foreach (var revision in revisions.Where(revision => revision >= startRevision))
                 yield return new([new(IsDelete: false, new("other", default, revision, revision, 1, 0), null)], revision);
             throw new EtcdException(EtcdError.Unavailable, "no leader");
         }

@@ -41,9 +41,27 @@ public sealed class SharedPartsTests
                 var json = Encoding.UTF8.GetBytes(KubernetesJson.Serialize(item));
                 var expected = Json.Read<T>(json);
                 expected.Metadata.ManagedFields = null;
-                Assert.Equal(KubernetesJson.Serialize(expected), KubernetesJson.Serialize(SharedParts.Read<T>(json)));
+                Assert.Equal(
+                    KubernetesJson.Serialize(expected),
+                    KubernetesJson.Serialize(SharedParts.Read<T>(RawJson.WithoutManagedFields(json)))
+                );
             }
         }
+    }
+
+    [Theory]
+    [InlineData("""{"type":"ADDED","object":{"metadata":{"managedFields":[{"k:\"]\\":[[]]}],"name":"web"}}}""")]
+    [InlineData("""{"type":"ADDED","object":{"metadata":{"labels":{"managedFields":"["},"name":"web"}},"more":{}}""")]
+    [InlineData("""{ "object": {"spec": {}, "metadata": {"managedFields": [ {} ], "name": "web"}}, "type": "ADDED" } """)]
+    public async Task The_shortcuts_of_decoding_take_any_form_of_an_event(string line)
+    {
+        using var body = new MemoryStream(Encoding.UTF8.GetBytes(line + "\n"));
+
+        var (type, pod) = await WatchStream
+            .ReadAsync(body, json => Received<V1Pod>.From(RawJson.WithoutManagedFields(json)), Cancel)
+            .SingleAsync(Cancel);
+
+        Assert.Equal((WatchEventType.Added, "web", null), (type, pod.Value.Name(), pod.Metadata.ManagedFields));
     }
 
     [Fact]

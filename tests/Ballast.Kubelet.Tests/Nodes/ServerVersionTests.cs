@@ -30,7 +30,7 @@ public sealed class ServerVersionTests
         var version = new ServerVersion(api, time);
 
         await version.GetAsync(Cancel);
-        time.Advance(TimeSpan.FromSeconds(30));
+        time.Advance(TimeSpan.FromMinutes(1));
         await version.GetAsync(Cancel);
 
         Assert.False(version.IsPending);

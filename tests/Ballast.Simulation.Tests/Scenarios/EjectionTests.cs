@@ -192,6 +192,33 @@ public sealed class EjectionTests : Scenario
         Assert.Equal(areAllLate ? BackendState.Ready : BackendState.Down, _backend.Health.State);
     }
 
+    [Theory]
+    [InlineData(0.01, 0.4, 1)]
+    [InlineData(2, 8, 18.5)]
+    [InlineData(100, 30, 30.5)]
+    public async Task After_a_restart_of_all_servers_only_the_clients_make_handshakes_at_first(double handshake, double from, double until)
+    {
+        await StartAsync();
+        List<ScriptedServer> servers = [_suspect, _second, _third];
+        servers.ForEach(server =>
+            server.Says = () => throw new HttpRequestException(null, new SocketException((int)SocketError.ConnectionRefused))
+        );
+        for (var i = 0; i < 10; i++)
+        {
+            _monitor.ReportFailure(_backend, "connect: refused");
+            await PassAsync(0.5);
+        }
+        servers.ForEach(server => (server.Says, server.Requests) = (() => null, 0));
+        (_began, var answer) = (World.Now, new TaskCompletionSource<bool>());
+        World.After(handshake, () => answer.SetResult(true));
+        _ = _monitor.Clients.TimeHandshakeAsync(new ValueTask<bool>(answer.Task)).AsTask();
+
+        await UntilAsync(() => servers.Exists(server => server.Requests > 0), 40);
+
+        Assert.InRange(Now, from, until);
+        await UntilAsync(() => _pool.Backends.All(backend => backend.Health.State == BackendState.Ready), 0.1);
+    }
+
     [Fact]
     public async Task A_server_that_had_no_heartbeats_at_first_is_soon_asked_for_them_again()
     {

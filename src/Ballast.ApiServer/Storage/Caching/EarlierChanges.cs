@@ -5,7 +5,7 @@ namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
 /// A cache knows the changes since its list. After a restart, every client's watch begins before that, and all of them would list again.
-/// So the first such watch has etcd replay its last revisions, once for all caches. Safe for concurrent use.
+/// So etcd replays what the waiting watches need, once for all caches. Safe for concurrent use.
 /// </summary>
 internal sealed partial class EarlierChanges(
     IWatches watches,
@@ -23,8 +23,14 @@ internal sealed partial class EarlierChanges(
 
     private const long MostBytesOfBatch = 64 << 20;
 
-    // In the life of a server. The caches of custom resources may be filled only after the first.
-    private const int MostReplays = 3;
+    // The watches that are yet to come have had their last bookmarks a moment earlier or later.
+    private const int Margin = 1000;
+
+    // In the life of a server: for an even older watch, or a custom resource's late cache. The last one goes back all the way.
+    private const int MostReplays = 4;
+
+    // A cache that cannot be filled must not hold up the others.
+    private static readonly TimeSpan WaitForCaches = TimeSpan.FromSeconds(10);
 
     // As long as a request may take. Giving up makes all clients list, which a slow cluster can afford least.
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
@@ -32,18 +38,20 @@ internal sealed partial class EarlierChanges(
     private readonly Lock _gate = new(); // Guards the fields below.
     private Task _replay = Task.CompletedTask;
     private int _replays;
+    private long _oldestAsked = long.MaxValue;
 
     /// <summary>Completes when the cache has all changes after <paramref name="since"/>, or will not get them.</summary>
     public async Task FetchAsync(ResourceCache cache, long since, CancellationToken cancel)
     {
-        while (since < cache.WithoutHistory?.Version && since >= feed.Revision - MostRevisions && Replay() is { } replay)
+        while (since < cache.WithoutHistory?.Version && since >= feed.Revision - MostRevisions && Replay(since) is { } replay)
             await replay.WaitAsync(cancel);
     }
 
-    private Task? Replay()
+    private Task? Replay(long since)
     {
         lock (_gate)
         {
+            _oldestAsked = Math.Min(_oldestAsked, since);
             if (!_replay.IsCompleted)
                 return _replay;
             return _replays++ < MostReplays ? _replay = Task.Run(ReplayAsync, CancellationToken.None) : null;
@@ -52,25 +60,35 @@ internal sealed partial class EarlierChanges(
 
     private async Task ReplayAsync()
     {
+        var filling = Task.WhenAll(feed.Caches.Select(cache => cache.Filled));
+        await filling.WaitAsync(WaitForCaches, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var after = Start();
         Dictionary<ResourceCache, History> histories = [];
         foreach (var cache in feed.Caches)
         {
-            if (cache.WithoutHistory is { } list)
+            if (cache.WithoutHistory is { } list && list.Version > after)
                 histories[cache] = new(list, new(time));
         }
-        var isComplete = histories.Count > 0 && await TryReadAsync(histories);
+        var isComplete = histories.Count > 0 && await TryReadAsync(histories, after);
         foreach (var (cache, (list, changes)) in histories)
-            cache.Prepend(list, isComplete ? changes : null);
+            cache.Prepend(list, isComplete ? changes : null, mayGetMore: changes.Floor == after);
     }
 
-    private async Task<bool> TryReadAsync(Dictionary<ResourceCache, History> histories)
+    private long Start()
+    {
+        var earliest = Math.Max(1, feed.Revision - MostRevisions);
+        lock (_gate)
+            return _replays < MostReplays ? Math.Max(earliest, _oldestAsked - Margin) : earliest;
+    }
+
+    private async Task<bool> TryReadAsync(Dictionary<ResourceCache, History> histories, long after)
     {
         using var deadline = new CancellationTokenSource(Timeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
         var until = histories.Values.Max(history => history.List.Version);
         try
         {
-            for (var after = Math.Max(1, feed.Revision - MostRevisions); after < until; )
+            while (after < until)
             {
                 try
                 {

@@ -37,7 +37,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             return _state with { Objects = _index?.Of(node) ?? _state.Objects };
     }
 
-    /// <summary>The list that filled it, if <see cref="Prepend"/> could still add the changes before that.</summary>
+    /// <summary>Where its changes begin, if <see cref="Prepend"/> could still add the changes before that.</summary>
     public Listing? WithoutHistory
     {
         get
@@ -107,7 +107,8 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
 
     /// <summary>Lets watches begin before a list, unless the cache has been filled again or has forgotten changes meanwhile.</summary>
     /// <param name="earlier">The changes up to that list; null if they cannot be had.</param>
-    public void Prepend(Listing list, EventWindow? earlier)
+    /// <param name="mayGetMore">They have no gap, so still earlier ones may follow.</param>
+    public void Prepend(Listing list, EventWindow? earlier, bool mayGetMore)
     {
         lock (_gate)
         {
@@ -116,6 +117,7 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             _withoutHistory = null;
             if (earlier is null || earlier.Floor >= list.Version)
                 return;
+            _withoutHistory = mayGetMore ? new(earlier.Floor, list.IsByNode) : null;
             foreach (var change in _window.After(list.Version))
                 earlier.Add(change, list.IsByNode);
             _window = earlier;
