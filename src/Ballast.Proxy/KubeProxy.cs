@@ -93,7 +93,10 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
         if (options.PodRoutes)
             parts.Add(("Pod routes", routes.RunAsync));
         if (options is { PodRoutes: true, ProbeNodes: true })
-            parts.Add(("Forwarding probes", forwarding.RunAsync));
+            parts.AddRange(
+                ("Forwarding probes", forwarding.RunAsync),
+                ("Path MTU probes", new PathMtuProber(options, routes, probes, Condition(PathMtuProber.Type), context).RunAsync)
+            );
         if (options.Cni is { } cni)
             parts.Add(("CNI configuration", new CniFile(cni, nodes, () => status.IsReady, context).RunAsync));
         // Rules that nobody keeps up to date any more would block the wrong pods.

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Configuration;
 
@@ -59,6 +60,9 @@ public sealed record ClusterFile
     /// <summary>Null unless it is enabled.</summary>
     public IngressSettings? Ingress { get; init; }
 
+    /// <summary>Null if each node goes by its own interfaces.</summary>
+    internal int? Mtu { get; init; }
+
     public bool EncryptSecrets { get; init; }
 
     public bool AllowEvenEtcd { get; init; }
@@ -106,9 +110,12 @@ public sealed record ClusterFile
     /// <summary>What kubeadm's documents and the host's own entry say of it, as <c>init</c> or <c>join</c> would read it.</summary>
     public HostConfiguration SettingsOf(ClusterFileHost host) => DefaultsOf(host).For(host);
 
-    /// <summary>The host, with the taints of kubeadm's documents if it has none of its own.</summary>
+    /// <summary>The host, with the taints of kubeadm's documents and the file's MTU if it has none of its own.</summary>
     public ClusterFileHost WithDefaults(ClusterFileHost host) =>
-        host.IsNode ? host with { Taints = host.Taints ?? DefaultsOf(host).Taints } : host;
+        host.IsNode ? host with { Taints = host.Taints ?? DefaultsOf(host).Taints, Labels = WithMtu(host.Labels) } : host;
+
+    private IReadOnlyDictionary<string, string> WithMtu(IReadOnlyDictionary<string, string> labels) =>
+        Mtu is null || labels.ContainsKey(NodeMtu.Label) ? labels : new Dictionary<string, string>(labels) { [NodeMtu.Label] = $"{Mtu}" };
 
     internal HostDefaults DefaultsOf(ClusterFileHost host) =>
         host.Role == ClusterFileRole.ControlPlane ? ControlPlaneDefaults : OtherDefaults;

@@ -1,6 +1,7 @@
 using System.Net;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.Linux;
 using k8s.Models;
 
 namespace Ballast.Admin.Configuration;
@@ -115,6 +116,8 @@ public sealed record ClusterFileHost
     {
         if (NameRules.QualifiedName(key).FirstOrDefault() is { } problem)
             value.Refuse($"is not the name of a label: {problem}");
+        else if (key == NodeMtu.Label && NodeMtu.Parse(value.Text()) is null)
+            value.Refuse($"should be from {NodeMtu.Least} to {NodeMtu.Most}");
         else if (key == ZoneLabel)
             value.Refuse("give the host a zone instead");
         else if (key == NodeRoles.ControlPlaneLabel)

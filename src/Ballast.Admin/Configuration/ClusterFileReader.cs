@@ -4,6 +4,7 @@ using Ballast.Client.Fencing;
 using Ballast.Client.Nodes;
 using Ballast.ComponentBase.ClusterDns;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Configuration;
@@ -52,6 +53,7 @@ internal sealed class ClusterFileReader
             Charts = ChartSettings.From(_root["charts"], _folder),
             Images = Paths(_root["images"]),
             Ingress = IngressSettings.From(_root["ingress"]),
+            Mtu = _root["networks"]["mtu"].Between(NodeMtu.Least, NodeMtu.Most),
             EncryptSecrets = _root["encryptSecrets"].Flag() ?? false,
             AllowEvenEtcd = _root["allowEvenEtcd"].Flag() ?? false,
             Laboratory = Laboratory(),

@@ -8,6 +8,9 @@ public sealed class SystemdUnit(Daemon daemon)
     /// <summary>Exists if systemd is the machine's init.</summary>
     private const string Running = "/run/systemd/system";
 
+    /// <summary>A unit's memory is protected only as far as its slice's. It sorts first, so an administrator's drop-in wins.</summary>
+    private const string SliceDropIn = "/etc/systemd/system/system.slice.d/00-ballast.conf";
+
     /// <summary>The unit <c>containerd</c> is Debian's or Docker's.</summary>
     private const string Containerd = "ballast-containerd";
 
@@ -65,6 +68,8 @@ public sealed class SystemdUnit(Daemon daemon)
             Systemctl.Run("disable", "--quiet", "--now", name);
             System.IO.File.Delete(FileOf(name));
         }
+        if (System.IO.File.Exists(SliceDropIn))
+            System.IO.File.Delete(SliceDropIn);
         SystemdShutdown.Remove();
         SystemdRenewal.Remove();
         Systemctl.MustRun("daemon-reload");
@@ -76,6 +81,7 @@ public sealed class SystemdUnit(Daemon daemon)
     {
         if (!daemon.IsGuest)
         {
+            AtomicFile.Write(SliceDropIn, "[Slice]\nMemoryMin=256M\n", AtomicFile.Public);
             SystemdShutdown.Write(daemon.Command[0]);
             SystemdRenewal.Write(daemon.Command[0]);
         }
@@ -111,6 +117,7 @@ public sealed class SystemdUnit(Daemon daemon)
             Delegate=yes
             OOMScoreAdjust=-999
             OOMPolicy=continue
+            MemoryMin={(daemon.Name == "kubelet" ? "192M" : "64M")}
             TasksMax=infinity
             LimitNOFILE=1048576
 

@@ -5,7 +5,11 @@ namespace Ballast.Admin.Prerequisites;
 /// <summary>What <c>patch</c> would do to a machine.</summary>
 /// <param name="HeldBack">New minor versions of etcd and containerd.</param>
 /// <param name="RebootFor">Why it needs a reboot afterwards; null if it needs none.</param>
-public sealed record PendingUpdates(IReadOnlyList<PackageUpdate> Updates, IReadOnlyList<PackageUpdate> HeldBack, string? RebootFor);
+public sealed record PendingUpdates(IReadOnlyList<PackageUpdate> Updates, IReadOnlyList<PackageUpdate> HeldBack, string? RebootFor)
+{
+    /// <summary>By apt itself: for a hold, a phased update, or because it would have to remove a package.</summary>
+    public IReadOnlyList<PackageUpdate> KeptBack { get; init; } = [];
+}
 
 /// <summary>Updates this machine's packages with its own package manager, which keeps its holds and changed configuration files.</summary>
 public sealed class MachineUpdates(Action<string> say, TimeProvider time)
@@ -32,7 +36,8 @@ public sealed class MachineUpdates(Action<string> say, TimeProvider time)
             ?? kernels
                 .Where(kernel => kernel.Name != running && kernel.GetFiles("modules.dep") is [var index] && index.LastWriteTimeUtc > booted)
                 .Select(kernel => $"the kernel {kernel.Name}")
-                .FirstOrDefault();
+                .FirstOrDefault()
+            ?? CodeInUse.Read("/proc").Where(file => file.IsReplaced).Select(file => $"the replaced {file.Path}").FirstOrDefault();
     }
 
     /// <summary>Waits for an installation that runs. A kernel whose installation has failed or is cut short may never boot.</summary>
@@ -48,12 +53,13 @@ public sealed class MachineUpdates(Action<string> say, TimeProvider time)
     public async Task<PendingUpdates> ListAsync(CancellationToken cancel)
     {
         await RequireFinishedAsync(cancel);
-        var offered = await OfferedAsync(cancel);
-        var heldBack = offered.FindAll(update => update.IsUpgrade);
-        // Others may depend on the new versions.
-        var updates =
-            heldBack.Count > 0 && Manager.Name == "apt-get" ? await SimulateAsync(heldBack, cancel) : [.. offered.Except(heldBack)];
-        return new(updates, heldBack, updates.Find(update => update.NeedsReboot)?.Name ?? RebootReason());
+        var pending = Manager.Name == "apt-get" ? await new AptUpdates(Manager, say).ListAsync(cancel) : Sorted(await OfferedAsync(cancel));
+        var inUse = await Manager.OwnersAsync([.. CodeInUse.Read("/proc").Select(file => file.Path)], cancel);
+        var cause = pending.Updates.FirstOrDefault(update => update.NeedsReboot || inUse.Contains(update.Name.Split(':')[0]));
+        return pending with { RebootFor = cause?.Name ?? RebootReason() };
+
+        static PendingUpdates Sorted(List<PackageUpdate> offered) =>
+            new(offered.FindAll(update => !update.IsUpgrade), offered.FindAll(update => update.IsUpgrade), null);
     }
 
     /// <summary>Installs these updates and what they depend on. Safe to repeat.</summary>
@@ -63,44 +69,27 @@ public sealed class MachineUpdates(Action<string> say, TimeProvider time)
         var (updates, held) = (pending.Updates.Where(update => update.From.Length > 0).ToList(), pending.HeldBack);
         if (updates.Count == 0)
             return;
-        string[] arguments = Manager.Name switch
-        {
-            "apt-get" =>
-            [
-                "install",
-                "--yes",
-                "--only-upgrade",
-                "--no-remove",
-                "--option=Dpkg::Options::=--force-confdef",
-                "--option=Dpkg::Options::=--force-confold",
-                .. updates.Select(update => $"{update.Name}={update.To}"),
-                .. Pinned(held),
-            ],
-            "dnf" => ["upgrade", "-y", .. held.Select(update => $"--exclude={update.Name}"), .. updates.Select(update => update.Name)],
-            _ => ["--non-interactive", "update", "--no-force-resolution", .. updates.Select(update => update.Name)],
-        };
-        await Manager.OutputAsync(arguments, cancel);
+        var names = updates.Select(update => update.Name);
+        await (
+            Manager.Name switch
+            {
+                "apt-get" => new AptUpdates(Manager, say).InstallAsync(updates, held, cancel),
+                "dnf" => Manager.UpgradeAsync(
+                    ["upgrade", "-y", .. held.Select(update => $"--exclude={update.Name}"), .. names],
+                    [],
+                    cancel
+                ),
+                _ => Manager.UpgradeAsync(["--non-interactive", "update", "--no-force-resolution", .. names], [], cancel),
+            }
+        );
     }
-
-    private static IEnumerable<string> Pinned(IEnumerable<PackageUpdate> held) => held.Select(update => $"{update.Name}={update.From}");
 
     private async Task<List<PackageUpdate>> OfferedAsync(CancellationToken cancel)
     {
-        switch (Manager.Name)
-        {
-            case "apt-get":
-                // Otherwise a repository that does not answer is only a warning, and the machine seems up to date.
-                await Manager.OutputAsync(["update", "--option=APT::Update::Error-Mode=any"], cancel);
-                return await SimulateAsync([], cancel);
-            case "dnf":
-                var offered = await Manager.OutputAsync(["--quiet", "--refresh", "check-update"], cancel, DnfHasUpdates);
-                var installed = await new ProcessSpec("rpm", "-qa", "--qf", @"%{NAME} %{VERSION}-%{RELEASE}\n").RunAsync(cancel);
-                return UpdateLists.OfDnf(offered, installed.Output);
-            default:
-                return UpdateLists.OfZypper(await Manager.OutputAsync(["--non-interactive", "--xmlout", "list-updates"], cancel));
-        }
+        if (Manager.Name == "zypper")
+            return UpdateLists.OfZypper(await Manager.OutputAsync(["--non-interactive", "--xmlout", "list-updates"], cancel));
+        var offered = await Manager.OutputAsync(["--quiet", "--refresh", "check-update"], cancel, DnfHasUpdates);
+        var installed = await new ProcessSpec("rpm", "-qa", "--qf", @"%{NAME} %{VERSION}-%{RELEASE}\n").RunAsync(cancel);
+        return UpdateLists.OfDnf(offered, installed.Output);
     }
-
-    private async Task<List<PackageUpdate>> SimulateAsync(IEnumerable<PackageUpdate> held, CancellationToken cancel) =>
-        UpdateLists.OfApt(await Manager.OutputAsync(["upgrade", "--simulate", "--with-new-pkgs", .. Pinned(held)], cancel));
 }

@@ -57,10 +57,15 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
         CancellationToken cancel
     )
     {
-        var failure = kind == Apt ? await InstallByAptAsync(arguments, fromLists, cancel) : await RunAsync(arguments, cancel);
-        // Also after a failure, which may have installed some.
-        await DisableServicesAsync(packages, cancel);
-        return failure;
+        try
+        {
+            return kind == Apt ? await InstallByAptAsync(arguments, fromLists, cancel) : await RunAsync(arguments, cancel);
+        }
+        finally
+        {
+            // Also after a failure or Ctrl+C: the next run would find the programs, and leave their services alone.
+            await DisableServicesAsync(packages, CancellationToken.None);
+        }
     }
 
     private async Task<string?> InstallByAptAsync(string[] arguments, IReadOnlyList<Package> fromLists, CancellationToken cancel)
@@ -83,11 +88,19 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
     private string[] Arguments(IEnumerable<Package> packages) => [.. kind.Install, .. packages.Select(kind.NameOf).Distinct()];
 
     /// <summary>Runs it as the administrator would: unlike an installation of Ballast's, it may restart services.</summary>
+    /// <param name="afterwards">See <see cref="Uninterrupted"/>.</param>
+    /// <exception cref="ClusterException">It has failed.</exception>
+    public async Task UpgradeAsync(string[] arguments, string[] afterwards, CancellationToken cancel) =>
+        OutputOf(arguments, await ToTheEndAsync(Command(arguments, mayStartServices: true), afterwards, cancel), alsoSuccess: 0);
+
+    /// <summary>For what changes no package.</summary>
     /// <param name="alsoSuccess">A further exit code that is no failure. A skipped repository is one: it would hide updates.</param>
     /// <exception cref="ClusterException">It has failed.</exception>
-    public async Task<string> OutputAsync(string[] arguments, CancellationToken cancel, int alsoSuccess = 0)
+    public async Task<string> OutputAsync(string[] arguments, CancellationToken cancel, int alsoSuccess = 0) =>
+        OutputOf(arguments, await UnlockedAsync(Command(arguments, mayStartServices: true), cancel), alsoSuccess);
+
+    private string OutputOf(string[] arguments, ProcessResult result, int alsoSuccess)
     {
-        var result = await UnlockedAsync(Command(arguments, mayStartServices: true), cancel);
         var errors = result
             .Error.Split('\n')
             .Where(line => line.StartsWith("E: ", StringComparison.Ordinal))
@@ -110,10 +123,27 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
             : UpdateLists.Unfinished(listed.Output);
     }
 
+    /// <summary>The packages that have these files, without their architectures.</summary>
+    public async Task<HashSet<string>> OwnersAsync(IReadOnlyList<string> files, CancellationToken cancel)
+    {
+        // Older packages list /usr/lib as /lib. Both programs fail for a file that no package has, and still name the others.
+        string[] paths = [.. files, .. files.Where(file => file.StartsWith("/usr/", StringComparison.Ordinal)).Select(file => file[4..])];
+        ProcessSpec search = kind == Apt ? new("dpkg-query", ["--search", .. paths]) : new("rpm", ["-qf", "--qf", @"%{NAME}\n", .. paths]);
+        return [.. (await search.RunAsync(cancel)).Output.Split('\n').Select(line => line.Split(':')[0])];
+    }
+
     private async Task<string?> RunAsync(string[] arguments, CancellationToken cancel) =>
-        await UnlockedAsync(Command(arguments, mayStartServices: false), cancel) is var result && kind.Successes.Contains(result.ExitCode)
+        await ToTheEndAsync(Command(arguments, mayStartServices: false), [], cancel) is var result
+        && kind.Successes.Contains(result.ExitCode)
             ? null
             : $"{Name} {string.Join(' ', arguments)} failed: {result.Failure}";
+
+    private async Task<ProcessResult> ToTheEndAsync(ProcessSpec command, string[] afterwards, CancellationToken cancel)
+    {
+        cancel.ThrowIfCancellationRequested();
+        await using var interrupted = cancel.Register(() => say($"Letting {Name} finish what it has begun"));
+        return await UnlockedAsync(Uninterrupted.Of(command, afterwards, machine), cancel);
+    }
 
     /// <summary>apt and zypper give up at once if another installation runs. dnf waits by itself.</summary>
     /// <exception cref="ClusterException">The other installation does not end.</exception>
@@ -122,7 +152,6 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
         var start = time.GetTimestamp();
         for (var nextWord = TimeSpan.Zero; ; await Task.Delay(TryEvery, time, cancel))
         {
-            // An installation that is killed halfway leaves a database that needs repair. Ctrl+C reaches it through the terminal.
             var result = await command.RunAsync(CancellationToken.None);
             cancel.ThrowIfCancellationRequested();
             if (kind.Successes.Contains(result.ExitCode) || Locked().Match(result.Output + result.Error) is not { Success: true } locked)

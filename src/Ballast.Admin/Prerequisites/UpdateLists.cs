@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
@@ -16,12 +17,38 @@ internal static partial class UpdateLists
         ];
 
     /// <param name="simulation">The output of <c>apt-get --simulate</c>.</param>
-    public static List<PackageUpdate> OfApt(string simulation) =>
-        [
-            .. AptLine()
-                .Matches(simulation)
-                .Select(line => new PackageUpdate(line.Groups[1].Value, line.Groups[2].Value, line.Groups[3].Value)),
-        ];
+    public static List<PackageUpdate> OfApt(string simulation) => [.. AptLine().Matches(simulation).Select(UpdateIn)];
+
+    /// <summary>Also those that apt keeps back.</summary>
+    /// <param name="simulation">With <c>--verbose-versions</c>.</param>
+    public static List<PackageUpdate> OfferedByApt(string simulation) =>
+        [.. OfApt(simulation).UnionBy(AptListEntry().Matches(simulation).Select(UpdateIn), update => update.Name)];
+
+    /// <summary>What apt would choose if there were no other minor version; null if that is the installed one.</summary>
+    /// <param name="policy">The output of <c>apt-cache policy</c>, which has the newest first.</param>
+    public static PackageUpdate? FixBehind(PackageUpdate upgrade, string policy)
+    {
+        var versions = AptVersion()
+            .Matches(policy)
+            .Select(line =>
+                (
+                    Update: upgrade with
+                    {
+                        To = line.Groups[1].Value,
+                    },
+                    Priority: int.Parse(line.Groups[2].Value, CultureInfo.InvariantCulture)
+                )
+            )
+            .ToList();
+        var installed = versions.FindIndex(version => version.Update.To == upgrade.From);
+        var best = versions
+            .Take(installed + 1)
+            .Where(version => !version.Update.IsUpgrade)
+            .DefaultIfEmpty()
+            .MaxBy(version => version.Priority)
+            .Update;
+        return best?.To == upgrade.From ? null : best;
+    }
 
     /// <param name="offered">That of <c>dnf check-update</c>, which wraps long lines.</param>
     /// <param name="installed">A line <c>NAME VERSION</c> for each package.</param>
@@ -51,6 +78,14 @@ internal static partial class UpdateLists
                 $"{update.Attribute("edition")?.Value}"
             ),
         ];
+
+    private static PackageUpdate UpdateIn(Match line) => new(line.Groups[1].Value, line.Groups[2].Value, line.Groups[3].Value);
+
+    [GeneratedRegex(@"^ +(\S+) \((\S+) => (\S+)\)", RegexOptions.Multiline)]
+    private static partial Regex AptListEntry();
+
+    [GeneratedRegex(@"^ [ *]{3} (\S+) (-?\d+)", RegexOptions.Multiline)]
+    private static partial Regex AptVersion();
 
     [GeneratedRegex(@"^Inst (\S+) (?:\[([^\]]*)\] )?\((\S+)", RegexOptions.Multiline)]
     private static partial Regex AptLine();

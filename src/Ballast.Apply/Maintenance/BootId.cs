@@ -26,11 +26,17 @@ internal static class BootId
 
     /// <summary>Reboots the machine, unless that boot has ended already. So it is safe to repeat.</summary>
     /// <returns>Why it cannot be rebooted; null if it can.</returns>
-    public static async Task<string?> EndAsync(IHost host, string boot, CancellationToken cancel) =>
-        (
-            await host.RunAsync(
-                new("sh", ["-ec", $"""[ "$0" != "{Current}" ] || exec "$@" """, boot, Reboot.Program, .. Reboot.Arguments]),
-                cancel
-            )
-        ).Failure;
+    public static async Task<string?> EndAsync(IHost host, string boot, CancellationToken cancel)
+    {
+        try
+        {
+            // Not in a moment, or nobody would hear that an inhibitor has refused it.
+            var result = await host.RunAsync(new("sh", "-ec", $"""[ "$0" != "{Current}" ] || exec systemctl reboot""", boot), cancel);
+            return result.Failure is { } failure && await ReadAsync(host, cancel) == boot ? failure : null;
+        }
+        catch (IOException)
+        {
+            return null; // The shutdown was faster than the answer. If not, the wait for the next boot says so.
+        }
+    }
 }

@@ -79,7 +79,13 @@ internal sealed class MaintenanceRun(ApiClient api, Fleet fleet, Survey survey, 
             await RemediationLog.ChangeAsync(api, log => log.WithRebooting(host.Name, _planes.Now + _options.Timeout), cancel);
             await MaintenanceRecord.NoteAsync(api, host.Name, new(Reboots: true, IsBegun: true, boot), cancel);
             if (await BootId.EndAsync(machine, boot, cancel) is { } refusal)
-                throw new ClusterException($"it cannot be rebooted: {refusal}");
+            {
+                // It stays up, perhaps for hours, so it goes back into service.
+                await ReturnAsync(host.Name, cancel);
+                await _planes.SilenceAsync(host, null, cancel);
+                await MaintenanceRecord.NoteAsync(api, host.Name, new(Reboots: true), cancel);
+                throw new ClusterException($"it refuses to reboot ({refusal}); see on it: systemd-inhibit --list");
+            }
         }
         await progress.RunAsync(host.Name, "Wait until it is back", () => AwaitReturnAsync(host, boot, cancel));
         await ReturnAsync(host.Name, cancel);

@@ -123,6 +123,10 @@ internal sealed class MaintenancePlanner(Survey survey)
             from update in UpdatesOf(host).HeldBack
             group host.Name by update into held
             select $"{held.Key} is held back on {string.Join(", ", held)}: a new minor version is an upgrade, which patch does not make",
+            .. from host in Hosts
+            from update in UpdatesOf(host).KeptBack
+            group host.Name by update into kept
+            select $"{kept.Key} is kept back by apt on {string.Join(", ", kept)}: it is on hold or phased, or its dependencies are in the way",
         ];
 
     private PlanStep StepOf(SurveyedHost host)

@@ -14,6 +14,9 @@ public sealed record BridgeNetwork(string Bridge, string AddressFolder)
 
     public const string DefaultBridge = "cni0";
 
+    /// <summary>Null leaves it to the plugin, which takes 1500.</summary>
+    public int? Mtu { get; init; }
+
     /// <summary>For containerd, which fills in the ranges.</summary>
     public string Template() =>
         Render(
@@ -40,7 +43,9 @@ public sealed record BridgeNetwork(string Bridge, string AddressFolder)
               "plugins": [
                 {
                   "type": "bridge", "bridge": "{{{JsonEncodedText.Encode(Bridge)}}}",
-                  "isGateway": true, "ipMasq": false, "hairpinMode": true, "forceAddress": true,
+                  "isGateway": true, "ipMasq": false, "hairpinMode": true, "forceAddress": true,{{{(
+                Mtu is null ? "" : $" \"mtu\": {Mtu},"
+            )}}}
                   "ipam": {
                     "type": "host-local", "dataDir": "{{{JsonEncodedText.Encode(AddressFolder)}}}",
                     "ranges": [{{{ranges}}}],

@@ -16,15 +16,19 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
     public string FolderOf(string controller) => Path.Join(Mount, IsV2 ? "" : controller, Name);
 
     /// <summary>The memory in use that the kernel cannot simply drop, in bytes; 0 if the group does not exist.</summary>
-    public long WorkingSet()
-    {
-        var inactive = IsV2 ? "inactive_file " : "total_inactive_file ";
-        var droppable = Read("memory.stat").FirstOrDefault(line => line.StartsWith(inactive, StringComparison.Ordinal))?[inactive.Length..];
-        return Math.Max(0, Number(Read(IsV2 ? "memory.current" : "memory.usage_in_bytes").FirstOrDefault()) - Number(droppable));
+    public long WorkingSet() =>
+        Math.Max(
+            0,
+            IsV2
+                ? Bytes("memory.current") - Bytes("memory.stat", "inactive_file ")
+                : Bytes("memory.usage_in_bytes") - Bytes("memory.stat", "total_inactive_file ")
+        );
 
-        string[] Read(string file) => UnlessRemoved(() => File.ReadAllLines(Path.Combine(FolderOf("memory"), file)));
-        static long Number(string? text) => long.Parse(text ?? "0", CultureInfo.InvariantCulture);
-    }
+    /// <summary>The page cache that <c>memory.min</c> keeps the kernel from dropping, in bytes; 0 if the group does not exist.</summary>
+    public long ProtectedCache() =>
+        IsV2 && Directory.Exists(FolderOf("memory"))
+            ? Math.Clamp(Bytes("memory.min") - Bytes("memory.stat", "anon "), 0, Bytes("memory.stat", "file "))
+            : 0;
 
     /// <summary>Creates the group if need be, and sets its limits.</summary>
     /// <exception cref="IOException">The kernel refuses.</exception>
@@ -61,6 +65,13 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
         var hierarchies = IsV2 || !Directory.Exists(Mount) ? [Mount] : Directory.GetDirectories(Mount);
         foreach (var folder in hierarchies.SelectMany(hierarchy => InnermostFirst(Path.Join(hierarchy, Name))))
             Directory.Delete(folder);
+    }
+
+    private long Bytes(string file, string prefix = "")
+    {
+        var lines = UnlessRemoved(() => File.ReadAllLines(Path.Combine(FolderOf("memory"), file)));
+        var number = lines.FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..] ?? "0";
+        return number == "max" ? long.MaxValue : long.Parse(number, CultureInfo.InvariantCulture);
     }
 
     private void Create(string[] controllers)

@@ -15,6 +15,9 @@ public sealed record CgroupLimits(long CpuRequest, long? CpuLimit = null, long? 
     /// <summary>The same for cgroup v2: from 2..262144 to 1..10000, as KEP-2254 has it.</summary>
     public long CpuWeight => 1 + (CpuShares - 2) * 9999 / 262142;
 
+    /// <summary>In bytes. Only the processes of static pods have it protected.</summary>
+    public long MemoryRequest { get; init; }
+
     /// <summary>Processes and threads.</summary>
     public int? Pids { get; init; }
 

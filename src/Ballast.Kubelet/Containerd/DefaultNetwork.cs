@@ -8,8 +8,16 @@ namespace Ballast.Kubelet.Containerd;
 /// <summary>The CNI configuration that containerd writes from our template, once, when it first learns the node's pod ranges.</summary>
 internal static class DefaultNetwork
 {
-    /// <summary>Gives it its final name and the current ranges. A runtime that was set up by others is left alone.</summary>
-    public static async Task UpdateAsync(CriConnection connection, string[] ranges, CancellationToken cancel)
+    /// <summary>A copy of <c>mtu</c>, which tells ours from one that an administrator has put into the file.</summary>
+    private const string OwnMtu = "ballastMtu";
+
+    /// <summary>Gives it its final name, and the current ranges and MTU. A runtime that was set up by others is left alone.</summary>
+    public static async Task UpdateAsync(
+        CriConnection connection,
+        string[] ranges,
+        (int Value, bool IsStated) mtu,
+        CancellationToken cancel
+    )
     {
         if (
             await ContainerdSettings.ReportedAsync(connection, cancel) is not { } config
@@ -21,18 +29,22 @@ internal static class DefaultNetwork
         if (File.Exists(generated))
             File.Move(generated, ours, overwrite: true);
         if (File.Exists(ours))
-            SetRanges(ours, ranges);
+            Set(ours, ranges, mtu);
     }
 
     /// <summary>A node whose Node was deleted gets other ranges when it registers again.</summary>
-    private static void SetRanges(string path, string[] ranges)
+    internal static void Set(string path, string[] ranges, (int Value, bool IsStated) mtu)
     {
         JsonArray wanted = [.. ranges.Select(range => new JsonArray(new JsonObject { ["subnet"] = range }))];
         var bridge = JsonNode.Parse(File.ReadAllText(path))?["plugins"]?[0];
-        if (bridge?["ipam"] is not { } ipam || JsonNode.DeepEquals(ipam["ranges"], wanted))
+        if (bridge?["ipam"] is not { } ipam)
             return;
+        var before = bridge.DeepClone();
+        if (mtu.IsStated || JsonNode.DeepEquals(bridge["mtu"], bridge[OwnMtu]))
+            (bridge["mtu"], bridge[OwnMtu]) = (mtu.Value, mtu.Value);
         ipam["ranges"] = wanted;
         bridge["forceAddress"] = true; // The files of earlier releases lack it.
-        AtomicFile.Write(path, JsonSerializer.Serialize(bridge.Root), AtomicFile.Public);
+        if (!JsonNode.DeepEquals(before, bridge))
+            AtomicFile.Write(path, JsonSerializer.Serialize(bridge.Root), AtomicFile.Public);
     }
 }

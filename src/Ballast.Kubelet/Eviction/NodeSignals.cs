@@ -1,6 +1,7 @@
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Runtimes.Processes;
 using Ballast.Kubelet.Stats;
 using Ballast.Kubelet.Volumes;
 
@@ -34,7 +35,7 @@ internal sealed class NodeSignals(KubeletOptions options, IRuntime runtime)
         if (signal == Threshold.Memory)
         {
             var forPods = runtime.Cgroups is { } cgroups ? _podMemory - cgroups.All.WorkingSet() : long.MaxValue;
-            return (Math.Min(Machine.Memory("MemAvailable"), forPods), Machine.TotalMemory);
+            return (Math.Min(Math.Max(0, Machine.Memory("MemAvailable") - ProcessScopes.ProtectedCache()), forPods), Machine.TotalMemory);
         }
         if ((signal is Threshold.NodeFs or Threshold.NodeInodes ? options.RootFolder : _imageFolder) is not { } folder)
             return default;

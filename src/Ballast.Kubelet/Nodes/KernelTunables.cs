@@ -22,8 +22,10 @@ internal static class KernelTunables
     /// </summary>
     /// <param name="process">Its folder in <c>/proc</c>.</param>
     public static bool OwnsKernel(string process) =>
-        new FileInfo(Path.Combine(process, "ns/pid")).LinkTarget == FirstPidNamespace
-        && File.ReadLines(Path.Combine(process, "cgroup")).Any(line => line.EndsWith(".slice/kubelet.service", StringComparison.Ordinal));
+        new FileInfo(Path.Combine(process, "ns/pid")).LinkTarget == FirstPidNamespace && IsKubeletService(process);
+
+    public static bool IsKubeletService(string process) =>
+        File.ReadLines(Path.Combine(process, "cgroup")).Any(line => line.EndsWith(".slice/kubelet.service", StringComparison.Ordinal));
 
     /// <summary>Never fails, unlike upstream: the control plane's static pods need their kubelet more than these settings.</summary>
     /// <param name="protect"><c>protectKernelDefaults</c>: only says what differs.</param>

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.Client;
 using Ballast.Client.Events;
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Volumes;
@@ -39,6 +40,7 @@ internal sealed class NodeReporter(
     private long _reported;
     private long _read;
     private IList<string> _podCidrs = []; // As last sent to the runtime.
+    private string? _mtuLabel; // Likewise.
 
     /// <summary>The Node as last seen; null until it is registered.</summary>
     public V1Node? Node => _node;
@@ -159,14 +161,21 @@ internal sealed class NodeReporter(
     private async Task<bool> TryUpdatePodCidrAsync(CancellationToken cancel)
     {
         var ranges = _node!.Spec?.PodCIDRs ?? (_node.Spec?.PodCIDR is { } only ? [only] : []);
-        if (ranges.Count == 0 || ranges.SequenceEqual(_podCidrs))
+        var mtu = _node.GetLabel(NodeMtu.Label);
+        if (ranges.Count == 0 || (ranges.SequenceEqual(_podCidrs) && mtu == _mtuLabel))
             return true;
+        if (mtu is not null && NodeMtu.Parse(mtu) is null)
+            Emit(
+                "InvalidMTU",
+                $"The label {NodeMtu.Label} is ignored: it must be from {NodeMtu.Least} to {NodeMtu.Most}",
+                EventType.Warning
+            );
         try
         {
-            var isUsed = await runtime.UsePodCidrAsync(string.Join(',', ranges), cancel);
+            var isUsed = await runtime.UsePodCidrAsync(string.Join(',', ranges), NodeMtu.Parse(mtu), cancel);
             foreach (var lost in isUsed ? _podCidrs.Except(ranges) : [])
                 PodRangeLost?.Invoke(IPNetwork.Parse(lost));
-            _podCidrs = ranges;
+            (_podCidrs, _mtuLabel) = (ranges, mtu);
             return true;
         }
         catch (Exception e) when (e is RuntimeException or IOException or JsonException)

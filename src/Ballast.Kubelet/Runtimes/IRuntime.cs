@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Ballast.ComponentBase.Flags;
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Probes;
 using Ballast.Kubelet.UserNamespaces;
@@ -59,7 +60,7 @@ internal interface IRuntime : IAsyncDisposable
     }
 
     /// <summary>The node's range of pod addresses is known now. False if the runtime's addresses do not depend on it.</summary>
-    Task<bool> UsePodCidrAsync(string range, CancellationToken cancel) => Task.FromResult(false);
+    Task<bool> UsePodCidrAsync(string range, int? statedMtu, CancellationToken cancel) => Task.FromResult(false);
 
     /// <summary>
     /// Raised with the pod's uid after something about its containers changed on its own. A hint: the receiver reads the state again, and
@@ -198,6 +199,9 @@ internal sealed record ContainerConfig(
 {
     /// <summary>How often all containers of its pod had been restarted together when it was created.</summary>
     public int Round { get; init; }
+
+    /// <summary>Only of a process. Null for one that a kubelet before 0.11.0 has started.</summary>
+    public CgroupLimits? Limits { get; init; }
 
     /// <summary>What it is made from; what a runtime lists has none.</summary>
     [JsonIgnore]

@@ -1,6 +1,7 @@
 using Ballast.ComponentBase.Commands;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Containerd;
+using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Runtimes.Hollow;
 using Ballast.Kubelet.Runtimes.Processes;
@@ -40,7 +41,8 @@ internal static class RuntimeEndpoint
                 options.NodeName,
                 options.NodeIP.ToString(),
                 time,
-                logs.CreateLogger<ProcessRuntime>()
+                logs.CreateLogger<ProcessRuntime>(),
+                KernelTunables.IsKubeletService("/proc/self") ? ScopesOfMachine(logs) : null
             )
             {
                 OwnComponentsOnly = options.RuntimeEndpoint != Processes,
@@ -50,6 +52,13 @@ internal static class RuntimeEndpoint
             _ when endpoint.StartsWith(Sockets, StringComparison.Ordinal) => CriRuntimeAt(endpoint[Sockets.Length..], options, time, logs),
             _ => throw new UsageException($"--{flag}={endpoint} is unknown; use unix:///PATH of a CRI socket, process:// or hollow://"),
         };
+
+    private static ProcessScopes ScopesOfMachine(ILoggerFactory logs) =>
+        new(
+            new(SystemdManager.Busctl),
+            new(1000L * Environment.ProcessorCount, Memory: Machine.TotalMemory),
+            logs.CreateLogger<ProcessScopes>()
+        );
 
     private static CriRuntime CriRuntimeAt(string socket, KubeletOptions options, TimeProvider time, ILoggerFactory logs)
     {

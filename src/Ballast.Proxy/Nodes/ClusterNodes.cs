@@ -1,6 +1,7 @@
 using System.Net;
 using Ballast.Client;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Linux;
 using Ballast.Proxy.Kernel;
 using k8s.Models;
 
@@ -40,6 +41,7 @@ internal sealed class ClusterNodes(SharedInformerFactory informers, string ownNa
                 if (
                     !AddressesOf(was).SequenceEqual(AddressesOf(now))
                     || !PodRangesOf(was).SequenceEqual(PodRangesOf(now))
+                    || MtuOf(was) != MtuOf(now)
                     || ZoneOf(was) != ZoneOf(now)
                     || WantsTunnel(was) != WantsTunnel(now)
                     || IsExcluded(was) != IsExcluded(now)
@@ -70,6 +72,8 @@ internal sealed class ClusterNodes(SharedInformerFactory informers, string ownNa
     public static IEnumerable<IPNetwork> PodRangesOf(V1Node? node) => Parsed.Networks(node?.Spec?.PodCIDRs ?? [node?.Spec?.PodCIDR ?? ""]);
 
     public static string? ZoneOf(V1Node? node) => node?.GetLabel("topology.kubernetes.io/zone");
+
+    public static int? MtuOf(V1Node? node) => NodeMtu.Parse(node?.GetLabel(NodeMtu.Label));
 
     public static bool IsExcluded(V1Node? node) => node?.GetLabel(AssignedAddresses.ExcludeLabel) is not null;
 

@@ -32,6 +32,8 @@ internal sealed class CniFile
 
     private string Target => Path.Combine(_stateFolder, Name);
 
+    private int? Mtu => ClusterNodes.MtuOf(_nodes.Own) ?? ClusterNodes.AddressesOf(_nodes.Own).Min(own => (int?)NodeMtu.Detect(own));
+
     public Task RunAsync(CancellationToken cancel) => _loop.RunAsync((_, stop) => SyncAsync(stop), cancel);
 
     private async Task SyncAsync(CancellationToken cancel)
@@ -39,7 +41,10 @@ internal sealed class CniFile
         if (!_rulesAreReady())
             _loop.Request();
         else if (ClusterNodes.PodRangesOf(_nodes.Own).ToList() is [_, ..] ranges)
-            await WriteAsync(new BridgeNetwork(BridgeNetwork.DefaultBridge, Path.Combine(_stateFolder, "addresses")).For(ranges), cancel);
+            await WriteAsync(
+                new BridgeNetwork(BridgeNetwork.DefaultBridge, Path.Combine(_stateFolder, "addresses")) { Mtu = Mtu }.For(ranges),
+                cancel
+            );
     }
 
     private async Task WriteAsync(string wanted, CancellationToken cancel)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Text;
+using Ballast.Proxy.Kernel;
 
 namespace Ballast.Proxy.Nodes;
 
@@ -32,24 +33,28 @@ internal sealed record NodeProbes(
     /// <summary>Asks a kube-proxy whether its <see cref="ProbePod"/> works at an address.</summary>
     public Func<IPEndPoint, IPAddress, CancellationToken, Task<bool>> HasProbePod { get; init; } = (_, _, _) => Task.FromResult(false);
 
+    /// <summary>The size is that of the whole IP packet.</summary>
+    public Func<IPAddress, int, CancellationToken, Task<bool>> PingOfSize { get; init; } = (_, _, _) => Task.FromResult(true);
+
     public static NodeProbes OnNetwork(Func<Socket> newSocket, TimeProvider time) =>
         new(
-            PingAsync,
+            (address, cancel) => PingAsync(address, payload: null, cancel),
             (target, cancel) => ProbePortAsync(newSocket, target, time, cancel),
             // Upstream's has no such path.
             async (target, cancel) => await StatusAsync(newSocket, target, "/readyz", time, cancel) is { } code ? code != "503" : null
         )
         {
+            PingOfSize = (address, size, cancel) => PingAsync(address, new byte[size - (IPFamily.V4.Has(address) ? 28 : 48)], cancel),
             HasProbePod = async (target, probe, cancel) =>
                 await StatusAsync(newSocket, target, $"/probez?address={probe}", time, cancel) == "200",
         };
 
-    private static async Task<bool> PingAsync(IPAddress address, CancellationToken cancel)
+    private static async Task<bool> PingAsync(IPAddress address, byte[]? payload, CancellationToken cancel)
     {
         using var icmp = new Ping();
         try
         {
-            return (await icmp.SendPingAsync(address, PingTimeout, cancellationToken: cancel)).Status == IPStatus.Success;
+            return (await icmp.SendPingAsync(address, PingTimeout, payload, cancellationToken: cancel)).Status == IPStatus.Success;
         }
         catch (Exception noRoute) when (noRoute is PingException or ArgumentException or PlatformNotSupportedException)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Supervision;
 using Ballast.Proxy.Kernel;
 using k8s.Models;
@@ -26,6 +27,7 @@ internal sealed class PodRoutes
     private bool _mayHaveTunnel = true;
     private bool _hasFailed;
     private volatile int _tunnelIndex;
+    private volatile Underlay? _underlay;
 
     /// <summary>What the last sync has set up, if it succeeded. To set up the same again is a repair.</summary>
     private string[]? _complete;
@@ -53,6 +55,9 @@ internal sealed class PodRoutes
         get => field ?? _loop.Failure;
         private set;
     }
+
+    /// <inheritdoc cref="Underlay.MtuTo"/>
+    public int MtuTo(IPAddress node) => Math.Min(_underlay?.MtuTo(node) ?? NodeMtu.Ethernet, NodeMtu.Most);
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -103,7 +108,11 @@ internal sealed class PodRoutes
         var (own, underlay) = (_nodes.Own, await Underlay.ReadAsync(_tools, cancel));
         var routes = Ranges(own).Select(other => RouteTo(other.Node, other.Range, own, underlay)).OfType<PodRoute>().ToList();
         var ranges = ClusterNodes.PodRangesOf(own).ToList();
-        string[] wanted = [$"{TunnelEndOf(own)} {string.Join(' ', ranges)}", .. routes.Select(r => $"{r.Range} {r.Address} {r.NextHop}")];
+        string[] wanted =
+        [
+            $"{TunnelEndOf(own)} {ClusterNodes.MtuOf(own)} {string.Join(' ', ranges)}",
+            .. routes.Select(r => $"{r.Range} {r.Address} {r.NextHop}"),
+        ];
         var tunnel = await TryAsync("The tunnel to nodes on other links is not complete", SetTunnelAsync(own, routes, underlay, cancel));
         var direct = await TryAsync("Not every node's pods can be routed to", SetAsync(_tools, routes, cancel));
         var bridge = PodBridge.Of(ranges, underlay);
@@ -113,6 +122,7 @@ internal sealed class PodRoutes
         if (_complete?.SequenceEqual(wanted) == true)
             ReportRepairs(tunnel.HasChanged, direct.HasChanged || local.HasChanged);
         Conclude(tunnel.Failure ?? direct.Failure ?? local.Failure, wanted);
+        _underlay = underlay;
         (Current, Bridge, _tunnelIndex) = (routes, bridge, (int?)underlay.Interface(Tunnel.Device)?["ifindex"] ?? 0);
         var uplinks = ClusterNodes.AddressesOf(own).Select(address => (string?)underlay.HolderOf(address)?["ifname"]);
         Interfaces = [.. uplinks.Append(bridge?.Name).Append(Tunnel.Device).OfType<string>().Distinct()];
@@ -154,7 +164,13 @@ internal sealed class PodRoutes
         {
             _mayHaveTunnel = true;
             var ranges = ClusterNodes.PodRangesOf(own).ToList();
-            return await new Tunnel(TunnelEndOf(own)!, ranges, tunnelled).SetAsync(_tunnelTable, _clusterCidrs, underlay, _tools, cancel);
+            return await new Tunnel(TunnelEndOf(own)!, ranges, tunnelled) { StatedMtu = ClusterNodes.MtuOf(own) }.SetAsync(
+                _tunnelTable,
+                _clusterCidrs,
+                underlay,
+                _tools,
+                cancel
+            );
         }
         if (_mayHaveTunnel)
             await Tunnel.RemoveAsync(_tunnelTable, underlay, _tools, cancel);

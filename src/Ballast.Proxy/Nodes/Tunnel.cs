@@ -27,6 +27,9 @@ internal sealed class Tunnel(IPAddress local, IReadOnlyList<IPNetwork> ownRanges
 
     private const int LeastIPv6Mtu = 1280;
 
+    /// <summary>Of the network below it, by this node's label.</summary>
+    public int? StatedMtu { get; init; }
+
     private IEnumerable<IPAddress> Peers => routes.Select(route => route.Address).Distinct();
 
     /// <summary>
@@ -105,7 +108,8 @@ internal sealed class Tunnel(IPAddress local, IReadOnlyList<IPNetwork> ownRanges
     private int Mtu(Underlay underlay)
     {
         const int UdpVxlanAndEthernet = 8 + 8 + 14;
-        var room = Peers.Min(underlay.MtuTo) - (IPFamily.V4.Has(local) ? 20 : 40) - UdpVxlanAndEthernet;
+        var room =
+            Math.Min(Peers.Min(underlay.MtuTo), StatedMtu ?? int.MaxValue) - (IPFamily.V4.Has(local) ? 20 : 40) - UdpVxlanAndEthernet;
         return Math.Clamp(room, ownRanges.Any(IPFamily.V6.Has) ? LeastIPv6Mtu : 0, ushort.MaxValue);
     }
 

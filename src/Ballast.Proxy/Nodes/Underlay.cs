@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Ballast.ComponentBase.Linux;
 using Ballast.Proxy.Kernel;
 
 namespace Ballast.Proxy.Nodes;
@@ -7,8 +8,6 @@ namespace Ballast.Proxy.Nodes;
 /// <summary>The network between the nodes, as this node's interfaces and routing tables have it at one moment.</summary>
 internal sealed class Underlay
 {
-    private const int EthernetMtu = 1500;
-
     private readonly List<JsonNode> _interfaces;
     private readonly List<Route> _routes;
 
@@ -44,7 +43,7 @@ internal sealed class Underlay
     public int MtuTo(IPAddress address)
     {
         var best = _routes.Where(route => route.Range.Contains(address)).GroupBy(route => route.Range.PrefixLength).MaxBy(g => g.Key);
-        return best?.SelectMany(route => new[] { route.Mtu, (int?)Interface(route.Device)?["mtu"] }).Min() ?? EthernetMtu;
+        return best?.SelectMany(route => new[] { route.Mtu, (int?)Interface(route.Device)?["mtu"] }).Min() ?? NodeMtu.Ethernet;
     }
 
     public static IEnumerable<IPAddress> AddressesOf(JsonNode? link) =>

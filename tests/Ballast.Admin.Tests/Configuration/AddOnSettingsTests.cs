@@ -14,6 +14,7 @@ public sealed class AddOnSettingsTests
     [InlineData("charts: [{name: a, chart: a}, {name: a, chart: b}]", "charts[0] has the same name and namespace")]
     [InlineData("charts: [{name: a, chart: a, values: a.yaml}]", "a file goes into valuesFile")]
     [InlineData("charts: [{name: a, chart: a, timeout: 0s}]", "choose from 1s to 24h")]
+    [InlineData("networks: {mtu: 576}", "networks.mtu")]
     [InlineData("ingress: {enabled: true, address: 10.0.0.200}", "is not in loadBalancerServices.pool")]
     public void A_mistake_is_named(string text, string cause) =>
         Assert.Contains(cause, Assert.Throws<ClusterException>(() => Read(text)).Message, StringComparison.Ordinal);

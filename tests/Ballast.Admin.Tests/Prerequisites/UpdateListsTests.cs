@@ -28,6 +28,21 @@ public sealed class UpdateListsTests
                 .Select(update => $"{update}")
         );
 
+    [Theory]
+    [InlineData("2.1.0 500|1.7.3 500|1.7.2 500|*1.7.1 100", "1.7.3")]
+    [InlineData("2.1.0 500|1.7.3 100|1.7.2 500|*1.7.1 100", "1.7.2")]
+    [InlineData("2.1.0 500|1.7.3 -1|*1.7.1 100|1.7.0 500", null)]
+    [InlineData("2.1.0 500", null)]
+    public void A_fix_behind_a_new_minor_version_is_chosen_by_apts_priorities(string versions, string? fix)
+    {
+        var policy = string.Concat(
+            versions
+                .Split('|')
+                .Select(line => $" {(line[0] == '*' ? "***" : "   ")} {line.TrimStart('*')}\n        500 file:/srv ./ Packages\n")
+        );
+        Assert.Equal(fix, UpdateLists.FixBehind(new("containerd", "1.7.1", "2.1.0"), policy)?.To);
+    }
+
     [Fact]
     public void Dnf_wraps_long_names_and_lists_obsoletes_again() =>
         Assert.Equal(

@@ -70,6 +70,7 @@ public sealed class CheckTests
     [InlineData("pod-network", Severity.Warning, "reason: cp2,", "type: PodNetworkPartitioned, status: 'True'}, {")]
     [InlineData("pod-network", Severity.Warning, "reason: cp2,", "type: PodNetworkFailing, status: 'True'}, {")]
     [InlineData("nodes", Severity.Warning, "reason: cp2,", "type: PodSyncFailing, status: 'True'}, {")]
+    [InlineData("pod-network", Severity.Warning, "reason: cp2,", "type: LargePacketsLost, status: 'True'}, {")]
     [InlineData("pod-network", Severity.Ok, "reason: cp2,", "type: PodNetworkPartitioned, status: 'False'}, {")]
     [InlineData("extensions", Severity.Warning, "ready: true", "ready: false")]
     [InlineData("zones", Severity.Advice, "zone-2", "zone-1")]

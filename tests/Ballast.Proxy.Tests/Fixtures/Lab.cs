@@ -37,6 +37,8 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
     /// <summary>What the proxies tell each other. Their own servers are not in the nodes' namespaces.</summary>
     internal bool HasProbePods { get; set; }
 
+    internal int PathMtu { get; set; } = int.MaxValue;
+
     internal ConcurrentDictionary<string, bool> Pinged { get; } = [];
 
     /// <summary>Changes the options of the proxies that start from now on.</summary>
@@ -166,6 +168,7 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         var probes = NodeProbes.OnNetwork(() => this[node].Socket(SocketType.Stream), TimeProvider.System) with
         {
             Ping = PingAsync,
+            PingOfSize = (_, size, _) => Task.FromResult(size <= PathMtu),
             HasProbePod = (_, _, _) => Task.FromResult(HasProbePods),
         };
         await new KubeProxy(Configure(options), Api.Client, this[node].Tools, probes, new(logs, TimeProvider.System))

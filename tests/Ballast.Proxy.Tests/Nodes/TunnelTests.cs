@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Ballast.ComponentBase.Linux;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Tests.Fixtures;
 using Ballast.Testing;
@@ -108,6 +109,19 @@ public sealed class TunnelOverIPv4Tests(RoutedLab lab) : TunnelTests<RoutedLab>(
         }
         await Lab.ReportsAsync("node-1", "False PodsReachable: the pods of all nodes that answer can be reached");
         Lab.Silent = [];
+    }
+
+    [Fact]
+    public async Task A_link_that_loses_only_large_pings_is_named_with_what_it_carries()
+    {
+        Lab.PathMtu = 1420;
+        await Lab.ReportsAsync(
+            "node-1",
+            "True PathMTUTooSmall: to node-2 (192.168.2.2), pings of 1500 bytes are lost, and those of 1420 pass",
+            PathMtuProber.Type
+        );
+        Lab.PathMtu = 0; // It answers no ping at all.
+        await Lab.ReportsAsync("node-1", "False FullSizePasses", PathMtuProber.Type);
     }
 
     [Fact]
@@ -219,10 +233,25 @@ public abstract class TunnelTests<TLab>(TLab lab, string near, string far, int o
         await MtuAsync(1500 - overhead);
         await Lab["node-1"].IpAsync("link set eth0 mtu 1460");
         await MtuAsync(1460 - overhead);
+        Assert.Equal(1460, Lab["node-1"].Inside(() => NodeMtu.Detect(IPAddress.Parse(far))));
         await Lab["node-1"].IpAsync($"route add {far} via {(far.Contains(':') ? "fd00::100" : "192.168.0.100")} mtu 1300");
         await MtuAsync(1280); // Any less would be the end of IPv6.
         await Lab["node-1"].IpAsync("link set eth0 mtu 1500", $"route delete {far}");
         await MtuAsync(1500 - overhead);
+        await LabelAsync("\"1400\"");
+        await MtuAsync(1400 - overhead);
+        await LabelAsync("null");
+        await MtuAsync(1500 - overhead);
+
+        Task LabelAsync(string value) =>
+            Api
+                .Client.Resources<V1Node>()
+                .MergePatchAsync(
+                    null,
+                    "node-1",
+                    $$"""{"metadata": {"labels": {"{{NodeMtu.Label}}": {{value}} } } }""",
+                    CancellationToken.None
+                );
 
         Task MtuAsync(int mtu) =>
             Eventually.TrueAsync(

@@ -1,5 +1,4 @@
 using Ballast.ComponentBase.Linux;
-using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
 
@@ -40,14 +39,14 @@ internal sealed class CgroupfsDriver(string prefix = "") : ICgroupDriver
     }
 }
 
-/// <summary>Has systemd keep a transient slice for each group. It would undo limits that were written behind its back.</summary>
+/// <summary>Has systemd keep a transient slice for each group.</summary>
 /// <param name="prefix">What the runtime puts before a container's id to name its scope.</param>
 internal sealed class SystemdDriver(string prefix = "cri-containerd-") : ICgroupDriver
 {
     public string Name => "systemd";
 
     /// <summary>Calls a method of systemd's manager, and returns why that failed.</summary>
-    public Func<string[], string?> Call { get; init; } = Busctl;
+    public Func<string[], string?> Call { get; init; } = SystemdManager.Busctl;
 
     /// <summary>The name of a slice spells out its ancestors, with dashes between them.</summary>
     public Cgroup Child(Cgroup parent, string name) =>
@@ -55,47 +54,15 @@ internal sealed class SystemdDriver(string prefix = "cri-containerd-") : ICgroup
 
     public Cgroup Container(Cgroup pod, string id) => pod.Child($"{prefix}{id}.scope");
 
-    public void Limit(Cgroup group, CgroupLimits limits)
-    {
-        (string Name, long? Value)[] values =
-        [
-            ("CPUWeight", limits.CpuWeight),
-            ("CPUQuotaPerSecUSec", InWholePercent(limits.CpuQuota * (1_000_000 / CgroupLimits.CpuPeriod))),
-            ("MemoryMax", limits.Memory),
-            ("TasksMax", limits.Pids),
-        ];
-        string[] properties = [.. values.SelectMany(v => new[] { v.Name, "t", $"{(ulong?)v.Value ?? ulong.MaxValue}" })];
-        // By default systemd stops a slice, and every container in it, as soon as a shutdown begins: before the kubelet has run a hook.
-        string[] whenNew = [$"{values.Length + 1}", .. properties, "DefaultDependencies", "b", "false"];
-        var slice = Path.GetFileName(group.Name);
-        // The first call is refused if the slice exists.
-        if (
-            Call(["StartTransientUnit", "ssa(sv)a(sa(sv))", slice, "replace", .. whenNew, "0"]) is not null
-            && Call(["SetUnitProperties", "sba(sv)", slice, "true", $"{values.Length}", .. properties]) is { } refusal
-        )
-            throw new IOException($"systemd does not set up {slice}: {refusal}");
-    }
+    public void Limit(Cgroup group, CgroupLimits limits) =>
+        new SystemdManager(Call).Ensure(
+            Path.GetFileName(group.Name),
+            [("CPUWeight", limits.CpuWeight), .. SystemdManager.PropertiesOf(limits)]
+        );
 
     public void Remove(Cgroup group)
     {
         if (Directory.Exists(group.FolderOf("memory")) && Call(["StopUnit", "ss", Path.GetFileName(group.Name), "replace"]) is { } refusal)
             throw new IOException($"systemd does not stop {group.Name}: {refusal}");
-    }
-
-    /// <summary>systemd keeps a quota in whole percent. runc rounds that of a container up, and its pod must not have less.</summary>
-    private static long? InWholePercent(long? microseconds) => (microseconds + 9_999) / 10_000 * 10_000;
-
-    /// <returns>Null, or why it failed. busctl gives up after 25 s.</returns>
-    private static string? Busctl(string[] method)
-    {
-        string[] manager = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"];
-        try
-        {
-            return new ProcessSpec("busctl", ["--quiet", "--", "call", .. manager, .. method]).Run().Failure;
-        }
-        catch (ProcessException missing)
-        {
-            return missing.Message;
-        }
     }
 }

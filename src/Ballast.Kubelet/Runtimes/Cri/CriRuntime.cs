@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Probes;
@@ -74,11 +75,12 @@ internal sealed class CriRuntime : IRuntime
 
     public Task ReadyAsync(CancellationToken cancel) => _relister.Listed.WaitAsync(cancel);
 
-    public async Task<bool> UsePodCidrAsync(string range, CancellationToken cancel)
+    public async Task<bool> UsePodCidrAsync(string range, int? statedMtu, CancellationToken cancel)
     {
+        var mtu = (statedMtu ?? NodeMtu.Detect(System.Net.IPAddress.Parse(_settings.NodeIP)), IsStated: statedMtu is not null);
         var request = new Wire.UpdateRuntimeConfigRequest { RuntimeConfig = new() { NetworkConfig = new() { PodCidr = range } } };
         await _connection.Runtime.UpdateRuntimeConfigAsync(request, cancellationToken: cancel).Answer(cancel);
-        await Containerd.DefaultNetwork.UpdateAsync(_connection, range.Split(','), cancel);
+        await Containerd.DefaultNetwork.UpdateAsync(_connection, range.Split(','), mtu, cancel);
         _monitor.RelistSoon();
         return true;
     }

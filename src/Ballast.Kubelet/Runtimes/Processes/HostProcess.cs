@@ -22,6 +22,9 @@ internal sealed record HostProcess(int Pid, long StartTime, string BootId)
     public bool IsAlive =>
         BootId == CurrentBootId && ReadStat(Pid) is { } stat && stat.StartTime == StartTime && stat.State is not ('Z' or 'X');
 
+    /// <summary>In bytes; 0 once it is gone.</summary>
+    public long ResidentMemory() => (ReadStat(Pid)?.Pages ?? 0) * Environment.SystemPageSize;
+
     /// <summary>Whether it was started with this variable.</summary>
     public bool HasVariable(string name, string value) => HasVariable(Pid, System.Text.Encoding.UTF8.GetBytes($"{name}={value}"));
 
@@ -101,7 +104,7 @@ internal sealed record HostProcess(int Pid, long StartTime, string BootId)
         return false;
     }
 
-    private static (char State, int Parent, int Session, long StartTime)? ReadStat(int pid)
+    private static (char State, int Parent, int Session, long StartTime, long Pages)? ReadStat(int pid)
     {
         try
         {
@@ -112,7 +115,8 @@ internal sealed record HostProcess(int Pid, long StartTime, string BootId)
                 fields[0][0],
                 int.Parse(fields[1], CultureInfo.InvariantCulture),
                 int.Parse(fields[3], CultureInfo.InvariantCulture),
-                long.Parse(fields[19], CultureInfo.InvariantCulture)
+                long.Parse(fields[19], CultureInfo.InvariantCulture),
+                long.Parse(fields[21], CultureInfo.InvariantCulture)
             );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -25,7 +25,11 @@ internal sealed class ProcessPod(ProcessRuntime runtime, PodEnvironment environm
     {
         var (pod, spec, config, state, _) = container;
         config = ContainerConfigs.Resolve(config, pod, spec, environment.AddressesOf(state.Sandbox!));
-        return Task.FromResult(config with { Mounts = _volumes.MountsOf(pod, spec, config.Environment) });
+        var limits = PodResources.Cgroup(spec.Resources) with
+        {
+            MemoryRequest = PodResources.Request(spec.Resources, PodResources.Memory) ?? 0,
+        };
+        return Task.FromResult(config with { Limits = limits, Mounts = _volumes.MountsOf(pod, spec, config.Environment) });
     }
 
     public Task<TimeSpan?> RefreshAsync(V1Pod pod, CancellationToken cancel) => _volumes.RefreshAsync(pod, cancel);

@@ -31,9 +31,19 @@ internal sealed class ProcessRuntime : IRuntime
     private readonly ILogger _logger;
     private readonly LogRotation _rotation;
     private readonly Task _rotating;
+    private readonly ProcessScopes? _scopes;
+    private readonly Task _protecting;
 
     /// <param name="folder">Where the runtime keeps its records; one runtime per folder.</param>
-    public ProcessRuntime(string folder, string nodeName, string nodeIP, TimeProvider time, ILogger<ProcessRuntime> logger)
+    /// <param name="scopes">Null where the kubelet is no unit of systemd.</param>
+    public ProcessRuntime(
+        string folder,
+        string nodeName,
+        string nodeIP,
+        TimeProvider time,
+        ILogger<ProcessRuntime> logger,
+        ProcessScopes? scopes = null
+    )
     {
         (_nodeName, _nodeIP, _time, _logger) = (nodeName, nodeIP, time, logger);
         _records = new Records(folder, logger);
@@ -41,6 +51,7 @@ internal sealed class ProcessRuntime : IRuntime
         Adopt();
         _rotation = new LogRotation(time, logger);
         _rotating = _rotation.RunAsync(RunningLogs, _stopping.Token);
+        (_scopes, _protecting) = (scopes, scopes?.RunAsync(RunningProcesses, time, _stopping.Token) ?? Task.CompletedTask);
     }
 
     /// <summary>A container as it is now, and what to wait for to see it ended.</summary>
@@ -187,7 +198,13 @@ internal sealed class ProcessRuntime : IRuntime
         // Like the runtime's containers, it does without where the kubelet may not lower scores.
         if (!process.TrySetOomScore(OomScore))
             _logger.LogDebug("Cannot set oom_score_adj {Container}", containerId);
+        if (_scopes is null && (container.Config.Limits?.CpuLimit ?? container.Config.Limits?.Memory) is not null)
+            _logger.LogWarning(
+                "The limits of {Name} are not enforced: this kubelet is not systemd's kubelet.service",
+                container.Config.Name
+            );
         Run(entry, process);
+        _scopes?.SyncSoon();
         return Task.CompletedTask;
     }
 
@@ -274,7 +291,7 @@ internal sealed class ProcessRuntime : IRuntime
         if (_stopping.IsCancellationRequested)
             return;
         await _stopping.CancelAsync();
-        await _rotating;
+        await Task.WhenAll(_rotating, _protecting);
         await Task.WhenAll(_containers.Values.Select(e => e.Watching));
         _exits.Dispose();
         _sockets.Dispose();
@@ -444,6 +461,18 @@ internal sealed class ProcessRuntime : IRuntime
         _sandboxes.TryGetValue(container.SandboxId, out var sandbox)
             ? new LogFile(Path.Combine(sandbox.Config.LogDirectory, container.Config.Name, $"{container.Config.Attempt}.log"))
             : null;
+
+    private IEnumerable<ScopedProcess> RunningProcesses() =>
+        from record in _containers.Values.Select(entry => entry.Record)
+        where record is { Container.State: ContainerState.Running, Process.IsAlive: true }
+        let config = record.Container.Config
+        select new ScopedProcess(
+            config.Name,
+            record.Container.Id,
+            record.Process!.Pid,
+            config.Limits ?? new(0),
+            record.Process.ResidentMemory()
+        );
 
     private IEnumerable<LogFile> RunningLogs() =>
         _containers.Values.Select(e => e.Record.Container).Where(c => c.State == ContainerState.Running).Select(LogOf).OfType<LogFile>();

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Ballast.Kubelet.Runtimes.Processes;
 
-/// <summary>Measures the main process of each container. These containers have no cgroup that would also count its children.</summary>
+/// <summary>Measures the main process of each container. Not every host has a cgroup for it.</summary>
 internal sealed class ProcessStats(IEnumerable<ContainerRecord> records, TimeProvider time) : IRuntimeStats
 {
     public Task<IReadOnlyDictionary<string, ContainerUsage>> ContainersAsync(CancellationToken cancel)

@@ -9,5 +9,6 @@ internal sealed class PodNetworkCheck : ICheck
 
     public string Passed => "no node reports a fault of its network, or pods that it cannot reach";
 
-    public IEnumerable<Finding> Run(ClusterFacts cluster) => PodNetwork.Problems(cluster.Nodes.Value).Select(Finding.Of);
+    public IEnumerable<Finding> Run(ClusterFacts cluster) =>
+        PodNetwork.Problems(cluster.Nodes.Value).Concat(PodNetwork.NarrowLinks(cluster.Nodes.Value)).Select(Finding.Of);
 }

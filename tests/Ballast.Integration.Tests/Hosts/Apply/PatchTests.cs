@@ -11,8 +11,6 @@ namespace Ballast.Integration.Tests.Hosts.Apply;
 [Trait("Category", "Long")]
 public sealed class PatchTests
 {
-    private const string Pool = "10.0.1.200";
-
     /// <summary>A repository with updates of three installed packages. One is held, and one is named like etcd's.</summary>
     private const string Repository = """
         rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*; mkdir -p /srv/updates; cd /srv/updates
@@ -25,39 +23,6 @@ public sealed class PatchTests
             echo "SHA256: $(sha256sum $name.deb | cut -d' ' -f1)"; echo; } >>Packages
         done; done
         echo 'deb [trusted=yes] file:/srv/updates ./' >/etc/apt/sources.list; apt-mark hold held; echo mine >/etc/firmware-shop.conf
-        """;
-
-    private const string Visitor = """
-        cd "$1"
-        while sleep 0.5; do curl -fsS -m 5 --noproxy '*' "http://$2" >>answers 2>>errors; done
-        """;
-
-    private static readonly string Application = $$$"""
-        apiVersion: apps/v1
-        kind: Deployment
-        metadata: {name: web}
-        spec:
-          replicas: 2
-          selector: {matchLabels: {app: web} }
-          template:
-            metadata: {labels: {app: web} }
-            spec:
-              terminationGracePeriodSeconds: 5
-              containers:
-              - name: web
-                image: "{{{ContainerCluster.Image}}}"
-                command: [sh, -c, "cd /tmp; echo hello >index.html; exec httpd -f -p 8080"]
-                readinessProbe: {httpGet: {port: 8080}, periodSeconds: 1, timeoutSeconds: 5}
-        ---
-        apiVersion: policy/v1
-        kind: PodDisruptionBudget
-        metadata: {name: web}
-        spec: {minAvailable: 1, selector: {matchLabels: {app: web} } }
-        ---
-        apiVersion: v1
-        kind: Service
-        metadata: {name: web}
-        spec: {type: LoadBalancer, selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
         """;
 
     private readonly ConcurrentQueue<string> _boots = [];
@@ -108,18 +73,11 @@ public sealed class PatchTests
 
     private static async Task<SteadyWriter> SetUpAsync(SshDatacenter laptop, DebianMachine[] machines)
     {
-        await ContainerCluster.WriteBusyboxAsync(Path.Combine(laptop.Folder, "web.tar"), ContainerCluster.Image);
-        await File.WriteAllTextAsync(Path.Combine(laptop.Folder, "web.yaml"), Application);
-        await laptop.DescribeAsync(
-            machines,
-            $"virtualAddress: {Laptop.VirtualAddress}\nloadBalancerServices: {{pool: [{Pool}]}}\nbackups: {{enabled: false}}\n"
-                + $"images: [web.tar]\nmanifests: [web.yaml]\n{Pager.Settings}"
-        );
+        var application = new VisitedApplication(laptop);
+        await laptop.DescribeAsync(machines, await application.WriteFilesAsync() + Pager.Settings);
         await laptop.ApplyAsync();
         await Task.WhenAll(machines.Select(machine => machine.MustAsync(Repository)));
-        await laptop.KubectlAsync("rollout status deployment/web");
-        await laptop.MustAsync($"curl -fs -m 5 --retry 20 --retry-all-errors --retry-delay 1 --noproxy '*' http://{Pool}");
-        laptop.Site.Network.Start("sh", "-c", Visitor, "sh", laptop.Folder, Pool);
+        await application.StartVisitsAsync();
         var writer = new SteadyWriter(laptop);
         await writer.StartAsync(machines[0]);
         return writer;
@@ -128,8 +86,7 @@ public sealed class PatchTests
     private static async Task NobodyHasNoticedAsync(SshDatacenter laptop, SteadyWriter writer, Pager pager, DebianMachine monitor)
     {
         await writer.HasLostNothingAsync();
-        laptop.Site.Print($"the application has answered {await laptop.MustAsync("wc -l <answers")} requests");
-        Assert.Equal("", await laptop.MustAsync("cat errors"));
+        await new VisitedApplication(laptop).HasFailedNobodyAsync();
         Assert.DoesNotContain(pager.Pages, page => page.Hook == "alerts");
         Assert.DoesNotMatch("Node(Eviction|Fencing)|EtcdMember", await laptop.MustAsync("ballast remediation list -f cluster.yaml"));
         var silences = await monitor.MustAsync(

@@ -40,6 +40,8 @@ internal sealed class VirtualMachine : IDisposable
 
     public static bool IsThisMachine => File.ReadAllText("/proc/cmdline").Split(' ').Contains(Mark);
 
+    public int Processors { get; init; } = 1;
+
     public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-vm-").FullName;
 
     /// <summary>What the console of a machine on a network shows.</summary>
@@ -68,17 +70,23 @@ internal sealed class VirtualMachine : IDisposable
     /// <summary>Boots it with a virtio interface in a zone. It ends with the network, at the latest.</summary>
     public async Task StartAsync(RoutedNetwork network, int zone)
     {
-        (await network.RunAsync("sh", ["-ec", $"ip tuntap add vm mode tap; ip link set vm up master zone{zone}"])).MustSucceed();
+        (
+            await network.RunAsync("sh", ["-ec", $"ip link show vm || ip tuntap add vm mode tap; ip link set vm up master zone{zone}"])
+        ).MustSucceed();
         var link = "-netdev tap,id=link,ifname=vm,script=no,downscript=no -device virtio-net-pci,netdev=link,romfile=";
-        network.Start(Qemu, [.. Arguments($"file:{ConsoleFile}"), .. link.Split(' ')]);
+        network.Start(Qemu, [.. Arguments($"file:{ConsoleFile}"), .. link.Split(' '), "-pidfile", $"{Folder}/pid"]);
     }
+
+    /// <summary>A power cut: what its kernel has not written to the disk is lost.</summary>
+    public async Task SwitchOffAsync() =>
+        (await Shell.RunAsync("sh", ["-ec", "pid=$(cat $0); kill -9 $pid; tail --pid=$pid -f /dev/null", $"{Folder}/pid"])).MustSucceed();
 
     public void Dispose() => Directory.Delete(Folder, recursive: true);
 
     private string[] Arguments(string console) =>
         [
             // Without AVX2, the program would use none of its precompiled code.
-            .. "-accel tcg -cpu max".Split(' '),
+            .. $"-accel tcg -cpu max -smp {Processors}".Split(' '),
             // The kernel needs no initrd for an NVMe disk.
             .. "-m 2G -nodefaults -display none -no-reboot -device nvme,drive=disk,serial=1".Split(' '),
             .. (string[])["-drive", $"id=disk,file={Folder}/disk,format=raw,if=none,cache=unsafe"],

@@ -1,0 +1,76 @@
+using System.Net;
+using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Waiting;
+using k8s.Models;
+
+namespace Ballast.Proxy.Nodes;
+
+/// <summary>
+/// Finds the nodes that answer small pings, but none of this node's full size: an MTU black hole. Where a router says "packet too big",
+/// the kernel fragments the next ping, which passes.
+/// </summary>
+internal sealed class PathMtuProber(
+    ProxyOptions options,
+    PodRoutes routes,
+    NodeProbes probes,
+    NodeCondition condition,
+    ComponentContext context
+)
+{
+    public const string Type = "LargePacketsLost";
+
+    private const int Small = 100;
+    private const int Attempts = 5;
+    private const int MostNames = 5;
+
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        await NextRoundAsync(cancel);
+        while (true)
+        {
+            List<string> lost = [];
+            foreach (var round in routes.Current.DistinctBy(route => route.Address).Chunk(NodeProber.NodesPerRound).DefaultIfEmpty([]))
+            {
+                var results = Task.WhenAll(round.Select(route => ProbeAsync(route, cancel)));
+                await Task.WhenAll(results, NextRoundAsync(cancel));
+                lost.AddRange((await results).OfType<string>());
+            }
+            var links = string.Join("; ", lost.Order(StringComparer.Ordinal).Take(MostNames));
+            await (
+                lost.Count == 0
+                    ? condition.ReportAsync(false, "FullSizePasses", "pings of full size reach all nodes that answer small ones", cancel)
+                    : condition.ReportAsync(
+                        true,
+                        "PathMTUTooSmall",
+                        lost.Count > MostNames ? $"{links}; and {lost.Count - MostNames} more" : links,
+                        cancel
+                    )
+            );
+        }
+    }
+
+    private Task NextRoundAsync(CancellationToken cancel) => Ticker.NextAsync(2 * options.PathProbePeriod, context.Time, cancel);
+
+    /// <summary>The sizes take turns, so that a link that merely loses packets is not taken for one that is too narrow.</summary>
+    private async Task<string?> ProbeAsync(PodRoute route, CancellationToken cancel)
+    {
+        var (address, full) = (route.Address, routes.MtuTo(route.Address));
+        for (var attempt = 0; attempt < Attempts; attempt++)
+        {
+            if (await probes.PingOfSize(address, full, cancel) || !await probes.PingOfSize(address, Small, cancel))
+                return null;
+        }
+        return $"to {route.Node.Name()} ({address}), pings of {full} bytes are lost, and those of {await LargestAsync(address, full, cancel)} pass";
+    }
+
+    private async Task<int> LargestAsync(IPAddress address, int lost, CancellationToken cancel)
+    {
+        var passes = Small;
+        while (lost - passes > 1)
+        {
+            var size = (passes + lost) / 2;
+            (passes, lost) = await probes.PingOfSize(address, size, cancel) ? (size, lost) : (passes, size);
+        }
+        return passes;
+    }
+}

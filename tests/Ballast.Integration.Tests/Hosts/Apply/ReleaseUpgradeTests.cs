@@ -1,0 +1,57 @@
+using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Documents;
+using Ballast.Integration.Tests.Hosts.Platforms;
+
+namespace Ballast.Integration.Tests.Hosts.Apply;
+
+/// <summary>A running cluster of the last release, which is built from git once and kept in <c>~/.cache/ballast/releases</c>.</summary>
+[Trait("Category", "Long")]
+public sealed class ReleaseUpgradeTests
+{
+    private const string LastRelease = "ecc67d78";
+
+    private const string Build = """
+        kept=$HOME/.cache/ballast/releases/$2; echo "$kept/ballast"
+        [ ! -e "$kept" ] || exit 0
+        rm -rf "$kept.new"; git clone --quiet --shared --no-checkout "$1" "$kept.new"
+        cd "$kept.new"; git checkout --quiet "$2"; eng/build >&2
+        mv "$(readlink -f out/ballast)" "$kept"; rm -rf "$kept.new"
+        """;
+
+    private const string ApiServer = "/proc/$(pgrep -f 'kube-apiserver [-]-')";
+
+    [Fact]
+    public async Task It_is_upgraded_under_load_and_one_host_is_rolled_back()
+    {
+        var built = await Shell.RunAsync("sh", ["-ec", Build, "sh", ConsoleCommand.Root(), LastRelease], limit: TimeSpan.FromMinutes(20));
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 cp2 cp3 w1 w2");
+        var (application, writer, last) = (new VisitedApplication(laptop), new SteadyWriter(laptop), machines[2]);
+        await laptop.DescribeAsync(machines, await application.WriteFilesAsync());
+        await laptop.ApplyAsync(program: built.MustSucceed().Output.Trim());
+        var old = await last.MustAsync($"readlink {ApiServer}/exe");
+        await application.StartVisitsAsync();
+        await writer.StartAsync(machines[0]);
+
+        await laptop.ApplyAsync();
+
+        Assert.Contains(
+            "/ballast.slice/ballast-kube-apiserver-",
+            await last.MustAsync($"cat {ApiServer}/cgroup"),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "/ballast.slice/ballast-etcd-",
+            await last.MustAsync("cat /proc/$(pgrep -x etcd)/cgroup"),
+            StringComparison.Ordinal
+        );
+        Assert.Equal("", await laptop.ApplyAsync("--dry-run"));
+
+        await last.MustAsync($"{old} upgrade node");
+
+        Assert.Equal(old, await last.MustAsync($"readlink {ApiServer}/exe"));
+        await writer.HasLostNothingAsync();
+        await application.HasFailedNobodyAsync();
+        laptop.Site.HasPassed = true;
+    }
+}
