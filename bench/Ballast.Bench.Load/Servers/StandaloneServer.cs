@@ -10,7 +10,6 @@ using Ballast.Admin.Setup;
 using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Measuring;
 using Ballast.Bench.Load.Workloads;
-using Ballast.ComponentBase.Processes;
 using Ballast.Etcd;
 using Ballast.Laboratory.Clusters;
 
@@ -267,9 +266,7 @@ internal sealed class StandaloneServer : IAsyncDisposable
     {
         var own = command[0] == "etcd" ? "etcd" : Programs.UpstreamOf(command[0]);
         var log = Path.Combine(_paths.Logs, command[0] + ".log");
-        // A lone server is measured warm. It gets the same code as in a cluster, but within the warm-up.
-        (string, string)[] variables = _spec.ControlPlanes == 1 ? [(ServerRuntime.TieringDelay, $"{10:x}")] : [];
-        _children.Add(ChildProcess.Start(own ?? Programs.Ballast, own is null ? command : command.Skip(1), log, variables));
+        _children.Add(ChildProcess.Start(own ?? Programs.Ballast, own is null ? command : command.Skip(1), log));
     }
 
     /// <summary>The pod's command, with flags that replace those of the same name.</summary>

@@ -131,7 +131,7 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
     private static void TuneForSharedMachine(IDictionary<string, string?> environment)
     {
         environment.TryAdd("DOTNET_EnableWriteXorExecute", "0");
-        environment.TryAdd(ServerRuntime.TieringDelay, $"{3000:x}");
+        environment.TryAdd("DOTNET_TC_CallCountingDelayMs", $"{3000:x}");
         // Debian's bundle holds every CA of the folder, and the runtime would parse both.
         if (File.Exists(CaBundle) && IsDefault("SSL_CERT_FILE", CaBundle) && IsDefault("SSL_CERT_DIR", CaFolder))
             (environment["SSL_CERT_FILE"], environment["SSL_CERT_DIR"]) = (CaBundle, "/nonexistent");

@@ -66,9 +66,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly CustomResourceController _customResources;
     private readonly ServerExtensions _extensions;
     private readonly ServerLifecycle _lifecycle = new();
-
-    // With fewer, a busy server takes so few clients that the others give up and come again.
-    private readonly HandshakeLimiter _handshakes = new(16 * Environment.ProcessorCount, TimeProvider.System);
+    private readonly HandshakeLimiter _handshakes = new(Environment.ProcessorCount, TimeProvider.System);
     private readonly ClientConnections _clients;
     private readonly Isolation _isolation;
     private readonly ConnectionRebalancer _rebalancer;
