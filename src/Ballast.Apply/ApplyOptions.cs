@@ -9,8 +9,7 @@ public sealed record ApplyOptions(string ProgramFolder, IComponents Components)
 {
     public bool DryRun { get; init; }
 
-    /// <summary>Remove the hosts and releases that the file lacks, and the objects with data that its manifests lack.</summary>
-    public bool Prune { get; init; }
+    public PruneScope Prune { get; init; }
 
     /// <summary>How many hosts are prepared at once, and how many workers join at once.</summary>
     public int Parallel { get; init; } = 10;

@@ -5,7 +5,7 @@ using k8s.Models;
 namespace Ballast.Admin.ApplySets;
 
 /// <summary>Deletes the members of the set that have left its manifests, in the reverse order of their making.</summary>
-internal sealed class ApplySetPruning(ResourceDiscovery kinds, ManifestFiles manifests, ISteps steps)
+internal sealed class ApplySetPruning(ResourceDiscovery kinds, ISteps steps)
 {
     private static readonly string[] SystemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 
@@ -14,7 +14,9 @@ internal sealed class ApplySetPruning(ResourceDiscovery kinds, ManifestFiles man
 
     public bool PrunesData { get; init; }
 
-    public IReadOnlyList<string> ChartNamespaces { get; init; } = [];
+    public ChartHoldings Charts { get; init; } = new();
+
+    public bool IsBeforeUninstalls { get; init; }
 
     /// <returns>What was pruned or kept for its data, and where members remain for a later run.</returns>
     public async Task<(List<ManifestChange> Changes, ApplySetParent Remaining)> RunAsync(
@@ -26,11 +28,15 @@ internal sealed class ApplySetPruning(ResourceDiscovery kinds, ManifestFiles man
     {
         var (changes, remaining) = (new List<ManifestChange>(), new List<ManifestChange>());
         var leaving = await LeavingAsync(parent, applied, cancel);
+        var held = Charts.Objects?.ToHashSet();
         foreach (var (change, uid, served) in await WithDataAsync(leaving, applied, cancel))
         {
-            if (await DependentAsync(change, applied, cancel) is { } dependent)
+            if (held?.Contains(change.Id) == true || (IsBeforeUninstalls && change.IsPrerequisite))
+                remaining.Add(change);
+            else if (await DependentAsync(change, applied, cancel) is var dependent && (held is null || dependent is not null))
             {
-                steps.Warn($"{change.Kind} {change.Name} has left the manifests, but is not pruned: {dependent} would go with it");
+                var why = dependent is null ? "it is not known what the releases need" : $"{dependent} would go with it";
+                steps.Warn($"{change.Kind} {change.Name} has left the manifests, but is not pruned: {why}");
                 remaining.Add(change);
             }
             else if (change.HoldsData && !PrunesData)
@@ -56,7 +62,7 @@ internal sealed class ApplySetPruning(ResourceDiscovery kinds, ManifestFiles man
                 continue;
             var members = await served.Client.ListAsync(new(LabelSelector: $"{ApplySetParent.MemberLabel}={ApplySetParent.Id}"), cancel);
             leaving.AddRange(
-                from member in members.Items.Where(member => IsApplied(member) && !IsHelms(member))
+                from member in members.Items.Where(member => IsApplied(member) && !IsHelms(member, kind))
                 let change = new ManifestChange(kind, served.IsNamespaced ? member.Namespace() : null, member.Name(), ManifestAction.Pruned)
                 where !wanted.Contains((kind, change.Namespace, change.Name))
                 where kind != "Namespace" || !SystemNamespaces.Contains(change.Name)
@@ -78,7 +84,19 @@ internal sealed class ApplySetPruning(ResourceDiscovery kinds, ManifestFiles man
             if (await DependentAsync(change, applied, cancel) is null)
                 wholes.Add((change.Kind, change.Name));
         }
-        return leaving.ConvertAll(member => member with { Change = member.Change with { HoldsData = HoldsData(member) } });
+        var claims = (
+            await (await kinds.FindAsync("PersistentVolumeClaim", cancel))!.Client.ListAsync(ListScope.All, cancel)
+        ).Items.ToLookup(claim => ("Namespace", claim.Namespace()), claim => claim.Name());
+        return leaving.ConvertAll(member =>
+            member with
+            {
+                Change = member.Change with
+                {
+                    HoldsData = HoldsData(member),
+                    Claims = [.. claims[(member.Change.Kind, member.Change.Name)]],
+                },
+            }
+        );
 
         bool HoldsData(Member member) =>
             KindsWithData.Contains(member.Change.Kind)
@@ -94,22 +112,26 @@ internal sealed class ApplySetPruning(ResourceDiscovery kinds, ManifestFiles man
         member.Metadata is { DeletionTimestamp: null, ManagedFields: { } managers }
         && managers.Any(entry => entry is { Manager: ManifestSet.FieldManager, Operation: "Apply" });
 
-    /// <summary>A release has taken it over.</summary>
-    private static bool IsHelms(PartialObjectMetadata member) =>
-        member.GetAnnotation("meta.helm.sh/release-name") is not null
-        && member.Metadata.ManagedFields.Any(entry => entry.Manager == "helm");
+    /// <summary>A release has taken it over. Helm itself leaves no annotation on what is in <c>crds/</c>.</summary>
+    private static bool IsHelms(PartialObjectMetadata member, string kind) =>
+        member.GetAnnotation(ChartHoldings.ReleaseAnnotation) is not null
+        || (
+            (kind == ManifestSet.DefinitionKind || member.GetAnnotation("meta.helm.sh/release-name") is not null)
+            && member.Metadata.ManagedFields.Any(entry => entry.Manager == "helm")
+        );
 
-    /// <summary>An object of the manifests that is in this namespace, or of the kind that this defines.</summary>
+    /// <summary>An object of the manifests or of a release that is in this namespace, or of the kind that this defines.</summary>
     private async Task<string?> DependentAsync(ManifestChange leaving, IReadOnlyList<ManifestChange> applied, CancellationToken cancel)
     {
-        if (leaving.Kind == "Namespace" && ChartNamespaces.Contains(leaving.Name))
+        var wanted = applied.Select(change => change.Id).Concat(Charts.Objects ?? []);
+        if (leaving.Kind == "Namespace" && Charts.Namespaces.Contains(leaving.Name))
             return "a release of the file's charts";
         if (leaving.Kind == "Namespace")
-            return applied.FirstOrDefault(other => other.Namespace == leaving.Name) is { } inside ? $"{inside.Kind} {inside.Name}" : null;
-        foreach (var item in manifests.Objects.Where(_ => leaving.Kind == ManifestSet.DefinitionKind))
+            return wanted.FirstOrDefault(other => other.Namespace == leaving.Name) is { } inside ? $"{inside.Kind} {inside.Name}" : null;
+        foreach (var item in leaving.Kind == ManifestSet.DefinitionKind ? wanted.DistinctBy(other => other.Kind) : [])
         {
             if (await kinds.FindAsync(item.Kind, cancel) is { } served && DefinitionOf(served) == leaving.Name)
-                return $"{item.GroupKind} {item.Name}";
+                return $"{item.Kind} {item.Name}";
         }
         return null;
     }

@@ -18,7 +18,8 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
 {
     public const string DefinitionKind = "CustomResourceDefinition.apiextensions.k8s.io";
 
-    internal const string FieldManager = "ballast";
+    public const string MemberLabel = ApplySetParent.MemberLabel;
+    public const string FieldManager = "ballast";
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
 
@@ -40,8 +41,10 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
     /// <summary><c>--prune</c>: also deletes namespaces, definitions, claims and volumes. Otherwise they stay in the set.</summary>
     public bool PrunesData { get; init; }
 
-    /// <summary>Those of the file's charts. They count as being there, and are not pruned.</summary>
-    public IReadOnlyList<string> ChartNamespaces { get; init; } = [];
+    public ChartHoldings Charts { get; init; } = new();
+
+    /// <summary>Leaves each <see cref="ManifestChange.IsPrerequisite"/> to a later run.</summary>
+    public bool IsBeforeUninstalls { get; init; }
 
     /// <param name="dryRun">Has the API check every object, and changes nothing.</param>
     /// <param name="cancel">Cancels the operation; a later run continues.</param>
@@ -58,7 +61,12 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
                 await before.Union(wanted).WriteAsync(api, cancel);
             var applied = await ApplyAsync(dryRun, cancel);
             manifests.Check(exitCode: 1, dryRun ? null : "the other objects are applied, and nothing is pruned until all are");
-            var pruning = new ApplySetPruning(_kinds, manifests, steps) { PrunesData = PrunesData, ChartNamespaces = ChartNamespaces };
+            var pruning = new ApplySetPruning(_kinds, steps)
+            {
+                PrunesData = PrunesData,
+                Charts = Charts,
+                IsBeforeUninstalls = IsBeforeUninstalls,
+            };
             var (left, remaining) = await pruning.RunAsync(before, applied, dryRun, cancel);
             if (!dryRun)
                 await wanted.Union(remaining).WriteAsync(api, cancel);
@@ -75,7 +83,7 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
         {
             var wanted = await CheckAsync(cancel);
             await (await ApplySetParent.ReadAsync(api, cancel)).Union(wanted).WriteAsync(api, cancel);
-            foreach (var name in ChartNamespaces)
+            foreach (var name in Charts.Namespaces)
             {
                 if (await api.Resources<V1Namespace>().FindAsync(null, name, cancel) is null)
                     await api.Resources<V1Namespace>().CreateAsync(new() { Metadata = new() { Name = name } }, cancel);
@@ -128,7 +136,7 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
                     else
                         waiting.Add((item, NotServed(item)));
                 }
-                catch (HttpOperationException refused) when (MayPass(refused) || (!waits && refused.IsNotFound))
+                catch (HttpOperationException refused) when (MayPass(refused) || (!waits && (refused.IsNotFound || MayNeedChart(item))))
                 {
                     waiting.Add((item, refused.StatusMessage));
                 }
@@ -158,17 +166,17 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
             steps.Warn($"{item.Name}: {NotServed(item)}, so a chart or something in the manifests has to install it");
         if (served is null || earlier.Exists(c => c is { Kind: "Namespace", Action: ManifestAction.Created } && c.Name == ns))
             return new(item.GroupKind, ns, item.Name, ManifestAction.Created);
-        if (ns is not null && ChartNamespaces.Contains(ns) && await api.Resources<V1Namespace>().FindAsync(null, ns, cancel) is null)
+        if (ns is not null && Charts.Namespaces.Contains(ns) && await api.Resources<V1Namespace>().FindAsync(null, ns, cancel) is null)
             return new(item.GroupKind, ns, item.Name, ManifestAction.Created);
         if (earlier.Exists(c => c is { Kind: DefinitionKind, Action: ManifestAction.Configured } && c.Name == definition?.Name))
             return await UncheckedAsync();
         try
         {
-            return await SendAsync(item, dryRun: true, cancel);
+            return await SendAsync(item, dryRun: true, cancel) ?? (MayNeedChart(item) ? await UncheckedAsync() : null);
         }
         // Such as a pod whose service account or priority class is new as well.
         catch (HttpOperationException early)
-            when (early.IsForbidden && MayPass(early) && earlier.Exists(c => c.Action == ManifestAction.Created))
+            when (MayNeedChart(item) || (early.IsForbidden && MayPass(early) && earlier.Exists(c => c.Action == ManifestAction.Created)))
         {
             return await UncheckedAsync();
         }
@@ -230,6 +238,10 @@ public sealed class ManifestSet(ApiClient api, ManifestFiles manifests, ISteps s
         var definition = served is null ? manifests.Objects.FirstOrDefault(other => other.Defines == item.GroupKind) : null;
         return served?.IsNamespaced ?? $"{definition?.Source.Value!["spec"]!["scope"]}" != "Cluster" ? item.Namespace ?? "default" : null;
     }
+
+    /// <summary>A chart may bring the field or the version that a custom resource uses.</summary>
+    private bool MayNeedChart(ManifestObject item) =>
+        Charts.AreChanging && item.Kind.Group.Contains('.', StringComparison.Ordinal) && StageOf(item.GroupKind) == Stages.Length;
 
     private static string NotServed(ManifestObject item) => $"the cluster has no kind {item.Kind.Kind} in {item.Kind.GroupVersion}";
 

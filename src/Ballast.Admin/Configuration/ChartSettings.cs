@@ -4,6 +4,15 @@ using Ballast.ComponentBase.Configuration;
 
 namespace Ballast.Admin.Configuration;
 
+/// <summary>What is done with a chart's <c>crds/</c>.</summary>
+public enum CrdPolicy
+{
+    /// <summary>Only those that are missing.</summary>
+    Create,
+    Apply,
+    Skip,
+}
+
 /// <summary>One of the <c>charts</c> of a <see cref="ClusterFile"/>: a release of Helm.</summary>
 /// <param name="Chart">A full path on the machine that reads the file, a URL, or a name in <see cref="Repository"/>.</param>
 public sealed record ChartSettings(string Name, string Namespace, string Chart)
@@ -25,6 +34,8 @@ public sealed record ChartSettings(string Name, string Namespace, string Chart)
 
     /// <summary>Whether a release of this name, and objects of the chart, may be taken over from whoever made them.</summary>
     public bool TakeOwnership { get; init; }
+
+    public CrdPolicy Crds { get; init; }
 
     public bool IsLocal => Chart.StartsWith('/');
 
@@ -54,6 +65,7 @@ public sealed record ChartSettings(string Name, string Namespace, string Chart)
             Version = entry["version"].Text(),
             ValuesFile = entry["valuesFile"].LocalPath(folder),
             Values = entry["values"].AllowUnknownFields().Value as JsonObject,
+            Crds = Enum.Parse<CrdPolicy>(entry["crds"].Choice("create", "apply", "skip") ?? "create", ignoreCase: true),
             TakeOwnership = entry["takeOwnership"].Flag() ?? false,
         };
         if (entry["values"].IsSet && chart.Values is null)

@@ -22,17 +22,23 @@ public sealed record IngressSettings
     /// <summary>Whether it serves the Gateway API too, whose definitions the user brings.</summary>
     public bool Gateway { get; init; }
 
+    /// <summary>For Traefik. Each replaces Ballast's own of the same name.</summary>
+    public IReadOnlyList<string> ExtraArguments { get; init; } = [];
+
     /// <returns>Null unless it is enabled.</returns>
     internal static IngressSettings? From(ConfigurationField ingress)
     {
         var (defaults, isEnabled) = (new IngressSettings(), ingress["enabled"].Flag());
         ingress["image"].Check(image => image.All(c => c is > ' ' and <= '~') ? [] : [$"should be like {defaults.Image}"]);
+        foreach (var argument in ingress["extraArgs"].Items())
+            argument.Check(text => text.StartsWith("--", StringComparison.Ordinal) ? [] : ["should be like --accesslog=true"]);
         var read = new IngressSettings
         {
             Image = ingress["image"].Text() ?? defaults.Image,
             Address = ingress["address"].HostAddress(),
             IsDefaultClass = ingress["defaultClass"].Flag() ?? defaults.IsDefaultClass,
             Gateway = ingress["gateway"].Flag() ?? defaults.Gateway,
+            ExtraArguments = ingress["extraArgs"].Texts() is [_, ..] arguments ? arguments : defaults.ExtraArguments,
         };
         if (isEnabled != true && read != defaults)
             ingress.Warn("has no effect without \"enabled: true\"");

@@ -166,7 +166,8 @@ internal sealed class YamlReader
         if (!_anchors.TryGetValue(alias.Value, out var node))
             throw new YamlSyntaxException(
                 alias.Start.Line,
-                $"unknown anchor '{alias.Value}' referenced: put text that begins with * in quotes"
+                // Without its name, which may be a password.
+                "unknown anchor referenced: put text that begins with * in quotes"
             );
         CountAll(node.Value, depth);
         return node with { Value = node.Value?.DeepClone() };

@@ -45,8 +45,12 @@ internal static partial class YamlScalar
         var plain = text.Replace("_", "", StringComparison.Ordinal);
         if (TryInteger(plain, out var integer))
             return integer;
-        return FloatShape().IsMatch(plain)
-            ? Finite(double.Parse(plain, NumberStyles.Float, CultureInfo.InvariantCulture), text)
+        // As in Go, 12e4567 is text.
+        return
+            FloatShape().IsMatch(plain)
+            && double.Parse(plain, NumberStyles.Float, CultureInfo.InvariantCulture) is var number
+            && double.IsFinite(number)
+            ? JsonValue.Create(number)
             : JsonValue.Create(text);
     }
 

@@ -16,15 +16,20 @@ internal sealed class AddOnSet : IDisposable
             throw new Admin.ClusterException($"--archives {archives} is not a folder", 2);
         (File, Charts, Ingress, Components) = (files.File, files.Charts, ingress, options.Components);
         var texts = files.Manifests.Texts();
-        Manifests = new(ingress is null ? texts : [.. texts, new("the ingress", ingress.Render())], DryRun: false, options.Prune)
+        Manifests = new(
+            ingress is null ? texts : [.. texts, new("the ingress", ingress.Render())],
+            DryRun: false,
+            options.Prune.HasFlag(PruneScope.Data)
+        )
         {
-            ChartNamespaces = [.. Charts.Select(chart => chart.Settings.Namespace).Distinct()],
+            Charts = new() { Namespaces = [.. Charts.Select(chart => chart.Settings.Namespace).Distinct()] },
         };
         Objects = [.. ManifestFiles.Parse(Manifests.Files).Documents.Select(document => new ClusterObject(document, "default"))];
         Images = [.. File.Images.Select(path => new ImageArchive(path))];
         EnforcesBaseline = !File.Cluster.ApiServerArguments.Any(flag =>
             flag.Key is "admission-control-config-file" or "disable-admission-plugins"
         );
+        Uninstalls = options.Prune.HasFlag(PruneScope.Releases);
         Store = new(File.Registries, options.Archives);
     }
 
@@ -38,6 +43,9 @@ internal sealed class AddOnSet : IDisposable
     public IReadOnlyList<ClusterObject> Objects { get; }
 
     public IReadOnlyList<Chart> Charts { get; }
+
+    /// <summary>Whether the releases that have left the file may go.</summary>
+    public bool Uninstalls { get; }
 
     public ChartStore Store { get; }
 

@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.ApplySets;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Charts;
 using Ballast.Apply.Facts;
@@ -17,7 +18,7 @@ internal interface IClusterAccess
     Task<string> KubeconfigAsync(CancellationToken cancel);
 }
 
-/// <summary>Compares the nodes' images and the cluster's releases with the file, and changes nothing.</summary>
+/// <summary>Compares the nodes' images, the cluster's releases and its manifests' objects with the file, and changes nothing.</summary>
 internal sealed class AddOnSurveyor(AddOnSet addOns, IClusterAccess cluster)
 {
     public async Task<Survey> RunAsync(Survey survey, IApplyProgress progress, CancellationToken cancel)
@@ -31,9 +32,18 @@ internal sealed class AddOnSurveyor(AddOnSet addOns, IClusterAccess cluster)
     private async Task<Survey> RunAsync(Survey survey, CancellationToken cancel)
     {
         var images = await ImagesAsync(survey, cancel);
-        var releases = await ReleasesAsync(survey, cancel);
-        string[] warnings = [.. releases.Warnings, .. addOns.Ingress?.Warnings ?? []];
-        return survey with { AddOns = images with { Releases = releases.Releases, Warnings = warnings, Skipped = releases.Skipped } };
+        var (objects, manifests) = await ObjectsAsync(survey, cancel);
+        return survey with
+        {
+            Cluster = survey.Cluster is { } known ? known with { ManifestChanges = manifests.Changes } : null,
+            AddOns = objects with
+            {
+                MissingImages = images.MissingImages,
+                Problems = images.Problems,
+                PrunedLast = manifests.PrunedLast,
+                Warnings = [.. manifests.Warnings, .. objects.Warnings, .. addOns.Store.Warnings, .. addOns.Ingress?.Warnings ?? []],
+            },
+        };
     }
 
     private async Task<AddOnFacts> ImagesAsync(Survey survey, CancellationToken cancel)
@@ -80,24 +90,66 @@ internal sealed class AddOnSurveyor(AddOnSet addOns, IClusterAccess cluster)
     }
 
     /// <summary>An API that does not answer is no problem of the plan: this run may be what repairs it.</summary>
-    private async Task<AddOnFacts> ReleasesAsync(Survey survey, CancellationToken cancel)
+    private async Task<(AddOnFacts, ManifestOutcome)> ObjectsAsync(Survey survey, CancellationToken cancel)
     {
+        var unknown = new AddOnFacts { Holdings = addOns.Manifests.Charts with { Objects = addOns.Charts.Count > 0 ? null : [] } };
         if (survey is { Cluster: null, Restore: not null } && addOns.Charts.Count > 0)
-            return new() { Warnings = ["the releases are restored as they were: run apply again to compare them with the file's charts"] };
-        if (survey.Cluster is null)
-            return new() { Releases = await new ChartSurveyor(addOns, cluster: null).RunAsync([], cancel) };
+            return (
+                unknown with
+                {
+                    Warnings = ["the releases are restored as they were: run apply again to compare them with the file's charts"],
+                },
+                new([], [])
+            );
         try
         {
-            var installed = await cluster.ControlPlane.AskAsync(new ListReleases(), cancel);
-            if (installed.Count + addOns.Charts.Count == 0)
-                return new();
-            using var api = new ChartCluster(await cluster.KubeconfigAsync(cancel));
-            return new() { Releases = await ApiFailures.TranslateAsync(() => new ChartSurveyor(addOns, api).RunAsync(installed, cancel)) };
+            var installed = survey.Cluster is null ? [] : await cluster.ControlPlane.AskAsync(new ListReleases(), cancel);
+            unknown = installed.Count > 0 ? new() { Holdings = unknown.Holdings with { Objects = null } } : unknown;
+            using var api =
+                survey.Cluster is null || installed.Count + addOns.Charts.Count == 0
+                    ? null
+                    : new ChartCluster(await cluster.KubeconfigAsync(cancel));
+            return await ApiFailures.TranslateAsync(() => CompareAsync(survey, new(addOns, api), installed, cancel));
         }
         catch (Exception silent) when (silent is ClusterException or IOException or TimeoutException)
         {
             var sentence = $"the releases of Helm are left as they are: {silent.Message}";
-            return addOns.Charts.Count > 0 ? new() { Skipped = [sentence] } : new() { Warnings = [sentence] };
+            var facts = addOns.Charts.Count > 0 ? unknown with { Skipped = [sentence] } : unknown with { Warnings = [sentence] };
+            return (facts, await ManifestsAsync(survey, facts.Holdings, cancel));
+        }
+    }
+
+    /// <summary>What the manifests may prune depends on the charts, and what a release loses on what they prune.</summary>
+    private async Task<(AddOnFacts, ManifestOutcome)> CompareAsync(
+        Survey survey,
+        ChartSurveyor charts,
+        IReadOnlyList<ReleaseName> installed,
+        CancellationToken cancel
+    )
+    {
+        var owners = await charts.RunAsync(installed, cancel);
+        var isKnown = !owners.Releases.Any(release => release.Facts?.Change is ReleaseChange.Pending or ReleaseChange.Refused);
+        var holdings = addOns.Manifests.Charts with
+        {
+            Objects = isKnown ? owners.HeldByReleases(addOns.Uninstalls) : null,
+            AreChanging = owners.Releases.Any(release => release.Facts?.Rendered is not null),
+        };
+        var manifests = await ManifestsAsync(survey, holdings, cancel);
+        return (new() { Holdings = holdings, Releases = await charts.ChangesAsync(owners, manifests.Pruned, cancel) }, manifests);
+    }
+
+    /// <summary>A refusal is only a warning: it may come from a webhook on the very host that this run is to bring back.</summary>
+    private async Task<ManifestOutcome> ManifestsAsync(Survey survey, ChartHoldings charts, CancellationToken cancel)
+    {
+        try
+        {
+            return survey.Cluster is null
+                ? new([], [])
+                : await cluster.ControlPlane.AskAsync(addOns.Manifests with { DryRun = true, Charts = charts }, cancel);
+        }
+        catch (Exception refused) when (refused is ClusterException or IOException)
+        {
+            return new(["the changes are not known"], [$"the manifests cannot be applied as things are: {refused.Message}"]);
         }
     }
 }

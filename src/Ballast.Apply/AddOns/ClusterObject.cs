@@ -32,12 +32,22 @@ internal sealed class ClusterObject(JsonObject document, string usualNamespace)
             _ => null,
         };
 
+    /// <summary>Those that its pods name.</summary>
+    public IEnumerable<ObjectId> MountedClaims =>
+        from volume in ((Pod?["spec"] as JsonObject)?["volumes"] as JsonArray ?? []).OfType<JsonObject>()
+        let name = (volume["persistentVolumeClaim"] as JsonObject)?.StringAt("claimName")
+        where name is not null
+        select new ObjectId("PersistentVolumeClaim", Namespace, name);
+
+    public bool HasClaims => MountedClaims.Any() || At("spec")?["volumeClaimTemplates"] is JsonArray { Count: > 0 };
+
     /// <summary>The <see cref="Kind"/> that it defines; null unless it is a CustomResourceDefinition.</summary>
     public string? Defines => Kind == ManifestSet.DefinitionKind ? $"{At("spec", "names")?["kind"]}.{At("spec")?["group"]}" : null;
 
     /// <summary>What a definition adds to Helm's <c>.Capabilities.APIVersions</c>.</summary>
     public IEnumerable<string> DefinedVersions =>
         from version in (Kind == ManifestSet.DefinitionKind ? At("spec")?["versions"] as JsonArray : null)?.OfType<JsonObject>() ?? []
+        where $"{version["served"]}" != "false"
         let groupVersion = $"{At("spec")!["group"]}/{version["name"]}"
         from suffix in (string[])["", $"/{At("spec", "names")?["kind"]}"]
         select groupVersion + suffix;

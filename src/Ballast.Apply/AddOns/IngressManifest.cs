@@ -130,7 +130,9 @@ internal sealed class IngressManifest(IngressSettings settings, IReadOnlyList<st
 
     private string[] Domains => _hasZones ? ["kubernetes.io/hostname", ClusterFileHost.ZoneLabel] : ["kubernetes.io/hostname"];
 
-    private string[] Arguments =>
+    private string[] Arguments => [.. OwnArguments.ExceptBy(settings.ExtraArguments.Select(NameOf), NameOf), .. settings.ExtraArguments];
+
+    private string[] OwnArguments =>
         [
             "--global.checknewversion=false",
             "--entrypoints.web.address=:80",
@@ -140,6 +142,12 @@ internal sealed class IngressManifest(IngressSettings settings, IReadOnlyList<st
             "--ping=true",
             "--metrics.prometheus=true",
             $"--providers.kubernetesingress.ingressendpoint.publishedservice={Namespace}/{Name}",
+            // Otherwise a path without pods goes to the application of a shorter one.
+            "--providers.kubernetesingress.allowemptyservices=true",
+            "--providers.kubernetesingress.strictprefixmatching=true",
+            // For a whole request with its body. Without any, a client that sends nothing would keep its connection for ever.
+            "--entrypoints.web.transport.respondingtimeouts.readtimeout=6h",
+            "--entrypoints.websecure.transport.respondingtimeouts.readtimeout=6h",
             // The default, two seconds, would be added to every failover.
             "--providers.providersthrottleduration=500ms",
             .. settings.IsDefaultClass ? [] : (string[])[$"--providers.kubernetesingress.ingressclass={IngressSettings.ClassName}"],
@@ -155,6 +163,8 @@ internal sealed class IngressManifest(IngressSettings settings, IReadOnlyList<st
     /// <summary>Required, or both replicas would start on the node that is Ready first. A new revision may surge.</summary>
     private static string Apart(string domain) =>
         $"{{topologyKey: {domain}, labelSelector: {{matchLabels: {Labels}}}, matchLabelKeys: [pod-template-hash]}}";
+
+    private static string NameOf(string argument) => argument.Split('=')[0].ToLowerInvariant();
 
     private static bool IsTolerable(V1Taint taint) => taint.Effect == "PreferNoSchedule";
 

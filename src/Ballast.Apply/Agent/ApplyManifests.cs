@@ -7,8 +7,10 @@ namespace Ballast.Apply.Agent;
 /// <param name="Prune">Whether objects go too that take data along.</param>
 internal sealed record ApplyManifests(IReadOnlyList<KeyValuePair<string, string>> Files, bool DryRun, bool Prune) : Request<ManifestOutcome>
 {
-    /// <inheritdoc cref="ManifestSet.ChartNamespaces"/>
-    public IReadOnlyList<string> ChartNamespaces { get; init; } = [];
+    public ChartHoldings Charts { get; init; } = new();
+
+    /// <inheritdoc cref="ManifestSet.IsBeforeUninstalls"/>
+    public bool IsBeforeUninstalls { get; init; }
 
     /// <summary>Only apply what needs no chart, and prune nothing.</summary>
     public bool IsBeforeCharts { get; init; }
@@ -19,7 +21,8 @@ internal sealed record ApplyManifests(IReadOnlyList<KeyValuePair<string, string>
         var set = new ManifestSet(api, ManifestFiles.Parse(Files), agent.Steps, agent.Time)
         {
             PrunesData = Prune,
-            ChartNamespaces = ChartNamespaces,
+            Charts = Charts,
+            IsBeforeUninstalls = IsBeforeUninstalls,
         };
         if (IsBeforeCharts)
         {
@@ -28,10 +31,21 @@ internal sealed record ApplyManifests(IReadOnlyList<KeyValuePair<string, string>
         }
         var all = await set.RunAsync(DryRun, cancel);
         var changed = all.Where(change => change.Action is not (ManifestAction.Unchanged or ManifestAction.Kept));
-        return new([.. changed.Select(change => change.ToString())], [.. ManifestChange.Warnings(all)]);
+        var pruned = all.Where(change => change.Action == ManifestAction.Pruned).ToList();
+        return new([.. changed.Select(change => change.ToString())], [.. ManifestChange.Warnings(all)])
+        {
+            Pruned = [.. pruned.Select(change => change.Id)],
+            PrunedLast = [.. pruned.Where(change => change.IsPrerequisite).Select(change => $"{change}")],
+        };
     }
 }
 
 /// <param name="Changes">What has changed, or would.</param>
 /// <param name="Warnings">What has left the manifests, and holds data.</param>
-internal sealed record ManifestOutcome(IReadOnlyList<string> Changes, IReadOnlyList<string> Warnings);
+internal sealed record ManifestOutcome(IReadOnlyList<string> Changes, IReadOnlyList<string> Warnings)
+{
+    public IReadOnlyList<ObjectId> Pruned { get; init; } = [];
+
+    /// <summary>Those of the changes that wait if a release is uninstalled in the same run.</summary>
+    public IReadOnlyList<string> PrunedLast { get; init; } = [];
+}

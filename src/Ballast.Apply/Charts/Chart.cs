@@ -1,13 +1,23 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
-using Ballast.ApiMachinery.Yaml;
+using Ballast.ApiMachinery.Objects;
+using Ballast.Client;
 using Ballast.ComponentBase.Configuration;
+using k8s.Models;
 
 namespace Ballast.Apply.Charts;
 
 internal sealed record ReleaseName(string Namespace, string Name)
 {
+    public const string NameAnnotation = "meta.helm.sh/release-name";
+    public const string NamespaceAnnotation = "meta.helm.sh/release-namespace";
+
+    /// <summary>The release that has last written an object; null if none has.</summary>
+    public static ReleaseName? Of(PartialObjectMetadata live) =>
+        live.GetAnnotation(NameAnnotation) is { } name ? new(live.GetAnnotation(NamespaceAnnotation) ?? "", name) : null;
+
     public override string ToString() => $"{Namespace}/{Name}";
 }
 
@@ -30,10 +40,29 @@ internal sealed record Chart(ChartSettings Settings, IReadOnlyList<string> Value
         file.Check(message => new ClusterException($"chart {settings.Name}: {message}", 2));
         JsonNode[] inline = settings.Values is { } values ? [values] : [];
         var all = file.Documents.Select(document => document.Value!).Concat(inline).ToList();
-        // Helm 3.17 reads only the first document of a file, and no Helm reads an emoji as JSON escapes it.
-        string[] texts = file.Documents.Count == 1 ? [file.Text, .. inline.Select(YamlWriter.Write)] : [.. all.Select(YamlWriter.Write)];
+        // Helm 3.17 reads only the first document of a file.
+        string[] texts = file.Documents.Count == 1 ? [file.Text, .. inline.Select(ValuesText.Of)] : [.. all.Select(ValuesText.Of)];
         return new(settings, texts, string.Join('\n', all.Select(document => document.ToJsonString())), file.Warnings);
     }
+
+    /// <summary>A schema's or a template's error may quote a value. Those that are shorter than a PIN would hide ordinary words.</summary>
+    public string WithoutValues(string error) =>
+        PlainValues
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .SelectMany(json => Scalars(JsonNode.Parse(json, null, JsonText.Stored)))
+            .SelectMany(value => value.Split('\n', '\t', '"', '\'', '\\'))
+            .Select(part => string.Join(' ', part.Split((char[])[], StringSplitOptions.RemoveEmptyEntries)))
+            .Where(part => part.Length >= 4 && part is not ("true" or "false") && error.Contains(part, StringComparison.Ordinal))
+            .OrderByDescending(part => part.Length)
+            .Aggregate(error, (text, part) => Regex.Replace(text, $@"(?<!(?<!\\)[\w./]){Regex.Escape(part)}(?![\w/])", "(hidden)"));
+
+    private static IEnumerable<string> Scalars(JsonNode? node) =>
+        node switch
+        {
+            JsonObject map => map.SelectMany(field => Scalars(field.Value)),
+            JsonArray list => list.SelectMany(Scalars),
+            _ => [$"{node}"],
+        };
 
     private static string? ProblemAt(string path) =>
         File.Exists(path) || File.Exists(Path.Join(path, "Chart.yaml")) ? null

@@ -1,6 +1,8 @@
+using Ballast.ApiMachinery.Objects;
 using Ballast.Apply.AddOns;
 using Ballast.Client;
 using Ballast.Client.Discovery;
+using k8s.Autorest;
 
 namespace Ballast.Apply.Charts;
 
@@ -23,6 +25,24 @@ internal sealed class ChartCluster(string kubeconfig) : IDisposable
             return null;
         var space = served.IsNamespaced ? item.Namespace : null;
         return await served.Client.FindAsync(space, item.Name, cancel) is { } live ? (served, space, live) : null;
+    }
+
+    /// <summary>As Helm's <c>.Capabilities.APIVersions</c> has them.</summary>
+    public async Task<HashSet<string>> ApiVersionsAsync(CancellationToken cancel)
+    {
+        return [.. (await Task.WhenAll((await Kinds.VersionsAsync(cancel)).Select(WithKindsAsync))).SelectMany(names => names)];
+
+        async Task<IEnumerable<string>> WithKindsAsync(GroupVersion version)
+        {
+            try
+            {
+                return [$"{version}", .. (await Kinds.ResourcesOfAsync(version, cancel)).Select(served => $"{version}/{served.Kind}")];
+            }
+            catch (HttpOperationException)
+            {
+                return [$"{version}"]; // An extension server is down, which Helm puts up with too.
+            }
+        }
     }
 
     public void Dispose() => Api.Dispose();

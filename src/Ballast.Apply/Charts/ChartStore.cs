@@ -14,6 +14,9 @@ internal sealed class ChartStore(IReadOnlyList<RegistrySettings> registries, str
     private DirectoryInfo? _folder;
     private Helm? _helm;
 
+    /// <summary>About Helm, once it has been needed.</summary>
+    public IEnumerable<string> Warnings => _helm?.Warning is { } warning ? [warning] : [];
+
     public async Task<Helm> HelmAsync(CancellationToken cancel) => _helm ??= await Helm.FindAsync(cancel);
 
     /// <summary>
@@ -22,8 +25,8 @@ internal sealed class ChartStore(IReadOnlyList<RegistrySettings> registries, str
     /// </summary>
     public async Task<string> DigestAsync(Chart chart, CancellationToken cancel) =>
         chart.Settings is { IsLocal: false } remote
-            ? ChartArchive.Hash(remote.Repository, remote.Chart, remote.Version, chart.PlainValues)
-            : ChartArchive.Hash((await ArchiveAsync(chart, cancel)).Digest, chart.PlainValues);
+            ? ChartArchive.Hash(remote.Repository, remote.Chart, remote.Version, ValuesOf(chart))
+            : ChartArchive.Hash((await ArchiveAsync(chart, cancel)).Digest, ValuesOf(chart));
 
     /// <exception cref="ClusterException">It cannot be had, or has another version.</exception>
     public async Task<ChartArchive> ArchiveAsync(Chart chart, CancellationToken cancel)
@@ -51,10 +54,13 @@ internal sealed class ChartStore(IReadOnlyList<RegistrySettings> registries, str
 
     public void Dispose() => _folder?.Delete(recursive: true);
 
+    /// <summary>Whoever turns <c>crds: apply</c> on wants them applied now.</summary>
+    private static string ValuesOf(Chart chart) => chart.PlainValues + (chart.Settings.Crds == CrdPolicy.Apply ? "\ncrds" : "");
+
     /// <summary>As in Helm, a version need not name its build.</summary>
     private static bool IsExactly(string asked, string version) => asked == version || asked == version.Split('+')[0];
 
-    private string FolderOf(Chart chart, string part) =>
+    public string FolderOf(Chart chart, string part) =>
         (_folder ??= Directory.CreateTempSubdirectory("ballast-charts-")).CreateSubdirectory($"{chart.Release}/{part}").FullName;
 
     private async Task<string> FetchAsync(ChartSettings chart, string folder, CancellationToken cancel)

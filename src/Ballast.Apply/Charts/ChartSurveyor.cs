@@ -1,8 +1,8 @@
 using Ballast.Admin;
+using Ballast.Admin.ApplySets;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Facts;
 using Ballast.Backups.History;
-using Ballast.Monitoring.Observations;
 
 namespace Ballast.Apply.Charts;
 
@@ -13,26 +13,67 @@ internal sealed class ChartSurveyor(AddOnSet addOns, ChartCluster? cluster)
     private readonly ChartRenderer _renderer = new(addOns, cluster);
 
     /// <param name="installed">The releases that have come from the file.</param>
-    /// <returns>Those that differ. A release that defines kinds is uninstalled last, since the others may use them.</returns>
-    public async Task<IReadOnlyList<ReleaseFacts>> RunAsync(IReadOnlyList<ReleaseName> installed, CancellationToken cancel)
+    public async Task<Ownership> RunAsync(IReadOnlyList<ReleaseName> installed, CancellationToken cancel)
     {
-        List<Found> found = [];
+        List<SurveyedRelease> found = [];
         foreach (var chart in addOns.Charts)
-            found.Add(await WithHistoryAsync(chart.Release, history => CompareAsync(chart, history, cancel), cancel));
+            found.Add(
+                await WithHistoryAsync(chart.Release, history => CompareAsync(chart, history, cancel), cancel) with
+                {
+                    Chart = chart,
+                }
+            );
         foreach (var release in installed.Except(addOns.Charts.Select(chart => chart.Release)))
             found.Add(await WithHistoryAsync(release, history => LeavingAsync(release, history, cancel), cancel));
-        // Only now is it known which objects have moved to another chart.
-        var needed = found.Exists(release => release.Leaving.Count > 0) ? NeededBy(found) : null;
-        List<ReleaseFacts> differing = [];
-        foreach (var release in found.Where(r => r.Facts is not null).OrderBy(DefinesKindsAndLeaves))
-            differing.Add(cluster is null ? release.Facts! : await WithLossesAsync(release, needed, cancel));
-        return differing;
-
-        static bool DefinesKindsAndLeaves(Found release) =>
-            release.Facts!.Change == ReleaseChange.Uninstall && release.Leaving.Any(item => item.Defines is not null);
+        var served = cluster is null ? [] : (await cluster.Kinds.DiscoverAsync(cancel)).Resources;
+        return new(
+            addOns.Objects,
+            found,
+            [
+                ManifestSet.DefinitionKind,
+                .. served.Where(kind => !kind.IsNamespaced).Select(kind => $"{kind.Kind}.{kind.Resource.Group}".TrimEnd('.')),
+            ]
+        );
     }
 
-    private async Task<Found> WithHistoryAsync(ReleaseName release, Func<ReleaseHistory, Task<Found>> survey, CancellationToken cancel)
+    /// <param name="pruned">What the manifests delete in the same run.</param>
+    /// <returns>Those that differ. A release that defines kinds is uninstalled last, since the others may use them.</returns>
+    public async Task<IReadOnlyList<ReleaseFacts>> ChangesAsync(Ownership owners, IReadOnlyList<ObjectId> pruned, CancellationToken cancel)
+    {
+        List<ReleaseFacts> differing = [];
+        foreach (
+            var release in owners
+                .Releases.Where(r => r.Facts is not null)
+                .OrderBy(r => r.Leaves && r.Now.All.Any(item => item.Defines is not null))
+        )
+        {
+            try
+            {
+                differing.Add(await DecideAsync(release));
+            }
+            catch (ClusterException refused)
+            {
+                differing.Add(new(release.Name, ReleaseChange.Refused) { Detail = refused.Message });
+            }
+        }
+        return differing;
+
+        async Task<ReleaseFacts> DecideAsync(SurveyedRelease release)
+        {
+            if (release.Facts!.Change is ReleaseChange.Pending or ReleaseChange.Refused)
+                return release.Facts;
+            var facts = cluster is null ? release.Facts : await new ReleaseEffects(release, owners, pruned, cluster).DecideAsync(cancel);
+            return release.Chart is null
+                ? facts
+                : await new ChartDefinitions(release.Chart, cluster).PlanAsync(release, facts, owners, cancel);
+        }
+    }
+
+    private async Task<SurveyedRelease> WithHistoryAsync(
+        ReleaseName release,
+        Func<ReleaseHistory, Task<SurveyedRelease>> survey,
+        CancellationToken cancel
+    )
     {
         var history = cluster is null ? new([]) : await ReleaseHistory.ReadAsync(cluster.Api, release, cancel);
         try
@@ -45,7 +86,7 @@ internal sealed class ChartSurveyor(AddOnSet addOns, ChartCluster? cluster)
         }
     }
 
-    private async Task<Found> CompareAsync(Chart chart, ReleaseHistory history, CancellationToken cancel)
+    private async Task<SurveyedRelease> CompareAsync(Chart chart, ReleaseHistory history, CancellationToken cancel)
     {
         var release = chart.Release;
         ReleaseSteps.RefuseForeign(chart, history);
@@ -54,63 +95,29 @@ internal sealed class ChartSurveyor(AddOnSet addOns, ChartCluster? cluster)
         if (history.Matches(await addOns.Store.DigestAsync(chart, cancel)))
             return new(release, history, null);
         var (archive, rendered) = (await addOns.Store.ArchiveAsync(chart, cancel), await _renderer.RenderAsync(chart, history, cancel));
-        if (await new PodSecurityCheck(addOns, cluster).ProblemAsync(rendered, cancel) is { } problem)
+        var hooks = rendered.HooksOf(history.NextAction);
+        if (await new PodSecurityCheck(addOns, cluster).ProblemAsync(rendered with { Hooks = hooks }, cancel) is { } problem)
             throw new ClusterException(problem);
-        var before = ClusterObject.In(history.Current?.Manifest ?? "", release.Namespace);
         var old = history.Deployed?.ChartVersion is { } version && version != archive.Version ? $"{version} → " : "";
-        var facts = new ReleaseFacts(release, history.Deployed is null ? ReleaseChange.Install : ReleaseChange.Upgrade)
+        var facts = new ReleaseFacts(release, history.HasWorked ? ReleaseChange.Upgrade : ReleaseChange.Install)
         {
             Detail = $"chart {archive.Name} {old}{archive.Version}{RemarkOn(history)}",
-            Diff = [.. Diff(before, rendered).Select(UntrustedText.Printable)],
+            Diff = [.. Diff(history.Current?.Contents.Objects ?? [], rendered)],
+            Hooks = hooks,
             Rendered = rendered,
         };
-        return new(release, history, facts) { Leaving = [.. before.ExceptBy(rendered.Objects.Select(item => item.Key), item => item.Key)] };
+        return new(release, history, facts) { ChartName = archive.Name };
     }
 
-    private async Task<Found> LeavingAsync(ReleaseName release, ReleaseHistory history, CancellationToken cancel)
+    private async Task<SurveyedRelease> LeavingAsync(ReleaseName release, ReleaseHistory history, CancellationToken cancel)
     {
         if (!history.IsOurs)
             return new(release, history, null);
         if (history is { IsPending: true, WasInterrupted: false })
             return new(release, history, new(release, ReleaseChange.Pending) { Detail = history.Last!.Status });
-        if (addOns.Manifests.Prune)
+        if (addOns.Uninstalls)
             await addOns.Store.HelmAsync(cancel);
-        return new(release, history, new(release, ReleaseChange.Uninstall))
-        {
-            Leaving = ClusterObject.In(history.Last!.Manifest, release.Namespace),
-        };
-    }
-
-    private NeededObjects NeededBy(List<Found> releases) =>
-        new(
-            [
-                .. addOns.Objects,
-                .. releases
-                    .Where(found => found.Facts?.Change != ReleaseChange.Uninstall)
-                    .SelectMany(found =>
-                        found.Facts?.Rendered?.Objects ?? ClusterObject.In(found.History.Current?.Manifest ?? "", found.Release.Namespace)
-                    ),
-            ],
-            releases.Select(found => found.Release.Namespace),
-            cluster!
-        );
-
-    private async Task<ReleaseFacts> WithLossesAsync(Found release, NeededObjects? needed, CancellationToken cancel)
-    {
-        var (facts, leaving) = (release.Facts!, release.Leaving);
-        // An install deletes nothing of the failed one before it.
-        var kept = needed is null || facts.Change == ReleaseChange.Install ? leaving : await needed.AmongAsync(leaving, cancel);
-        var deleted = leaving.Except(kept).Where(ReleaseLosses.IsDeleted).ToHashSet();
-        var lines = leaving.Select(item => $"{item} {(deleted.Contains(item) ? "deleted" : "leaves the release, and is kept")}");
-        return facts with
-        {
-            Kept = kept,
-            Diff = [.. facts.Diff, .. lines.Select(UntrustedText.Printable)],
-            Losses = await new ReleaseLosses(cluster!).OfAsync(
-                [.. deleted, .. facts.Rendered?.Hooks.Where(ReleaseLosses.IsRecreated) ?? []],
-                cancel
-            ),
-        };
+        return new(release, history, new(release, ReleaseChange.Uninstall));
     }
 
     private static string RemarkOn(ReleaseHistory history) =>
@@ -120,22 +127,15 @@ internal sealed class ChartSurveyor(AddOnSet addOns, ChartCluster? cluster)
         : "";
 
     /// <summary>A new object is only named. The values of Secrets are hidden.</summary>
-    private static IEnumerable<string> Diff(List<ClusterObject> before, RenderedChart after)
+    private static IEnumerable<string> Diff(IReadOnlyList<ClusterObject> before, ReleaseContents after)
     {
         var old = before.DistinctBy(item => item.Key).ToDictionary(item => item.Key, item => item.Document);
-        return [.. after.Objects.SelectMany(Changes), .. after.Hooks.Select(item => $"{item} runs as a hook")];
+        return after.Objects.SelectMany(Changes);
 
         IEnumerable<string> Changes(ClusterObject item) =>
             !old.TryGetValue(item.Key, out var document) ? [$"{item} created"]
             : FieldChange.Between(document, item.Document, showsSecrets: false) is [_, ..] fields
                 ? [$"{item} configured", .. fields.SelectMany(field => field.Lines()).Select(line => $"  {line}")]
             : [];
-    }
-
-    /// <param name="Facts">Null if the release is left alone.</param>
-    private sealed record Found(ReleaseName Release, ReleaseHistory History, ReleaseFacts? Facts)
-    {
-        /// <summary>The objects that it has, and will not have.</summary>
-        public IReadOnlyList<ClusterObject> Leaving { get; init; } = [];
     }
 }

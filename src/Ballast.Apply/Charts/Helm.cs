@@ -16,6 +16,7 @@ internal sealed partial class Helm
 
     /// <summary>The first with <c>--take-ownership</c>.</summary>
     private static readonly Version Oldest = new(3, 17);
+    private static readonly Version NewestTested = new(4, 2);
 
     private readonly string _program;
 
@@ -23,6 +24,13 @@ internal sealed partial class Helm
 
     /// <summary>Like the manifests, a release takes its fields back from other managers. Helm 3 does that anyway.</summary>
     public IReadOnlyList<string> TakingFields { get; private set; } = [];
+
+    public string? Warning { get; private set; }
+
+    internal static string? WarningAbout(Version version) =>
+        version > NewestTested
+            ? $"Helm {version} is newer than {NewestTested}, the newest that is tested. Ballast edits Helm's records, so try a change on ballast up first"
+            : null;
 
     public static async Task<Helm> FindAsync(CancellationToken cancel)
     {
@@ -34,6 +42,7 @@ internal sealed partial class Helm
         if (!Version.TryParse(MinorVersion().Match(said).Value, out var version) || version < Oldest)
             throw new ClusterException($"{helm._program} is {said.Trim()}: install Helm {Oldest} or later");
         helm.TakingFields = version.Major > 3 ? ["--server-side=true", "--force-conflicts"] : [];
+        helm.Warning = WarningAbout(version);
         return helm;
     }
 

@@ -18,7 +18,7 @@ internal sealed class PodSecurityCheck(AddOnSet addOns, ChartCluster? cluster)
     private static readonly string[] References = ["serviceAccountName", "serviceAccount", "priorityClassName", "runtimeClassName"];
 
     /// <returns>The first such pod, with the remedy; null if there is none.</returns>
-    public async Task<string?> ProblemAsync(RenderedChart chart, CancellationToken cancel)
+    public async Task<string?> ProblemAsync(ReleaseContents chart, CancellationToken cancel)
     {
         foreach (var workload in chart.All.Where(item => item.Pod is not null && item.Namespace != "kube-system"))
         {
@@ -29,7 +29,7 @@ internal sealed class PodSecurityCheck(AddOnSet addOns, ChartCluster? cluster)
         return null;
     }
 
-    private async Task<string?> ViolationAsync(ClusterObject workload, RenderedChart chart, CancellationToken cancel)
+    private async Task<string?> ViolationAsync(ClusterObject workload, ReleaseContents chart, CancellationToken cancel)
     {
         var wanted = addOns
             .Objects.Concat(chart.Objects)

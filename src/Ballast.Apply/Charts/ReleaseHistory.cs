@@ -20,12 +20,29 @@ internal sealed class ReleaseHistory(IEnumerable<ReleaseRecord> records)
     public ReleaseRecord? Last => _records.LastOrDefault();
 
     /// <summary>The revision that works, and that a failed upgrade goes back to; null if there is none.</summary>
-    public ReleaseRecord? Deployed => Exists ? _records.FindLast(record => record.Status == "deployed") : null;
+    public ReleaseRecord? Deployed => Life.FirstOrDefault(record => record.Status == "deployed");
 
     /// <summary>The revision whose objects the cluster has, even if it never worked.</summary>
     public ReleaseRecord? Current => Deployed ?? (Exists ? Last : null);
 
     public bool Exists => Last is { Status: not "uninstalled" };
+
+    /// <summary>
+    /// A rollback that fails leaves no revision deployed. Only upgrades and rollbacks drop old revisions, so a history without its
+    /// beginning counts too.
+    /// </summary>
+    public bool HasWorked =>
+        Life.Any(record => record.Status is not ("failed" or "pending-install"))
+        || (_records is [{ Revision: > 1 }, ..] && !_records.Exists(record => record.IsEnd));
+
+    /// <summary>A release that never worked is installed again, for its hooks.</summary>
+    public string NextAction => HasWorked ? "upgrade" : "install";
+
+    /// <summary>Helm makes no revision after the last one, until that is <see cref="Ended"/>.</summary>
+    public bool IsInTheWay => IsPending || Last?.Status == "unknown";
+
+    /// <summary>The revisions since it was last uninstalled, the newest first.</summary>
+    private IEnumerable<ReleaseRecord> Life => Enumerable.Reverse(_records).TakeWhile(record => !record.IsEnd);
 
     public bool IsOurs => Exists && Last!.Label(RevisionLabel) is not null;
 
@@ -55,10 +72,15 @@ internal sealed class ReleaseHistory(IEnumerable<ReleaseRecord> records)
         && _records.Find(record => record.Revision == last.Number(RevisionLabel)) is { } ours
         && (ours == last || (ours.Manifest == last.Manifest && JsonNode.DeepEquals(ours.Release["config"], last.Release["config"])));
 
-    /// <summary>The command that makes the next revision. A release that never worked is installed again, for its hooks.</summary>
+    /// <summary>The last record, in a status from which Helm goes on, and that still tells whether the release has worked.</summary>
+    public V1Secret Ended() => Last!.With(HasWorked && Deployed is null ? "superseded" : "failed", "Interrupted");
+
+    /// <summary>The command that makes the next revision.</summary>
     public string[] NextRevision(string digest) =>
         [
-            .. Deployed is null ? (string[])["install", "--replace"] : ["upgrade", "--reset-values"],
+            NextAction,
+            HasWorked ? "--reset-values" : "--replace",
+            "--skip-crds",
             $"--labels={DigestLabel}={digest},{RevisionLabel}={(Last?.Revision ?? 0) + 1}",
         ];
 

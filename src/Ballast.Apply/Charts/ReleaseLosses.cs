@@ -15,11 +15,10 @@ internal sealed class ReleaseLosses(ChartCluster cluster)
 {
     public const string Policy = "helm.sh/resource-policy";
 
-    private const string Claim = "PersistentVolumeClaim";
+    public const string Claim = "PersistentVolumeClaim";
 
-    public async Task<List<Loss>> OfAsync(IEnumerable<ClusterObject> leaving, CancellationToken cancel)
+    public async Task<List<Loss>> OfAsync(IReadOnlyList<ClusterObject> deleted, CancellationToken cancel)
     {
-        var deleted = leaving.Where(IsDeleted).ToList();
         var owners = deleted.Count > 0 ? await ClaimOwners.FindAsync(cluster.Kinds, cancel) : null;
         List<Loss> losses = [];
         foreach (var item in deleted)

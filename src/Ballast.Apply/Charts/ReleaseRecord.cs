@@ -26,24 +26,56 @@ internal sealed class ReleaseRecord(V1Secret secret)
 
     public string Manifest => Release.StringAt("manifest") ?? "";
 
-    public string? ChartVersion => ((Release["chart"] as JsonObject)?["metadata"] as JsonObject)?.StringAt("version");
+    /// <exception cref="Admin.ClusterException">It is not YAML.</exception>
+    public ReleaseContents Contents => field ??= ContentsOf(Release);
+
+    public string? ChartName => Chart?.StringAt("name");
+
+    public string? ChartVersion => Chart?.StringAt("version");
+
+    /// <summary>The release was uninstalled here. An install after that marks it as superseded.</summary>
+    public bool IsEnd =>
+        Status == "uninstalled"
+        || (Status == "superseded" && (Release["info"] as JsonObject)?.StringAt("description") == "superseded by new release");
+
+    private JsonObject? Chart => (Release["chart"] as JsonObject)?["metadata"] as JsonObject;
+
+    /// <param name="release">As Helm stores and prints it.</param>
+    public static ReleaseContents ContentsOf(JsonObject release)
+    {
+        var space = release.StringAt("namespace") ?? "";
+        var templates = (release["hooks"] as JsonArray ?? [])
+            .OfType<JsonObject>()
+            .Prepend(release)
+            .Select(part => part.StringAt("manifest") ?? "");
+        var definitions =
+            from file in ((release["chart"] as JsonObject)?["files"] as JsonArray ?? []).OfType<JsonObject>()
+            let name = file.StringAt("name") ?? ""
+            where name.StartsWith("crds/", StringComparison.Ordinal) && Path.GetExtension(name) is ".yaml" or ".yml" or ".json"
+            select Encoding.UTF8.GetString(Convert.FromBase64String(file.StringAt("data") ?? ""));
+        return ReleaseContents.Of(In(templates), In(definitions));
+
+        List<ClusterObject> In(IEnumerable<string> texts) => [.. texts.SelectMany(text => ClusterObject.In(text, space))];
+    }
 
     public string? Label(string key) => secret.GetLabel(key);
 
     public int? Number(string label) => int.TryParse(Label(label), CultureInfo.InvariantCulture, out var number) ? number : null;
 
-    /// <summary>The Secret with the status <c>failed</c>. Helm has no command that ends a pending revision.</summary>
-    public V1Secret AsFailed(string description)
+    /// <summary>The Secret with another status. Helm has no command that ends a pending revision.</summary>
+    public V1Secret With(string status, string description)
     {
         var info = Release.ObjectAt("info");
-        (info["status"], info["description"]) = ("failed", description);
-        secret.SetLabel("status", "failed");
+        (info["status"], info["description"]) = (status, description);
+        secret.SetLabel("status", status);
         return Encode();
     }
 
     /// <summary>The Secret with another manifest. An uninstall deletes all that is in it, whoever owns that now.</summary>
-    public V1Secret WithOnly(IEnumerable<ClusterObject> objects)
+    public V1Secret WithOnly(IEnumerable<ClusterObject> objects, bool keepsHooks)
     {
+        if (!keepsHooks)
+            Release.Remove("hooks");
         Release["manifest"] = string.Concat(objects.Select(item => $"---\n{YamlWriter.Write(item.Document)}\n"));
         return Encode();
     }

@@ -1,6 +1,7 @@
 using Ballast.Admin;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Apply.AddOns;
+using Ballast.Apply.Facts;
 using Ballast.Client;
 using k8s.Autorest;
 using k8s.Models;
@@ -33,27 +34,27 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
             .. chart.Settings.TakeOwnership ? (string[])["--take-ownership"] : [],
         ];
 
-    /// <param name="kept">Objects that leave the release, and must stay.</param>
     /// <exception cref="ClusterException">It has failed. An upgrade has been rolled back, and a first install stays as it is.</exception>
-    public async Task InstallAsync(Chart chart, RenderedChart rendered, IReadOnlyList<ClusterObject> kept, CancellationToken cancel)
+    public async Task InstallAsync(Chart chart, ReleaseFacts facts, CancellationToken cancel)
     {
         var history = await ReleaseHistory.ReadAsync(cluster.Api, chart.Release, cancel);
         RefuseForeign(chart, history);
-        if (history.WasInterrupted)
-            await cluster.Api.Resources<V1Secret>().UpdateAsync(history.Last!.AsFailed("Interrupted"), cancel);
-        await EnsureNamespaceAsync(chart.Release, rendered, cancel);
+        if (history.IsPending ? history.WasInterrupted : history.IsInTheWay)
+            await cluster.Api.Resources<V1Secret>().UpdateAsync(history.Ended(), cancel);
+        await EnsureNamespaceAsync(chart.Release, facts.Rendered!, cancel);
+        await new ChartDefinitions(chart, cluster).ApplyAsync(facts.Definitions, cancel);
         // A rollback would delete what the failed revision has taken over.
-        var before = ClusterObject.In(history.Deployed?.Manifest ?? "", chart.Settings.Namespace).Select(item => item.Key);
-        var guarded = history.Deployed is null ? [] : kept.Concat(rendered.Objects.ExceptBy(before, item => item.Key));
-        await new KeptObjects(cluster).DuringAsync(guarded, () => NextRevisionAsync(chart, history, rendered, cancel), cancel);
+        var before = (history.Current?.Contents.Objects ?? []).Select(item => item.Key);
+        var guarded = history.HasWorked ? facts.Kept.Concat(facts.Rendered!.Objects.ExceptBy(before, item => item.Key)) : [];
+        await new KeptObjects(cluster).DuringAsync(guarded, () => NextRevisionAsync(chart, history, facts, cancel), cancel);
     }
 
-    /// <param name="kept">Objects of the release that must stay.</param>
-    public async Task UninstallAsync(ReleaseName release, IReadOnlyList<ClusterObject> kept, CancellationToken cancel)
+    public async Task UninstallAsync(ReleaseFacts facts, CancellationToken cancel)
     {
+        var (release, kept) = (facts.Release, facts.Kept);
         if (await ReleaseHistory.ReadAsync(cluster.Api, release, cancel) is not { IsOurs: true, Last: { } last })
             return;
-        var objects = ClusterObject.In(last.Manifest, release.Namespace);
+        var objects = last.Contents.Objects;
         List<ClusterObject> deleted = [];
         foreach (var item in objects.ExceptBy(kept.Select(item => item.Key), item => item.Key))
         {
@@ -61,9 +62,10 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
             if (await cluster.Kinds.FindAsync(item.Kind, cancel) is not null)
                 deleted.Add(item);
         }
-        if (deleted.Count < objects.Count)
-            await cluster.Api.Resources<V1Secret>().UpdateAsync(last.WithOnly(deleted), cancel);
-        string[] command = ["uninstall", release.Name, $"--namespace={release.Namespace}", .. Waiting(UninstallTimeout)];
+        // The hooks leave the record too: after a killed run, nothing would show any more that objects were taken over.
+        if (deleted.Count < objects.Count || facts.WhyNoHooks is not null)
+            await cluster.Api.Resources<V1Secret>().UpdateAsync(last.WithOnly(deleted, keepsHooks: facts.WhyNoHooks is null), cancel);
+        string[] command = ["uninstall", release.Name, $"--namespace={release.Namespace}", "--wait", TimeoutFlag(UninstallTimeout)];
         await (await store.HelmAsync(cancel)).RunAsync(command, cancel, cluster, UninstallTimeout);
     }
 
@@ -71,59 +73,69 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
     /// With <c>--create-namespace</c>, Helm 4 takes another release's labels from the namespace. One that the chart has itself needs the
     /// release's marks, or Helm refuses it as somebody else's.
     /// </summary>
-    private async Task EnsureNamespaceAsync(ReleaseName release, RenderedChart rendered, CancellationToken cancel)
+    private async Task EnsureNamespaceAsync(ReleaseName release, ReleaseContents rendered, CancellationToken cancel)
     {
-        const string Owner = "meta.helm.sh/release-name";
         var namespaces = cluster.Api.Resources<V1Namespace>();
         var space = await namespaces.FindAsync(null, release.Namespace, cancel)
             ?? await namespaces.CreateAsync(new() { Metadata = new() { Name = release.Namespace } }, cancel);
-        if (space.GetAnnotation(Owner) is not null || !rendered.Objects.Any(item => (item.Kind, item.Name) == ("Namespace", space.Name())))
+        if (
+            space.GetAnnotation(ReleaseName.NameAnnotation) is not null
+            || !rendered.Objects.Any(item => (item.Kind, item.Name) == ("Namespace", space.Name()))
+        )
             return;
         space.SetLabel("app.kubernetes.io/managed-by", "Helm");
-        space.SetAnnotation(Owner, release.Name);
-        space.SetAnnotation("meta.helm.sh/release-namespace", release.Namespace);
+        space.SetAnnotation(ReleaseName.NameAnnotation, release.Name);
+        space.SetAnnotation(ReleaseName.NamespaceAnnotation, release.Namespace);
         await namespaces.UpdateAsync(space, cancel);
     }
 
     /// <summary>Helm could roll back by itself, but the pods that tell why would be gone by then.</summary>
-    private async Task NextRevisionAsync(Chart chart, ReleaseHistory history, RenderedChart rendered, CancellationToken cancel)
+    private async Task NextRevisionAsync(Chart chart, ReleaseHistory history, ReleaseFacts facts, CancellationToken cancel)
     {
-        var helm = await store.HelmAsync(cancel);
-        var (timeout, deployed, last) = (chart.Settings.Timeout, history.Deployed?.Revision, history.Last?.Revision);
-        try
-        {
-            await helm.RunAsync([.. await CommandAsync(chart, history, cancel), .. Waiting(timeout)], cancel, cluster, timeout);
-        }
-        catch (ClusterException failed)
-        {
-            var made = (await ReleaseHistory.ReadAsync(cluster.Api, chart.Release, cancel)).Last;
-            if (made is not { Status: "failed" } || made.Revision == last)
-                throw new ClusterException($"release {chart.Release} has failed: {failed.Message}");
-            var why = string.Join(
-                "; ",
-                [.. await ReasonsAsync(rendered.All.Where(item => item.Pod is not null), cancel), $"Helm says: {failed.Message}"]
-            );
-            var outcome = deployed is { } revision ? await RollBackAsync(chart, revision, cancel) : "is left as it is";
-            throw new ClusterException($"release {chart.Release} has failed, and {outcome}: {why}");
-        }
+        string[] command = [.. await CommandAsync(chart, history, cancel), .. facts.WhyNoHooks is null ? [] : (string[])["--no-hooks"]];
+        if (await FailureOfAsync(command, chart, facts.Rendered!, cancel) is not { } failure)
+            return;
+        var made = (await ReleaseHistory.ReadAsync(cluster.Api, chart.Release, cancel)).Last;
+        if (made is not { Status: "failed" } || made.Revision == history.Last?.Revision)
+            throw new ClusterException($"release {chart.Release} has failed: {chart.WithoutValues(failure)}");
+        var reasons = await ReasonsAsync(facts.Rendered!.Objects.Concat(facts.Hooks).Where(item => item.Pod is not null), cancel);
+        var outcome = history.Deployed is { } working ? await RollBackAsync(chart, working, cancel) : "is left as it is";
+        throw new ClusterException(
+            $"release {chart.Release} has failed, and {outcome}: {string.Join("; ", reasons.Append(chart.WithoutValues(failure)))}"
+        );
     }
 
-    private static string[] Waiting(TimeSpan timeout) => ["--wait", $"--timeout={(long)timeout.TotalSeconds}s"];
-
-    private async Task<string> RollBackAsync(Chart chart, int revision, CancellationToken cancel)
+    private async Task<string> RollBackAsync(Chart chart, ReleaseRecord to, CancellationToken cancel)
     {
         var (helm, settings) = (await store.HelmAsync(cancel), chart.Settings);
-        string[] command = ["rollback", settings.Name, $"{revision}", $"--namespace={settings.Namespace}", .. helm.TakingFields];
+        string[] command = ["rollback", settings.Name, $"{to.Revision}", $"--namespace={settings.Namespace}", .. helm.TakingFields];
+        return await FailureOfAsync(command, chart, to.Contents, cancel) is { } failure
+            ? $"so has its rollback to revision {to.Revision} ({failure})"
+            : $"is rolled back to revision {to.Revision}";
+    }
+
+    /// <summary>Has Helm make a revision, and waits until that is ready.</summary>
+    private async Task<string?> FailureOfAsync(string[] command, Chart chart, ReleaseContents contents, CancellationToken cancel)
+    {
+        var (helm, timeout, wait) = (await store.HelmAsync(cancel), chart.Settings.Timeout, new WorkloadWait(contents, cluster));
+        var waitsHere = await wait.IsNeededAsync(cancel);
         try
         {
-            await helm.RunAsync([.. command, .. Waiting(settings.Timeout)], cancel, cluster, settings.Timeout);
-            return $"is rolled back to revision {revision}";
+            await helm.RunAsync([.. command, .. waitsHere ? [] : (string[])["--wait"], TimeoutFlag(timeout)], cancel, cluster, timeout);
         }
         catch (ClusterException failed)
         {
-            return $"so has its rollback to revision {revision} ({failed.Message})";
+            return $"Helm says: {failed.Message}";
         }
+        if (!waitsHere || await wait.RunAsync(timeout, cancel) is not { } late)
+            return null;
+        var (made, failure) = ((await ReleaseHistory.ReadAsync(cluster.Api, chart.Release, cancel)).Last, $"{late} is not ready in time");
+        if (made is { Status: "deployed" })
+            await cluster.Api.Resources<V1Secret>().UpdateAsync(made.With("failed", failure), cancel);
+        return failure;
     }
+
+    private static string TimeoutFlag(TimeSpan timeout) => $"--timeout={(long)timeout.TotalSeconds}s";
 
     private async Task<IEnumerable<string>> ReasonsAsync(IEnumerable<ClusterObject> workloads, CancellationToken cancel)
     {

@@ -1,3 +1,4 @@
+using Ballast.Admin.ApplySets;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Charts;
 
@@ -11,6 +12,12 @@ internal sealed record AddOnFacts
         new Dictionary<string, IReadOnlyList<ImageArchive>>();
 
     public IReadOnlyList<ReleaseFacts> Releases { get; init; } = [];
+
+    /// <summary>What the manifests were compared with, and are applied with.</summary>
+    public ChartHoldings Holdings { get; init; } = new();
+
+    /// <summary>Those changes of the manifests that wait until releases are uninstalled.</summary>
+    public IReadOnlyList<string> PrunedLast { get; init; } = [];
 
     public IReadOnlyList<string> Problems { get; init; } = [];
 
@@ -45,8 +52,24 @@ internal sealed record ReleaseFacts(ReleaseName Release, ReleaseChange Change)
     public IReadOnlyList<Loss> Losses { get; init; } = [];
 
     /// <summary>Null unless it is installed or upgraded.</summary>
-    public RenderedChart? Rendered { get; init; }
+    public ReleaseContents? Rendered { get; init; }
 
     /// <summary>The objects that leave it, and that the rest of the file needs.</summary>
     public IReadOnlyList<ClusterObject> Kept { get; init; } = [];
+
+    /// <summary>Those of this change.</summary>
+    public IReadOnlyList<ClusterObject> Hooks { get; init; } = [];
+
+    /// <summary>Null if they run.</summary>
+    public string? WhyNoHooks { get; init; }
+
+    public IReadOnlyList<DefinitionChange> Definitions { get; init; } = [];
+
+    /// <summary>The names of those in its <c>crds/</c> that differ from the cluster's, and are not applied.</summary>
+    public IReadOnlyList<string> IgnoredDefinitions { get; init; } = [];
+
+    /// <summary>What <c>--prune</c> has to allow for it.</summary>
+    public PruneScope Needs =>
+        (Change == ReleaseChange.Uninstall ? PruneScope.Releases : PruneScope.None)
+        | (Losses.Any(loss => loss.HoldsData) ? PruneScope.Data : PruneScope.None);
 }

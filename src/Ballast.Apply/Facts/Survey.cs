@@ -55,13 +55,11 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
     /// <summary>No file describes the nodes, so their labels and taints stay.</summary>
     public bool KeepsLabels { get; init; }
 
-    /// <summary>Whether hosts that have left the file are removed.</summary>
-    public bool Prune { get; init; }
-
-    /// <summary>Whether releases, an old endpoint and BGP are. Only <c>up</c> tells the two apart.</summary>
-    public bool PrunesData { get; init; }
+    public PruneScope Prune { get; init; }
 
     public string Version { get; init; } = "";
+
+    public bool Prunes(PruneScope scope) => Prune.HasFlag(scope);
 }
 
 /// <summary>A host as the file wants it, and as it is.</summary>

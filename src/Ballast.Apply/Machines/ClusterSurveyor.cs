@@ -6,8 +6,7 @@ using Ballast.Apply.Facts;
 namespace Ballast.Apply.Machines;
 
 /// <summary>Asks a control plane what the cluster is. Any finished one will do, so the cluster does not depend on its first.</summary>
-/// <param name="manifests">Null to leave the manifests as they are.</param>
-internal sealed class ClusterSurveyor(DescribeCluster request, ApplyManifests? manifests)
+internal sealed class ClusterSurveyor(DescribeCluster request)
 {
     /// <param name="agents">Those of the survey's hosts, in their order.</param>
     /// <returns>The survey with the cluster's facts or its error, and who has answered.</returns>
@@ -21,7 +20,7 @@ internal sealed class ClusterSurveyor(DescribeCluster request, ApplyManifests? m
                 continue;
             try
             {
-                return (survey with { Cluster = await WithManifestsAsync(await agent.AskAsync(request, cancel), agent, cancel) }, agent);
+                return (survey with { Cluster = await agent.AskAsync(request, cancel) }, agent);
             }
             catch (Exception failed) when (failed is IOException or ClusterException)
             {
@@ -29,23 +28,5 @@ internal sealed class ClusterSurveyor(DescribeCluster request, ApplyManifests? m
             }
         }
         return (errors.Count == 0 ? survey : survey with { ClusterError = string.Join("; ", errors) }, null);
-    }
-
-    /// <summary>A refusal is only a warning: it may come from a webhook on the very host that this run is to bring back.</summary>
-    private async Task<ClusterFacts> WithManifestsAsync(ClusterFacts cluster, IAgent controlPlane, CancellationToken cancel)
-    {
-        try
-        {
-            var outcome = manifests is null ? new([], []) : await controlPlane.AskAsync(manifests with { DryRun = true }, cancel);
-            return cluster with { ManifestChanges = outcome.Changes, Warnings = [.. cluster.Warnings, .. outcome.Warnings] };
-        }
-        catch (ClusterException refused)
-        {
-            return cluster with
-            {
-                ManifestChanges = ["the changes are not known"],
-                Warnings = [.. cluster.Warnings, $"the manifests cannot be applied as things are: {refused.Message}"],
-            };
-        }
     }
 }

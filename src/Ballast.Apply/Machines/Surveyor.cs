@@ -29,7 +29,6 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             Manifests = inputs.AddOns.Manifests.Files.Count,
             Restore = inputs.Restore?.Facts,
             Prune = inputs.Options.Prune,
-            PrunesData = inputs.Options.Prune,
             Version = inputs.Package.Version,
         };
         await progress.RunAsync("", $"Check {Fleet.Count(fleet.Hosts.Count)}", async () =>
@@ -39,12 +38,12 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             survey = survey with { Hosts = await new PortSurvey(_file, fleet, inputs.Options.Parallel).RunAsync(survey, cancel) };
             if (survey is { Cluster: null, Restore: { IsTest: false } backup })
                 survey = survey with { Restore = backup with { SignOfLife = await SignOfLifeAsync(survey, cancel) } };
-            if (survey.Prune)
+            if (survey.Prunes(PruneScope.Hosts))
                 survey = await WithOthersAsync(survey, cancel);
             else if (survey.Cluster?.ExternalEtcd is not null && _file.Cluster.ExternalEtcd is null)
                 progress.Warn(
                     "",
-                    "etcd is external, but not in the file: if Ballast has set it up, --prune moves it to the control planes"
+                    "etcd is external, but not in the file: if Ballast has set it up, --prune=hosts moves it to the control planes"
                 );
         });
         return await new AddOnSurveyor(inputs.AddOns, fleet).RunAsync(survey, progress, cancel);
@@ -57,7 +56,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
         await progress.RunAsync("", $"Check {Fleet.Count(fleet.Hosts.Count)}", async () =>
         {
             survey = survey with { Hosts = await InspectAsync(fleet.Hosts, cancel) };
-            var surveyor = new ClusterSurveyor(new(Cluster: null, survey.HasEtcdHosts), manifests: null);
+            var surveyor = new ClusterSurveyor(new(Cluster: null, survey.HasEtcdHosts));
             (survey, fleet.ControlPlane) = await surveyor.RunAsync(survey, fleet.Hosts.Select(host => host.Machine), cancel);
             survey = survey with { Hosts = [.. survey.Hosts.Zip(fleet.Hosts, (host, way) => Named(host, way, survey.Cluster))] };
         });
@@ -163,10 +162,10 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
 
     private async Task<Survey> WithClusterAsync(Survey survey, CancellationToken cancel)
     {
-        var mayChangeEtcd = survey.HasEtcdHosts || (survey.Prune && _file.Cluster.ExternalEtcd is null);
+        var mayChangeEtcd = survey.HasEtcdHosts || (survey.Prunes(PruneScope.Hosts) && _file.Cluster.ExternalEtcd is null);
         var request = new DescribeCluster(ClusterDocuments.Of(_file.Cluster), mayChangeEtcd);
         var machines = fleet.Hosts.Select(host => host.Machine);
-        (survey, fleet.ControlPlane) = await new ClusterSurveyor(request, inputs.AddOns.Manifests).RunAsync(survey, machines, cancel);
+        (survey, fleet.ControlPlane) = await new ClusterSurveyor(request).RunAsync(survey, machines, cancel);
         return survey;
     }
 

@@ -84,7 +84,7 @@ internal sealed class MaintenanceRun(ApiClient api, Fleet fleet, Survey survey, 
                 await ReturnAsync(host.Name, cancel);
                 await _planes.SilenceAsync(host, null, cancel);
                 await MaintenanceRecord.NoteAsync(api, host.Name, new(Reboots: true), cancel);
-                throw new ClusterException($"it refuses to reboot ({refusal}); see on it: systemd-inhibit --list");
+                throw new ClusterException($"it refuses to reboot ({refusal}); look for an inhibitor on it: systemd-inhibit --list");
             }
         }
         await progress.RunAsync(host.Name, "Wait until it is back", () => AwaitReturnAsync(host, boot, cancel));

@@ -77,7 +77,7 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
             ? hosts
             : throw new ClusterException("etcd's members are not the file's hosts of the role etcd; nothing was touched")
             {
-                Hint = $"ballast apply{machines.Flags} --prune",
+                Hint = $"ballast apply{machines.Flags} --prune=hosts",
             };
     }
 
@@ -148,7 +148,7 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
         if (missing.Count > 0)
             throw new ClusterException($"a rotation of the CAs needs every host of the cluster: {string.Join("; ", missing)}")
             {
-                Hint = $"bring it back; if it is gone for good, take it out of the file, and: ballast apply{machines.Flags} --prune",
+                Hint = $"bring it back; if it is gone for good, take it out of the file, and: ballast apply{machines.Flags} --prune=hosts",
             };
     }
 

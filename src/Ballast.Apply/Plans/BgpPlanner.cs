@@ -18,7 +18,7 @@ internal sealed class BgpPlanner(Survey survey, IReadOnlyList<SurveyedHost> runn
 
     /// <summary>The file gives them no peer any more, which may be a slip in the name of a zone.</summary>
     private IEnumerable<SurveyedHost> Spared =>
-        _differing.Where(host => IsInFile && !survey.PrunesData && host.Facts!.Bgp is { IsWanted: false, Announced: not [] });
+        _differing.Where(host => IsInFile && !survey.Prunes(PruneScope.Bgp) && host.Facts!.Bgp is { IsWanted: false, Announced: not [] });
 
     public IEnumerable<PlanStep> Steps()
     {
@@ -42,11 +42,11 @@ internal sealed class BgpPlanner(Survey survey, IReadOnlyList<SurveyedHost> runn
         if (!IsInFile && (IsStale || _differing.Count > 0) && WhyKept() is { } why)
             yield return $"bgp is in the cluster, but not in the file: {why}";
         foreach (var host in Spared)
-            yield return $"{host.Name} announces addresses by BGP, but the file gives it no peer or no pool: --prune stops its BIRD";
+            yield return $"{host.Name} announces addresses by BGP, but the file gives it no peer or no pool: --prune=bgp stops its BIRD";
     }
 
     private string? WhyKept() =>
-        !survey.PrunesData ? "--prune removes it"
+        !survey.Prunes(PruneScope.Bgp) ? "--prune=bgp removes it"
         : _differing.SelectMany(host => host.Facts!.Bgp!.Announced ?? []).Distinct().ToList() is [_, ..] announced
             ? $"it stays while it announces {string.Join(", ", announced)}"
         : survey.Hosts.FirstOrDefault(IsUnknown) is { } unknown ? $"it stays, because {unknown.Name} may still need it"

@@ -24,11 +24,11 @@ internal sealed class EndpointPlanner(Survey survey, Roster roster, IReadOnlyLis
             .Cluster!.Hosts.Where(known => known.Role != ClusterFileRole.Etcd)
             .Except(Followers.Select(roster.Of).OfType<KnownHost>())
             .Except(roster.Replaced.Select(pair => pair.Old))
-            .Except(roster.Unlisted.Where(known => survey.Prune && !known.IsAlive));
+            .Except(roster.Unlisted.Where(known => survey.Prunes(PruneScope.Hosts) && !known.IsAlive));
 
     private List<ApiEndpoint> Old => _facts is null ? [] : [.. _facts.Additional.Append(_facts.Current).Except([_facts.Wanted])];
 
-    private bool Prunes => survey.PrunesData && !IsChanging && Old.Count > 0 && WhyKept() is null;
+    private bool Prunes => survey.Prunes(PruneScope.Endpoint) && !IsChanging && Old.Count > 0 && WhyKept() is null;
 
     /// <summary>Whether clients still depend on this host after the run.</summary>
     public bool LeadsTo(KnownHost host)
@@ -80,9 +80,9 @@ internal sealed class EndpointPlanner(Survey survey, Roster roster, IReadOnlyLis
         if (users.Count > 0)
             yield return $"{old} is still used by {string.Join(", ", users)}";
         if (IsChanging)
-            yield return $"{old} is served until a later apply --prune: give its users the new kubeconfig";
-        else if (!survey.PrunesData)
-            yield return $"{old} is still served: --prune removes it";
+            yield return $"{old} is served until a later apply --prune=endpoint: give its users the new kubeconfig";
+        else if (!survey.Prunes(PruneScope.Endpoint))
+            yield return $"{old} is still served: --prune=endpoint removes it";
         else if (WhyKept() is { } why)
             yield return $"{old} stays, because {why}";
     }

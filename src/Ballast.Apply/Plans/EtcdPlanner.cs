@@ -37,12 +37,12 @@ internal sealed class EtcdPlanner(Survey survey, Roster roster)
             yield return Stored is null
                 ? "etcd cannot move: no control plane with a healthy member has the key of etcd's CA"
                 : $"no host of the file has a healthy member of the etcd at {string.Join(", ", Stored)}. If Ballast has set that up, add "
-                    + "--prune. If not, it is never changed: its owner adds and removes members, and the file names it in etcd.external";
+                    + "--prune=hosts. If not, it is never changed: its owner adds and removes members, and the file names it in etcd.external";
         if (survey.Cluster!.OverridesEtcdServers)
             yield return "the API servers cannot follow etcd's members while apiServer.extraArgs has etcd-servers: remove that first";
         foreach (var host in survey.Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts: not { IsStopped: false } }))
             yield return $"etcd's members cannot change while the API server of {host.Name} cannot follow: start that host, or take it "
-                + "out of the file and add --prune";
+                + "out of the file and add --prune=hosts";
     }
 
     public IEnumerable<PlanStep> Steps() =>

@@ -61,7 +61,7 @@ internal sealed class HostChecks(Survey survey, Roster roster)
 
     private static IEnumerable<string> Moved(SurveyedHost host, HostFacts facts)
     {
-        const string Anew = "take it out of the file, apply with --prune, and add it again";
+        const string Anew = "take it out of the file, apply with --prune=hosts, and add it again";
         if (facts.Setup is not { } setup)
             yield break;
         if (setup.Name != host.Name)

@@ -28,7 +28,7 @@ internal sealed class MonitoringPlanner
     public MonitorSetup? Wanted { get; }
 
     /// <summary>A file may lack the key by mistake, as an exported one does.</summary>
-    private bool IsLeftAlone => Wanted is null && !_survey.Prune;
+    private bool IsLeftAlone => Wanted is null && !_survey.Prunes(PruneScope.Monitoring);
 
     /// <summary>The others are left as they are.</summary>
     private IEnumerable<SurveyedHost> Reached => _survey.Hosts.Where(host => host.Facts is { IsStopped: false });
@@ -42,7 +42,7 @@ internal sealed class MonitoringPlanner
     {
         if (Wanted is null && States.Any())
             yield return IsLeftAlone
-                ? "monitoring is in the cluster, but not in the file, so its targets are not updated: --prune removes it"
+                ? "monitoring is in the cluster, but not in the file, so its targets are not updated: --prune=monitoring removes it"
                 : "the file has no monitoring.alerts, so no more alerts are sent, and samples and silences are deleted";
         if (_survey.Monitoring?.Settings is { Heartbeat: null, ConfigFile: null } && Steps().Any())
             yield return $"no alert can tell of the loss of {string.Join(" and ", _monitors.Select(host => host.Name))}: "
@@ -100,7 +100,7 @@ internal sealed class MonitoringPlanner
         );
         // Such a worker may have upstream's kubelet, which relays nothing.
         var unlisted = new Roster(_survey)
-            .Unlisted.Where(known => !_survey.Prune && IPAddress.IsValid(known.Address))
+            .Unlisted.Where(known => !_survey.Prunes(PruneScope.Hosts) && IPAddress.IsValid(known.Address))
             .Select(k => Target(k.Name, k.Address, k.Role == ClusterFileRole.Worker ? ["kubelet"] : Components(k.Role, cluster)));
         return listed.Concat(unlisted).OrderBy(host => host.Name, StringComparer.Ordinal);
 

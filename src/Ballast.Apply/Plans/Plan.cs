@@ -36,6 +36,9 @@ public sealed record PlanStep(string Host, StepAction Action, string Description
     /// <summary>For <see cref="StepAction.Chart"/> and <see cref="StepAction.RemoveChart"/>.</summary>
     internal ReleaseFacts? Release { get; init; }
 
+    /// <summary>For <see cref="StepAction.Manifests"/>.</summary>
+    internal bool IsBeforeUninstalls { get; init; }
+
     internal HostWork? Maintenance { get; init; }
 
     /// <summary>Steps of one kind run side by side only if they agree in this.</summary>

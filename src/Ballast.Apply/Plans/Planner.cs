@@ -56,7 +56,6 @@ internal sealed class Planner
         _problems.AddRange(etcd.Problems());
         _problems.AddRange(_endpoint.Problems());
         _problems.AddRange(monitoring.Problems());
-        _problems.AddRange(addOns.Problems());
         _warnings.AddRange(Reached.SelectMany(h => h.Facts!.Warnings.Select(warning => $"{h.Name}: {warning}")));
         _warnings.AddRange(_survey.Cluster?.Warnings ?? []);
         _warnings.AddRange(_endpoint.Warnings());
@@ -86,11 +85,13 @@ internal sealed class Planner
         ConfigureKubelets(ClusterFileRole.Worker);
         _steps.AddRange(backups.Steps());
         _steps.AddRange(monitoring.Steps());
+        var areHostsChanging = _survey.Cluster is not null && _steps.Count > 0;
+        _problems.AddRange(addOns.Problems(areHostsChanging));
         _steps.AddRange(addOns.Steps());
         _warnings.AddRange(_steps.SelectMany(step => LocalVolumesOf(step.Known)));
         CheckQuorum();
         CheckRotation();
-        return new(_problems.Count > 0 ? [] : _steps, _problems, _warnings, [.. Skipped(), .. _kept, .. addOns.Skipped()])
+        return new(_problems.Count > 0 ? [] : _steps, _problems, _warnings, [.. Skipped(), .. _kept, .. addOns.Skipped(areHostsChanging)])
         {
             Backups = backups.Wanted,
             Monitoring = monitoring.Wanted,
@@ -150,8 +151,8 @@ internal sealed class Planner
         foreach (var known in unlisted.OrderBy(k => k.Role != ClusterFileRole.Worker))
         {
             var machine = _survey.Others.FirstOrDefault(h => h.Name == known.Name);
-            if (!_survey.Prune)
-                _warnings.Add($"{known.Name} is in the cluster, but not in the file: --prune removes it");
+            if (!_survey.Prunes(PruneScope.Hosts))
+                _warnings.Add($"{known.Name} is in the cluster, but not in the file: --prune=hosts removes it");
             else if (_endpoint.LeadsTo(known))
                 _problems.Add($"{known.Name} cannot be removed: its address is the cluster's endpoint; change that in a run of its own");
             else if (machine?.Facts is { } facts && facts.Setup?.Name == known.Name && IsOwn(facts))
@@ -313,7 +314,7 @@ internal sealed class Planner
         if (ill.Count > 0 && Has([.. MemberJoins, StepAction.UpgradeControlPlane, StepAction.UpgradeEtcd]))
             _problems.Add(
                 $"no etcd member can join or restart while that of {string.Join(" and ", ill)} is not healthy: repair it, or take its host "
-                    + "out of the file and add --prune"
+                    + "out of the file and add --prune=hosts"
             );
         var leaving = _steps.Select(s => s.Known).Where(k => k?.Member is { IsLearner: false }).ToList();
         var voters = (_survey.Cluster?.Hosts ?? []).Where(k => k.Member is { IsLearner: false }).ToList();

@@ -27,7 +27,7 @@ internal sealed class Roster(Survey survey)
         _known
             .Where(k => k.Member is { IsHealthy: false } or { IsLearner: true })
             .Except(Replaced.Select(r => r.Old))
-            .Except(survey.Prune ? Unlisted : [])
+            .Except(survey.Prunes(PruneScope.Hosts) ? Unlisted : [])
             .Except(Joining.Select(Of).OfType<KnownHost>());
 
     /// <summary>The hosts that are not whole members yet. Running <c>join</c> again is what repairs a half one.</summary>

@@ -1,5 +1,6 @@
 using Ballast.Admin;
 using Ballast.Apply.AddOns;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Charts;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
@@ -9,12 +10,14 @@ namespace Ballast.Apply.Steps;
 /// <summary>Carries out the steps of the <see cref="AddOnPlanner"/>.</summary>
 internal sealed class AddOnSteps(AddOnSet addOns, IHostDriver hosts, Survey survey, Plan plan, IApplyProgress progress)
 {
+    private ApplyManifests Manifests => addOns.Manifests with { Charts = survey.AddOns.Holdings };
+
     public Task RunAsync(PlanStep step, CancellationToken cancel) =>
         step.Action switch
         {
             StepAction.LoadImages => LoadImagesAsync(step.Host, cancel),
-            StepAction.PrepareCharts => hosts.ControlPlane.AskAsync(addOns.Manifests with { IsBeforeCharts = true }, cancel),
-            StepAction.Manifests => ApplyManifestsAsync(cancel),
+            StepAction.PrepareCharts => hosts.ControlPlane.AskAsync(Manifests with { IsBeforeCharts = true }, cancel),
+            StepAction.Manifests => ApplyManifestsAsync(step, cancel),
             _ => ApiFailures.TranslateAsync(() => ChangeAsync(step.Release!, cancel)),
         };
 
@@ -25,9 +28,9 @@ internal sealed class AddOnSteps(AddOnSet addOns, IHostDriver hosts, Survey surv
     }
 
     /// <summary>The plan of a restore cannot know yet what will be kept.</summary>
-    private async Task ApplyManifestsAsync(CancellationToken cancel)
+    private async Task ApplyManifestsAsync(PlanStep step, CancellationToken cancel)
     {
-        var outcome = await hosts.ControlPlane.AskAsync(addOns.Manifests, cancel);
+        var outcome = await hosts.ControlPlane.AskAsync(Manifests with { IsBeforeUninstalls = step.IsBeforeUninstalls }, cancel);
         foreach (var warning in outcome.Warnings.Except(plan.Warnings))
             progress.Warn("", warning);
     }
@@ -38,8 +41,8 @@ internal sealed class AddOnSteps(AddOnSet addOns, IHostDriver hosts, Survey surv
         var steps = new ReleaseSteps(addOns.Store, cluster);
         await (
             facts.Change == ReleaseChange.Uninstall
-                ? steps.UninstallAsync(facts.Release, facts.Kept, cancel)
-                : steps.InstallAsync(addOns.Charts.First(chart => chart.Release == facts.Release), facts.Rendered!, facts.Kept, cancel)
+                ? steps.UninstallAsync(facts, cancel)
+                : steps.InstallAsync(addOns.Charts.First(chart => chart.Release == facts.Release), facts, cancel)
         );
         return true;
     }

@@ -56,7 +56,7 @@ internal sealed class FileEndpoint(ClusterFile file)
 
     private static string Free(ClusterSpec spec) =>
         Numbers.Select(number => $"{spec.Network}.{spec.Subnet}.{number}").FirstOrDefault(a => !spec.ServedEndpoints.Contains(Held(a)))
-        ?? throw new ClusterException("up has no address left for another endpoint: remove the old ones with --prune first", 2);
+        ?? throw new ClusterException("up has no address left for another endpoint: remove the old ones with --prune=endpoint first", 2);
 
     private bool Holds(ClusterSpec spec, ISteps steps)
     {

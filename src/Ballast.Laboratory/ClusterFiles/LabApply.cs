@@ -51,7 +51,7 @@ public sealed class LabApply(
                 : new AddOnSet(file.AddOns, ingress: null, options);
         var node = new SurveyedHost("", "", ClusterFileRole.Worker, new());
         var survey = await new AddOnSurveyor(addOns, DriverOf(null, cancel)).RunAsync(new("", [node]), progress, cancel);
-        if (new AddOnPlanner(survey).Problems().ToList() is [_, ..] problems)
+        if (new AddOnPlanner(survey).Problems(areHostsChanging: false).ToList() is [_, ..] problems)
             throw new ClusterException(string.Join("; ", problems));
     }
 
@@ -118,10 +118,10 @@ public sealed class LabApply(
     {
         var describe = new DescribeCluster(wanted is null ? null : ClusterDocuments.Of(wanted), HasEtcdHosts: true);
         var surveyor = new LabSurveyor(directory, spec, file?.Described, program, steps, time) { Wanted = wanted ?? spec.Configuration };
-        var survey = await surveyor.RunAsync(new(describe, addOns?.Manifests), driver, cancel);
+        var survey = await surveyor.RunAsync(new(describe), driver, cancel);
         if (wanted is not null && File.Exists(UnfinishedUpgrade) && survey.Cluster is { } cluster)
             survey = survey with { Cluster = cluster with { HasOtherConfiguration = true } };
-        survey = survey with { PrunesData = options.Prune };
+        survey = survey with { Prune = survey.Prune | options.Prune };
         if (addOns is not null && survey.Cluster is not null)
             survey = await new AddOnSurveyor(addOns, driver).RunAsync(survey, progress, cancel);
         var plan = WithRestarts(Planner.For(survey));
@@ -177,9 +177,7 @@ public sealed class LabApply(
             await driver[host.Name].AskAsync(new ResetHost(Force: false), cancel);
             await driver.ReleaseAsync(host.Name, cancel);
         }
-        return survey.AddOns.Skipped.Count == 0 && survey.AddOns.Releases.All(release => release.Change != ReleaseChange.Pending)
-            ? plan
-            : throw new ClusterException("not every release matches the file: see above", 3);
+        return new AddOnPlanner(survey).IsComplete ? plan : throw new ClusterException("not every release matches the file: see above", 3);
     }
 
     /// <summary>Flags that an upgrade has set stay, unless the file describes the whole cluster or has flags of its own.</summary>

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Ballast.Admin;
 using Ballast.Admin.ApiEndpoints;
 using Ballast.Admin.Configuration;
+using Ballast.Apply;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Machines;
@@ -58,7 +59,7 @@ internal sealed class LabSurveyor(
             NamesBackups = NamesBackups,
             NamesChangeLog = described?.File.Backups.NamesChangeLog == true,
             KeepsLabels = described is null,
-            Prune = true,
+            Prune = PruneScope.Hosts | PruneScope.Monitoring,
         };
     }
 

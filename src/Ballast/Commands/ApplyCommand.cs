@@ -24,13 +24,10 @@ internal sealed class ApplyCommand
         Description = "Check all hosts and show the plan, with the diff of each chart, but change nothing.",
     };
 
-    private readonly Option<bool> _prune = new("--prune")
-    {
-        Description =
-            "Drain and remove the hosts that the file does not have. Delete the namespaces, CustomResourceDefinitions, claims and "
-            + "volumes that have left its manifests or charts, and releases and monitoring that have left the file. "
-            + "Stop serving an old endpoint.",
-    };
+    private readonly PruneOption _prune = new(
+        "Remove what has left the file: everything, or some of hosts, releases, data, monitoring, endpoint and bgp, with commas. "
+            + "Data is claims, volumes, namespaces and CustomResourceDefinitions."
+    );
 
     private readonly Option<int> _parallel = Limit(
         "--parallel",
@@ -115,7 +112,7 @@ internal sealed class ApplyCommand
         ).WithExamples(
             "ballast apply -f cluster.yaml --dry-run",
             "ballast apply -f cluster.yaml",
-            "ballast apply -f cluster.yaml --prune",
+            "ballast apply -f cluster.yaml --prune=hosts",
             "ballast apply -f cluster.yaml --restore-from ./backups --backup-key backup.key",
             "ballast apply -f cluster.yaml --restore-from s3://bucket/prod --to '2027-01-05 10:42'"
         );
@@ -193,7 +190,7 @@ internal sealed class ApplyCommand
         return new(AppContext.BaseDirectory, new AddOnComponents())
         {
             DryRun = result.GetValue(_dryRun),
-            Prune = result.GetValue(_prune),
+            Prune = _prune.Of(result),
             Parallel = result.GetValue(_parallel),
             MaxUnavailable = result.GetValue(_maxUnavailable),
             Packages = result.GetValue(_packages) ?? [],

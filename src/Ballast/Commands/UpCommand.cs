@@ -3,6 +3,7 @@ using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
+using Ballast.Apply;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Flags;
 using Ballast.Laboratory.ClusterFiles;
@@ -83,10 +84,9 @@ internal static class UpCommand
             Description = "A cluster file to try on this machine, or one with these settings. Flags override it.",
             HelpName = "FILE",
         };
-        var prune = new Option<bool>("--prune")
-        {
-            Description = "With -f: delete the releases, namespaces, CustomResourceDefinitions, claims and volumes that have left it.",
-        };
+        var prune = new PruneOption(
+            "With -f: remove what has left it: everything, or some of releases, data, endpoint and bgp, as for apply."
+        );
         var dryRun = new Option<bool>("--dry-run") { Description = "With -f: show the plan, with each chart's diff, but change nothing." };
         var archives = new Option<string?>("--archives")
         {
@@ -125,7 +125,7 @@ internal static class UpCommand
             {
                 if (!GoDuration.TryParse(result.GetValue(wait)!, out var timeout) || timeout <= TimeSpan.Zero)
                     throw new ClusterException($"--wait {result.GetValue(wait)} is not a duration: write 120s or 5m", 2);
-                if (result.GetValue(prune) && result.GetValue(file) is null)
+                if (prune.Of(result) != PruneScope.None && result.GetValue(file) is null)
                     throw new ClusterException("--prune is only for the manifests of a file: add -f FILE", 2);
                 if (result.GetValue(file) is null && (result.GetValue(dryRun) || result.GetValue(archives) is not null))
                     throw new ClusterException("--dry-run and --archives are only for a file: add -f FILE", 2);
@@ -180,7 +180,7 @@ internal static class UpCommand
                 var apply = new LabApply(
                     directory,
                     described,
-                    new("", new AddOnComponents()) { Prune = result.GetValue(prune), Archives = result.GetValue(archives) },
+                    new("", new AddOnComponents()) { Prune = prune.Of(result), Archives = result.GetValue(archives) },
                     program,
                     steps,
                     new ApplyConsole(Console.Out, time) { ShowsDiffs = result.GetValue(dryRun) },

@@ -44,10 +44,34 @@ public sealed class ReleaseHistoryTests
         Assert.Equal((verb, $"--labels=ballast.dev/digest=digest,ballast.dev/revision={revision}"), (command[0], command[^1]));
     }
 
+    /// <summary>A column for each of Helm's states as that of the last revision: i for install, u for upgrade.</summary>
+    [Theory]
+    [InlineData("", "uuiuiuiuu")]
+    [InlineData("failed 1 a, ", "uuiuiuiuu")]
+    [InlineData("deployed 1 a, ", "uuiuuuuuu")]
+    [InlineData("superseded 1 a, ", "uuiuuuuuu")]
+    [InlineData("superseded 1 a, superseded 2 a, failed 1 a, ", "uuiuuuuuu")] // a rollback was refused
+    [InlineData("deployed 1 a, uninstalled 2 a, ", "uuiuiuiuu")]
+    public void A_release_that_has_ever_worked_is_only_upgraded_also_after_its_last_revision_was_ended(string before, string actions)
+    {
+        var states = "unknown deployed uninstalled superseded failed uninstalling pending-install pending-upgrade pending-rollback".Split();
+        var histories = states.Select(state => History($"{before}{state} 1 a")).ToList();
+        Assert.Equal(actions, string.Concat(histories.Select(history => history.NextAction[0])));
+
+        histories.FindAll(history => history.IsInTheWay).ForEach(history => history.Ended());
+
+        Assert.Equal(actions, string.Concat(histories.Select(history => history.NextAction[0])));
+        Assert.DoesNotContain(histories, history => history.IsInTheWay);
+    }
+
+    [Fact]
+    public void So_is_one_whose_working_revisions_have_dropped_out_of_its_history() =>
+        Assert.Equal("upgrade", new ReleaseHistory([Record(11, ["failed", "11", "a"])]).NextAction);
+
     [Fact]
     public void A_revision_that_is_marked_as_failed_keeps_all_else()
     {
-        var failed = new ReleaseRecord(History("pending-install 1 ä").Last!.AsFailed("Interrupted"));
+        var failed = new ReleaseRecord(History("pending-install 1 ä").Ended());
         Assert.Equal(("failed", "failed", "ä"), (failed.Status, $"{failed.Release["info"]!["status"]}", failed.Manifest));
     }
 

@@ -22,7 +22,7 @@ public sealed class AddOnPlannerTests
         var survey = With(Release(ReleaseChange.Uninstall), Release(ReleaseChange.Install))
             .WithCluster(cluster => cluster with { ManifestChanges = ["secret/a created"] }) with
         {
-            PrunesData = true,
+            Prune = PruneScope.Releases,
         };
         Assert.Equal(
             [StepAction.PrepareCharts, StepAction.Chart, StepAction.Manifests, StepAction.RemoveChart],
@@ -36,7 +36,12 @@ public sealed class AddOnPlannerTests
     [InlineData(false, false, 0)]
     public void An_upgrade_that_deletes_data_needs_prune(bool holdsData, bool prunes, int problems)
     {
-        var plan = (With(Release(ReleaseChange.Upgrade) with { Losses = [new("x/y", holdsData)] }) with { PrunesData = prunes }).Plan;
+        var plan = (
+            With(Release(ReleaseChange.Upgrade) with { Losses = [new("x/y", holdsData)] }) with
+            {
+                Prune = prunes ? PruneScope.Data : PruneScope.All & ~PruneScope.Data,
+            }
+        ).Plan;
         Assert.Equal(problems, plan.Problems.Count);
         Assert.Contains("x/y", plan.Problems.Concat(plan.Steps.Select(step => step.Description)).Single(), StringComparison.Ordinal);
     }
@@ -48,6 +53,26 @@ public sealed class AddOnPlannerTests
         Assert.Equal("Install w2; JoinWorker w2", survey.Steps);
         Assert.Contains("helm rollback shop", Assert.Single(survey.Plan.Skipped), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_chart_that_is_refused_holds_up_the_other_charts_but_no_host()
+    {
+        var survey = With(Release(ReleaseChange.Refused) with { Detail = "no helm" }, Release(ReleaseChange.Uninstall)).Pruned;
+        Assert.Equal(["release default/shop: no helm"], survey.Plan.Problems);
+        Assert.Equal("Install w2; JoinWorker w2", survey.Add("w2").Steps);
+        Assert.EndsWith("release default/shop: no helm", Assert.Single(survey.Add("w2").Plan.Skipped), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(PruneScope.Hosts, "Remove w1")]
+    [InlineData(PruneScope.Releases, "")]
+    [InlineData(PruneScope.Data, "")]
+    [InlineData(PruneScope.Releases | PruneScope.Data, "RemoveChart")]
+    public void Prune_removes_only_what_it_names(PruneScope scope, string steps) =>
+        Assert.Equal(
+            steps,
+            (With(Release(ReleaseChange.Uninstall) with { Losses = [new("a/b")] }).Drop("w1") with { Prune = scope }).Steps
+        );
 
     private static ReleaseFacts Release(ReleaseChange change) => new(new("default", "shop"), change);
 

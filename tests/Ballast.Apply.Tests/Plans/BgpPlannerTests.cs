@@ -35,7 +35,7 @@ public sealed class BgpPlannerTests
     [Fact]
     public void BGP_that_has_left_the_file_goes_only_with_prune()
     {
-        Assert.Equal(("", "bgp is in the cluster, but not in the file: --prune removes it"), Outcome(Unwanted));
+        Assert.Equal(("", "bgp is in the cluster, but not in the file: --prune=bgp removes it"), Outcome(Unwanted));
         Assert.Equal("ConfigureBgp cp1; StoreBgp", Unwanted.Pruned.Steps);
     }
 
@@ -60,7 +60,7 @@ public sealed class BgpPlannerTests
         };
 
         Assert.Equal(
-            ("", "w1 announces addresses by BGP, but the file gives it no peer or no pool: --prune stops its BIRD"),
+            ("", "w1 announces addresses by BGP, but the file gives it no peer or no pool: --prune=bgp stops its BIRD"),
             Outcome(survey)
         );
         Assert.Equal("ConfigureBgp w1", survey.Pruned.Steps);

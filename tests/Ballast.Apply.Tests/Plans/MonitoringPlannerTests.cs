@@ -50,7 +50,7 @@ public sealed class MonitoringPlannerTests
     {
         var survey = Monitored with { Monitoring = null };
         Assert.Equal("", survey.Steps);
-        Assert.Contains("--prune removes it", Assert.Single(survey.Plan.Warnings), StringComparison.Ordinal);
+        Assert.Contains("--prune=monitoring removes it", Assert.Single(survey.Plan.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]

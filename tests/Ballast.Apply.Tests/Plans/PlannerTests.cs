@@ -173,7 +173,7 @@ public sealed class PlannerTests
         ),
         ["an empty machine at a healthy member's address"] = (Five.Host("cp2", _ => Scene.EmptyHost("cp2")), "cp2 is alive at 10.0.0.12"),
         ["an upgrade while a control plane is down"] = (Five.Outdated("cp2").Dead("cp1"), "that of cp1 is not healthy"),
-        ["a successor without --prune"] = (Five.Dead("cp1").Drop("cp1").Add("cp4"), "that of cp1 is not healthy"),
+        ["a successor without --prune=hosts"] = (Five.Dead("cp1").Drop("cp1").Add("cp4"), "that of cp1 is not healthy"),
         ["a removal that would cost the quorum"] = (Five.Dead("cp1").Drop("cp2").Pruned, "without cp2 1 of 2 would be"),
         ["two such removals"] = (Five.Dead("cp1").Drop("cp2").Drop("cp3").Pruned, "so writes would stop"),
         ["the removal of the endpoint"] = (
@@ -285,7 +285,7 @@ public sealed class PlannerTests
         var plan = Five.Dead("cp1").Drop("w2").Plan;
 
         Assert.Equal(["cp1 is left as it is: no route"], plan.Skipped);
-        Assert.Equal(["w2 is in the cluster, but not in the file: --prune removes it"], plan.Warnings);
+        Assert.Equal(["w2 is in the cluster, but not in the file: --prune=hosts removes it"], plan.Warnings);
     }
 
     [Fact]

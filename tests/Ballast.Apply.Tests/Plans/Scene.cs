@@ -88,7 +88,7 @@ internal static class Scene
                 Others = [.. survey.Others, .. survey.Hosts.Where(host => host.Name == name)],
             };
 
-        public Survey Pruned => survey with { Prune = true, PrunesData = true };
+        public Survey Pruned => survey with { Prune = PruneScope.All };
 
         public Survey Dead(string name) =>
             survey

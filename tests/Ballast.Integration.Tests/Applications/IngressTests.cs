@@ -30,6 +30,7 @@ public sealed class IngressTests(ITestOutputHelper output) : IDisposable
         await AnswersAsync("https");
         Assert.Equal(address, await cluster.KubectlAsync("get", "ingress/web", "-o", "jsonpath={.status.loadBalancer.ingress[0].ip}"));
         Assert.Contains("Nothing to change.", (await cluster.UpAgainAsync("-f", file)).Lines);
+        await FollowsTheSpecificationAsync(cluster, address);
 
         var drill = await cluster.BallastAsync(TimeSpan.FromMinutes(5), "drill", "ingress-lost", "-o", "json");
         output.WriteLine(string.Join('\n', Regex.Matches(drill.Output, @"""name"": ""ingress [^}]*").Select(found => found.Value)));
@@ -56,5 +57,45 @@ public sealed class IngressTests(ITestOutputHelper output) : IDisposable
                 TimeSpan.FromMinutes(1),
                 $"the application answers at {scheme}://{address}"
             );
+    }
+
+    /// <summary>The application has none of these paths, so it answers 404. The Service <c>empty</c> has no pods.</summary>
+    private static async Task FollowsTheSpecificationAsync(TestCluster cluster, string address)
+    {
+        await cluster.KubectlAsync("create", "service", "clusterip", "empty", "--tcp=80");
+        await cluster.KubectlAsync(
+            "create",
+            "ingress",
+            "more",
+            "--annotation=kubernetes.io/ingress.class=ballast",
+            "--rule=web.example.com/api*=empty:80",
+            "--rule=web.example.com/docs/*=empty:80"
+        );
+        await TestCluster.EventuallyAsync(
+            async () => await CodeAsync("/api") == "503",
+            TimeSpan.FromMinutes(1),
+            "a path without pods gets 503"
+        );
+        Assert.Equal(["503", "404", "503", "200"], await Task.WhenAll("/api/v1 /apiary /docs /".Split().Select(CodeAsync)));
+        await cluster.KubectlAsync("delete", "ingress/more");
+
+        async Task<string> CodeAsync(string path) =>
+            (
+                await Shell.RunAsync(
+                    "curl",
+                    [
+                        "--noproxy",
+                        "*",
+                        "-sm5",
+                        "-o",
+                        "/dev/null",
+                        "-w",
+                        "%{http_code}",
+                        "-H",
+                        "Host: web.example.com",
+                        $"http://{address}{path}",
+                    ]
+                )
+            ).Output;
     }
 }

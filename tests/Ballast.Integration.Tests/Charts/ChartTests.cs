@@ -115,7 +115,7 @@ public sealed class ChartTests : IDisposable
     {
         var file = Write("cluster.yaml", "charts: []");
         const string Loss = ", which deletes persistentvolumeclaim/shop-data";
-        Assert.Contains($"is kept: --prune uninstalls it{Loss}", (await UpAsync(file)).Error, StringComparison.Ordinal);
+        Assert.Contains($"is kept: --prune=releases,data uninstalls it{Loss}", (await UpAsync(file)).Error, StringComparison.Ordinal);
         await _cluster.KubectlAsync("-n", "shop", "get", "pvc/shop-data");
         Assert.Contains($"Uninstall the release shop/shop{Loss}", (await UpAsync(file, "--prune")).Output, StringComparison.Ordinal);
         Assert.Equal("", await HelmAsync("list", "--short"));

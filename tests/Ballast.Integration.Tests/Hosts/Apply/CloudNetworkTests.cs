@@ -32,7 +32,8 @@ public sealed class CloudNetworkTests
         ]);
         await DoctorSaysAsync("node cp1 is");
         await laptop.DescribeAsync(machines[1..], Settings);
-        Assert.Matches("Forget cp1, JoinControlPlane cp4", await laptop.ApplyAsync("--prune", program: Ballast));
+        // The name still has the dead address, which the summary points out.
+        Assert.Matches("Forget cp1, JoinControlPlane cp4", await laptop.ApplyAsync("--prune=hosts", code: 3, program: Ballast));
 
         Assert.Contains("\"mtu\":1400", await machines[1].MustAsync("cat /etc/cni/net.d/99-ballast.conflist"), StringComparison.Ordinal);
         await machines[1]

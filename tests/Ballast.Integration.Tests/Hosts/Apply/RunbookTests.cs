@@ -127,8 +127,8 @@ public sealed class RunbookTests : IAsyncLifetime
         await _reader.TypeAsync("kubectl delete node worker-1");
         _machines = [.. _machines.Where(machine => machine.Name != lost)];
         await _laptop.DescribeAsync(_machines, _settings);
-        await _reader.TypeAsync($"{Apply} --prune --dry-run");
-        await _reader.TypeAsync($"{Apply} --prune");
+        await _reader.TypeAsync($"{Apply} --prune=hosts --dry-run");
+        await _reader.TypeAsync($"{Apply} --prune=hosts");
     }
 
     private async Task LoseAControlPlaneAsync()
