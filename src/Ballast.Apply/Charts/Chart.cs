@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Ballast.Admin;
@@ -26,6 +28,9 @@ internal sealed record ReleaseName(string Namespace, string Name)
 /// <param name="PlainValues">The same without comments and layout, which must not make a new revision.</param>
 internal sealed record Chart(ChartSettings Settings, IReadOnlyList<string> Values, string PlainValues, IReadOnlyList<string> Warnings)
 {
+    /// <summary>A shorter value is hidden only where it stands alone, since it may be a part of any name.</summary>
+    private const int LongWord = 8;
+
     public ReleaseName Release => new(Settings.Namespace, Settings.Name);
 
     /// <exception cref="ClusterException">Its folder, archive or values cannot be used.</exception>
@@ -50,11 +55,25 @@ internal sealed record Chart(ChartSettings Settings, IReadOnlyList<string> Value
         PlainValues
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .SelectMany(json => Scalars(JsonNode.Parse(json, null, JsonText.Stored)))
-            .SelectMany(value => value.Split('\n', '\t', '"', '\'', '\\'))
+            .SelectMany(FormsOf)
             .Select(part => string.Join(' ', part.Split((char[])[], StringSplitOptions.RemoveEmptyEntries)))
             .Where(part => part.Length >= 4 && part is not ("true" or "false") && error.Contains(part, StringComparison.Ordinal))
             .OrderByDescending(part => part.Length)
-            .Aggregate(error, (text, part) => Regex.Replace(text, $@"(?<!(?<!\\)[\w./]){Regex.Escape(part)}(?![\w/])", "(hidden)"));
+            .Aggregate(error, (text, part) =>
+                Regex.Replace(text, part.Length < LongWord ? $@"(?<![\w./]){Regex.Escape(part)}(?![\w/])" : Regex.Escape(part), "(hidden)")
+            );
+
+    /// <summary>As it is, as templates encode it, and the parts that a parser's error names.</summary>
+    private static IEnumerable<string> FormsOf(string value) =>
+        [
+            .. value.Split('\n', '\t', '"', '\'', '\\'),
+            .. value.Split("*&!%{}[]".ToCharArray()),
+            .. value.Split([.. value.Where(c => !char.IsLetterOrDigit(c)).Distinct()]).Where(word => word.Length >= LongWord),
+            Convert.ToBase64String(Encoding.UTF8.GetBytes(value)),
+            long.TryParse(value, CultureInfo.InvariantCulture, out var number)
+                ? number.ToString("0.###############e+00", CultureInfo.InvariantCulture)
+                : "",
+        ];
 
     private static IEnumerable<string> Scalars(JsonNode? node) =>
         node switch

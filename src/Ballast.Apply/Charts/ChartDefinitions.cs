@@ -14,8 +14,10 @@ using k8s.Models;
 
 namespace Ballast.Apply.Charts;
 
-/// <param name="IsApplied">If not, it only gets the mark of its release, so that the manifests never prune it.</param>
-internal sealed record DefinitionChange(ClusterObject Definition, bool IsApplied);
+/// <param name="IsApplied">If not, it is created if it is missing, and otherwise only marked, so that nobody prunes it.</param>
+/// <param name="Mark">The release's name on it, when the plan was made. If an earlier step changes that, it stays.</param>
+/// <param name="Adopter">A release that has it as a template, and would refuse it without Helm's marks.</param>
+internal sealed record DefinitionChange(ClusterObject Definition, bool IsApplied, string? Mark = null, ReleaseName? Adopter = null);
 
 /// <summary>
 /// Plans and applies a chart's <c>crds/</c> in Helm's place. Helm 4 overwrites anybody's definition at an install, and no Helm looks at
@@ -43,15 +45,19 @@ internal sealed class ChartDefinitions(Chart chart, ChartCluster? cluster)
             );
             if (found is not var (served, space, live))
             {
-                // The other owner may be a later chart, which could not adopt this one's copy.
-                diff.Add(owner == Release ? $"{item} created" : $"{item} is left to {owner}");
-                changes.AddRange(owner == Release ? [new(item, IsApplied: true)] : []);
+                var adopter = owners.Releases.FirstOrDefault(other =>
+                    other.Afterwards.Objects.Select(owners.IdOf).Contains(owners.IdOf(item))
+                );
+                diff.Add(owner == Release ? $"{item} created" : $"{item} created, for {owner}");
+                changes.Add(new(item, IsApplied: false, Adopter: adopter?.Name));
                 continue;
             }
             var fields = await DifferencesAsync(item, served, space, cancel);
             var isApplied = fields.Count > 0 && owner == Release && MayOverwrite(item, live, release.History);
-            if (isApplied || (owner == Release && live.GetLabel(ManifestSet.MemberLabel) is not null))
-                changes.Add(new(item, isApplied));
+            var mark = live.GetAnnotation(ChartHoldings.ReleaseAnnotation);
+            var isOfFile = owners.OwnersNow(owners.IdOf(item)).Any() || live.GetLabel(ManifestSet.MemberLabel) is not null;
+            if (isApplied || (!owners.Stays(mark) && (isOfFile || chart.Settings.TakeOwnership)))
+                changes.Add(new(item, isApplied, mark));
             if (fields.Count > 0)
                 diff.AddRange([
                     $"{item} {(isApplied ? "configured" : owner == Release ? "differs, and is not applied" : $"differs, and is left to {owner}")}",
@@ -66,15 +72,28 @@ internal sealed class ChartDefinitions(Chart chart, ChartCluster? cluster)
     /// <exception cref="ClusterException">The API does not come to serve one.</exception>
     public async Task ApplyAsync(IReadOnlyList<DefinitionChange> changes, CancellationToken cancel)
     {
-        foreach (var (item, isApplied) in changes)
+        var marking = new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [ChartHoldings.ReleaseAnnotation] = Release } },
+        }.ToJsonString();
+        foreach (var (item, isApplied, mark, adopter) in changes)
         {
             var served = await cluster!.Kinds.FindAsync(item.Kind, cancel)
                 ?? throw new ClusterException($"the cluster has no kind {item.Kind}, which is in crds/");
             var space = served.IsNamespaced ? item.Namespace : null;
-            if (isApplied)
-                await served.Client.ApplyAsync(space, item.Name, Marked(item.Document), FieldManager, dryRun: false, cancel);
-            else
-                await served.Client.MergePatchAsync(space, item.Name, Marked([]).ToJsonString(), cancel);
+            var live = await served.Client.FindAsync(space, item.Name, cancel);
+            if (isApplied || live is null)
+                await served.Client.ApplyAsync(
+                    space,
+                    item.Name,
+                    adopter is null ? item.Document : For(adopter, item.Document),
+                    FieldManager,
+                    dryRun: false,
+                    cancel
+                );
+            // Apart, because an apply of Helm would remove it again.
+            if (isApplied || live?.GetAnnotation(ChartHoldings.ReleaseAnnotation) == mark)
+                await served.Client.MergePatchAsync(space, item.Name, marking, cancel);
         }
         var (poll, kinds) = (
             new Poll(TimeSpan.FromMilliseconds(200), UntilServed, TimeProvider.System),
@@ -123,7 +142,7 @@ internal sealed class ChartDefinitions(Chart chart, ChartCluster? cluster)
         try
         {
             var before = await served.Client.FindDocumentAsync(space, item.Name, cancel);
-            var after = await served.Client.ApplyAsync(space, item.Name, Marked(item.Document), FieldManager, dryRun: true, cancel);
+            var after = await served.Client.ApplyAsync(space, item.Name, item.Document, FieldManager, dryRun: true, cancel);
             var fields = FieldChange.Between(SpecOf(before), SpecOf(after), showsSecrets: false);
             return
             [
@@ -139,10 +158,12 @@ internal sealed class ChartDefinitions(Chart chart, ChartCluster? cluster)
         static JsonObject SpecOf(JsonObject? document) => new() { ["spec"] = document?["spec"]?.DeepClone() };
     }
 
-    private JsonObject Marked(JsonObject document)
+    private static JsonObject For(ReleaseName adopter, JsonObject document)
     {
         var copy = document.DeepClone().AsObject();
-        copy.ObjectAt("metadata").ObjectAt("annotations")[ChartHoldings.ReleaseAnnotation] = Release;
+        var annotations = copy.ObjectAt("metadata").ObjectAt("annotations");
+        (annotations[ReleaseName.NamespaceAnnotation], annotations[ReleaseName.NameAnnotation]) = (adopter.Namespace, adopter.Name);
+        copy.ObjectAt("metadata").ObjectAt("labels")["app.kubernetes.io/managed-by"] = "Helm";
         return copy;
     }
 }

@@ -11,11 +11,14 @@ namespace Ballast.Apply.Charts;
 internal sealed class ChartSurveyor(AddOnSet addOns, ChartCluster? cluster)
 {
     private readonly ChartRenderer _renderer = new(addOns, cluster);
+    private readonly List<SurveyedRelease> _leaving = [];
 
     /// <param name="installed">The releases that have come from the file.</param>
     public async Task<Ownership> RunAsync(IReadOnlyList<ReleaseName> installed, CancellationToken cancel)
     {
         List<SurveyedRelease> found = [];
+        foreach (var release in installed.Except(addOns.Charts.Select(chart => chart.Release)))
+            _leaving.Add(await WithHistoryAsync(release, history => LeavingAsync(release, history, cancel), cancel));
         foreach (var chart in addOns.Charts)
             found.Add(
                 await WithHistoryAsync(chart.Release, history => CompareAsync(chart, history, cancel), cancel) with
@@ -23,12 +26,10 @@ internal sealed class ChartSurveyor(AddOnSet addOns, ChartCluster? cluster)
                     Chart = chart,
                 }
             );
-        foreach (var release in installed.Except(addOns.Charts.Select(chart => chart.Release)))
-            found.Add(await WithHistoryAsync(release, history => LeavingAsync(release, history, cancel), cancel));
         var served = cluster is null ? [] : (await cluster.Kinds.DiscoverAsync(cancel)).Resources;
         return new(
             addOns.Objects,
-            found,
+            [.. found, .. _leaving],
             [
                 ManifestSet.DefinitionKind,
                 .. served.Where(kind => !kind.IsNamespaced).Select(kind => $"{kind.Kind}.{kind.Resource.Group}".TrimEnd('.')),
@@ -92,7 +93,7 @@ internal sealed class ChartSurveyor(AddOnSet addOns, ChartCluster? cluster)
         ReleaseSteps.RefuseForeign(chart, history);
         if (history is { IsPending: true, WasInterrupted: false })
             return new(release, history, new(release, ReleaseChange.Pending) { Detail = history.Last!.Status });
-        if (history.Matches(await addOns.Store.DigestAsync(chart, cancel)))
+        if (history.Matches(await addOns.Store.DigestAsync(chart, cancel)) && !await WasTakenOverAsync(history, cancel))
             return new(release, history, null);
         var (archive, rendered) = (await addOns.Store.ArchiveAsync(chart, cancel), await _renderer.RenderAsync(chart, history, cancel));
         var hooks = rendered.HooksOf(history.NextAction);
@@ -107,6 +108,20 @@ internal sealed class ChartSurveyor(AddOnSet addOns, ChartCluster? cluster)
             Rendered = rendered,
         };
         return new(release, history, facts) { ChartName = archive.Name };
+    }
+
+    /// <summary>After a rename that is undone, its objects are as the other name has left them.</summary>
+    private async Task<bool> WasTakenOverAsync(ReleaseHistory history, CancellationToken cancel)
+    {
+        foreach (var other in _leaving.Where(other => other.Leaves))
+        {
+            foreach (var item in other.Now.Objects.IntersectBy(history.Current!.Contents.Objects.Select(own => own.Key), item => item.Key))
+            {
+                if (await cluster!.FindAsync(item, cancel) is var (_, _, live) && ReleaseName.Of(live) == other.Name)
+                    return true;
+            }
+        }
+        return false;
     }
 
     private async Task<SurveyedRelease> LeavingAsync(ReleaseName release, ReleaseHistory history, CancellationToken cancel)

@@ -13,7 +13,7 @@ internal sealed class KeptObjects(ChartCluster cluster)
     public async Task DuringAsync(IEnumerable<ClusterObject> objects, Func<Task> work, CancellationToken cancel)
     {
         List<ClusterObject> marked = [];
-        foreach (var item in objects.Where(ReleaseLosses.IsDeleted))
+        foreach (var item in objects)
         {
             if (await ChangePolicyAsync(item, null, "keep", cancel))
                 marked.Add(item);
@@ -31,7 +31,7 @@ internal sealed class KeptObjects(ChartCluster cluster)
 
         async Task UnmarkAsync()
         {
-            foreach (var item in marked)
+            foreach (var item in marked.Where(ReleaseLosses.IsDeleted))
                 await ChangePolicyAsync(item, "keep", null, cancel);
         }
     }

@@ -50,6 +50,9 @@ internal sealed class Ownership
 
     public ObjectId IdOf(ClusterObject item) => new(item.Kind, _clusterScoped.Contains(item.Kind) ? null : item.Namespace, item.Name);
 
+    /// <param name="release"><c>NAMESPACE/NAME</c>.</param>
+    public bool Stays(string? release) => Releases.Any(other => other.Chart is not null && $"{other.Name}" == release);
+
     public IEnumerable<string> OwnersNow(ObjectId id) => _now[id];
 
     public IEnumerable<string> OwnersAfterwards(ObjectId id) => _afterwards[id];

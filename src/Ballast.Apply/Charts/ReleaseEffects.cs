@@ -1,7 +1,7 @@
-using System.Text.Json.Nodes;
 using Ballast.Admin.ApplySets;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Facts;
+using k8s.Models;
 
 namespace Ballast.Apply.Charts;
 
@@ -10,6 +10,7 @@ namespace Ballast.Apply.Charts;
 internal sealed class ReleaseEffects(SurveyedRelease release, Ownership owners, IReadOnlyList<ObjectId> pruned, ChartCluster cluster)
 {
     private readonly ReleaseFacts _facts = release.Facts!;
+    private readonly Takeover _takeover = new(release, owners, cluster);
 
     /// <summary>Those that Helm would run.</summary>
     private List<ClusterObject> Hooks =>
@@ -32,20 +33,18 @@ internal sealed class ReleaseEffects(SurveyedRelease release, Ownership owners, 
         {
             ReleaseChange.Uninstall when (takers.Values.FirstOrDefault() ?? Successor(kept)) is { } other =>
                 $"what it works on stays, for {other}",
-            ReleaseChange.Install when Predecessor() is { } other => $"the data of {other} is taken over",
+            ReleaseChange.Install when await _takeover.EndangeredAsync(Hooks, cancel) is { } data => $"{data} is taken over",
             _ => null,
         };
-        var losses = await new ReleaseLosses(cluster).OfAsync(
-            [.. deleted, .. doomed, .. Hooks.Where(hook => whyNoHooks is null && ReleaseLosses.IsRecreated(hook))],
-            cancel
-        );
+        var running = whyNoHooks is null ? Hooks : [];
+        var losses = await new ReleaseLosses(cluster).OfAsync([.. deleted, .. doomed, .. running.Where(ReleaseLosses.IsRecreated)], cancel);
         return _facts with
         {
-            Kept = kept,
+            Kept = release.Leaves ? kept : [.. leaving.Except(deleted)],
             Hooks = Hooks,
             WhyNoHooks = Hooks.Count > 0 ? whyNoHooks : null,
-            Diff = [.. _facts.Diff, .. leaving.Select(item => $"{item} {FateOf(item)}")],
-            Losses = [.. losses, .. whyNoHooks is null ? RedrawnSecrets() : []],
+            Diff = [.. await DiffAsync(cancel), .. leaving.Select(item => $"{item} {FateOf(item)}")],
+            Losses = [.. losses, .. _facts.Change == ReleaseChange.Install ? await _takeover.RedrawnSecretsAsync(running, cancel) : []],
         };
 
         string FateOf(ClusterObject item) =>
@@ -54,14 +53,31 @@ internal sealed class ReleaseEffects(SurveyedRelease release, Ownership owners, 
             : "leaves the release, and is kept";
     }
 
+    /// <summary>What is new to the release need not be new to the cluster.</summary>
+    private async Task<List<string>> DiffAsync(CancellationToken cancel)
+    {
+        var lines = _facts.Diff.ToList();
+        foreach (var item in release.Afterwards.Objects)
+        {
+            if (lines.IndexOf($"{item} created") is >= 0 and var line && await _takeover.IsInheritedAsync(item, cancel))
+                lines[line] = $"{item} taken over";
+        }
+        return lines;
+    }
+
     /// <summary>The releases that have taken objects over, also those that the file does not know.</summary>
     private async Task<Dictionary<ClusterObject, string>> TakersAsync(List<ClusterObject> leaving, CancellationToken cancel)
     {
         Dictionary<ClusterObject, string> takers = [];
         foreach (var item in leaving)
         {
-            if (await cluster.FindAsync(item, cancel) is var (_, _, live) && ReleaseName.Of(live) is { } owner && owner != release.Name)
+            if (await cluster.FindAsync(item, cancel) is not var (_, _, live))
+                continue;
+            if (ReleaseName.Of(live) is { } owner && owner != release.Name)
                 takers[item] = $"{owner}";
+            // A subchart's crds/ are in no record.
+            else if (live.GetAnnotation(ChartHoldings.ReleaseAnnotation) is { } user && owners.Stays(user))
+                takers[item] = user;
         }
         return takers;
     }
@@ -82,31 +98,6 @@ internal sealed class ReleaseEffects(SurveyedRelease release, Ownership owners, 
             );
     }
 
-    /// <summary>A release whose claims the hooks of an install would mount or recreate, or whose passwords they would draw anew.</summary>
-    private string? Predecessor()
-    {
-        var state = Hooks
-            .Where(hook => hook.Kind is "Secret" or ReleaseLosses.Claim)
-            .Select(owners.IdOf)
-            .Concat(Hooks.SelectMany(hook => hook.MountedClaims));
-        var working = owners.Releases.Where(other => other.History.HasWorked).Select(other => $"{other.Name}");
-        return release.Chart!.Settings.TakeOwnership
-            ? state.SelectMany(id => owners.OwnersNow(id).Except(owners.OwnersAfterwards(id))).Intersect(working).FirstOrDefault()
-            : null;
-    }
-
     private static bool IsRenamed(SurveyedRelease from, SurveyedRelease to) =>
         to.Chart?.Settings.TakeOwnership == true && (to.Name.Namespace, to.ChartName) == (from.Name.Namespace, from.ChartName);
-
-    /// <summary>An install that has only timed out may have set up a database with the first password.</summary>
-    private IEnumerable<Loss> RedrawnSecrets() =>
-        from hook in _facts.Change == ReleaseChange.Install && release.Now.Objects.Any(item => item.HasClaims) ? Hooks : []
-        join old in release.Now.Hooks on hook.Key equals old.Key
-        where
-            hook.Kind == "Secret"
-            && !(
-                JsonNode.DeepEquals(hook.Document["data"], old.Document["data"])
-                && JsonNode.DeepEquals(hook.Document["stringData"], old.Document["stringData"])
-            )
-        select new Loss($"the values of {hook}");
 }

@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.ApplySets;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Facts;
@@ -43,6 +44,8 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
             await cluster.Api.Resources<V1Secret>().UpdateAsync(history.Ended(), cancel);
         await EnsureNamespaceAsync(chart.Release, facts.Rendered!, cancel);
         await new ChartDefinitions(chart, cluster).ApplyAsync(facts.Definitions, cancel);
+        await ForgetWhatBecomesAHookAsync(facts, cancel);
+        await CreateSkippedHooksAsync(facts, cancel);
         // A rollback would delete what the failed revision has taken over.
         var before = (history.Current?.Contents.Objects ?? []).Select(item => item.Key);
         var guarded = history.HasWorked ? facts.Kept.Concat(facts.Rendered!.Objects.ExceptBy(before, item => item.Key)) : [];
@@ -89,6 +92,37 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
         await namespaces.UpdateAsync(space, cancel);
     }
 
+    /// <summary>Helm would recreate it as a hook, without our mark, and then delete it as an object that has left.</summary>
+    private async Task ForgetWhatBecomesAHookAsync(ReleaseFacts facts, CancellationToken cancel)
+    {
+        var keys = facts.Kept.Select(item => item.Key).Intersect(facts.Hooks.Select(hook => hook.Key)).ToList();
+        if (keys.Count > 0 && (await ReleaseHistory.ReadAsync(cluster.Api, facts.Release, cancel)).Current is { } current)
+            await cluster
+                .Api.Resources<V1Secret>()
+                .UpdateAsync(current.WithOnly(current.Contents.Objects.ExceptBy(keys, item => item.Key), keepsHooks: true), cancel);
+    }
+
+    /// <summary>Helm skips all or none. Those that run nothing, and are meant to stay, may be what the pods need.</summary>
+    private async Task CreateSkippedHooksAsync(ReleaseFacts facts, CancellationToken cancel)
+    {
+        foreach (var hook in facts.Hooks.Where(hook => facts.WhyNoHooks is not null && IsLasting(hook)))
+        {
+            if (await cluster.FindAsync(hook, cancel) is null && await cluster.Kinds.FindAsync(hook.Kind, cancel) is { } served)
+                await served.Client.ApplyAsync(
+                    served.IsNamespaced ? hook.Namespace : null,
+                    hook.Name,
+                    hook.Document,
+                    "helm",
+                    dryRun: false,
+                    cancel
+                );
+        }
+
+        static bool IsLasting(ClusterObject hook) =>
+            (hook.Kind == ReleaseLosses.Claim || ManifestSet.StageOf(hook.Kind) < ManifestSet.StageOf("Pod"))
+            && hook.Annotation("helm.sh/hook-delete-policy")?.Contains("hook-succeeded", StringComparison.Ordinal) != true;
+    }
+
     /// <summary>Helm could roll back by itself, but the pods that tell why would be gone by then.</summary>
     private async Task NextRevisionAsync(Chart chart, ReleaseHistory history, ReleaseFacts facts, CancellationToken cancel)
     {
@@ -110,7 +144,7 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
         var (helm, settings) = (await store.HelmAsync(cancel), chart.Settings);
         string[] command = ["rollback", settings.Name, $"{to.Revision}", $"--namespace={settings.Namespace}", .. helm.TakingFields];
         return await FailureOfAsync(command, chart, to.Contents, cancel) is { } failure
-            ? $"so has its rollback to revision {to.Revision} ({failure})"
+            ? $"so has its rollback to revision {to.Revision} ({chart.WithoutValues(failure)})"
             : $"is rolled back to revision {to.Revision}";
     }
 

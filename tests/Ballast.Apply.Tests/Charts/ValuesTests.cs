@@ -65,6 +65,15 @@ public sealed class ValuesTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("\"*hunter2\"", "unknown anchor '", "hunter2")]
+    [InlineData("\"{{hunter2}}\"", "invalid map key: ", "hunter2")]
+    [InlineData("\"hunter2pw\"", "redis://", "hunter2pw")]
+    [InlineData("\"hunter2pw\"", "bad: ", "aHVudGVyMnB3")]
+    [InlineData("12345678", "bad: ", "1.2345678e+07")]
+    public void An_error_shows_no_value_in_the_forms_that_templates_give_it(string json, string before, string shown) =>
+        Assert.Equal($"{before}(hidden)", new Chart(new("a", "a", "a"), [], $"{{\"p\": {json}}}", []).WithoutValues(before + shown));
+
     private string Write(string name, string text)
     {
         var path = Path.Join(_folder.Path, name);

@@ -185,6 +185,66 @@ public sealed class ChartChangeTests : IClassFixture<ChartChangeCluster>, IDispo
         );
     }
 
+    [Fact]
+    public async Task A_takeover_keeps_the_passwords_of_its_claim_and_can_be_undone()
+    {
+        const string Drawn = """{apiVersion: v1, kind: Secret, metadata: {name: drawn}, stringData: {p: "{{ .Release.Name }}"} }""";
+        const string Account =
+            """{apiVersion: v1, kind: ServiceAccount, metadata: {name: "{{ .Release.Name }}", annotations: {helm.sh/hook: pre-install} } }""";
+        Write("app/templates/all.yaml", Claim, Password, Drawn, Account);
+        Write(
+            "manifests.yaml",
+            Namespace,
+            $"{{apiVersion: v1, kind: Secret, metadata: {{name: password, namespace: {_space}}}, data: {{p: AAAA}} }}"
+        );
+        await UpAsync(null);
+        Write("manifests.yaml", Namespace);
+
+        await UpAsync("name: old, takeOwnership: true");
+        Assert.Contains(
+            "the present values of secret/drawn",
+            await UpAsync("name: new, takeOwnership: true", code: 1),
+            StringComparison.Ordinal
+        );
+        await UpAsync("name: new, takeOwnership: true", "--prune=data");
+        await UpAsync("name: old", "--prune");
+
+        Assert.Equal(
+            $"AAAA {Convert.ToBase64String("old"u8)}",
+            await GetAsync("secret/password secret/drawn serviceaccount/old", "{..data.p}")
+        );
+    }
+
+    [Fact]
+    public async Task What_the_plan_of_an_upgrade_keeps_stays()
+    {
+        Write("app/templates/all.yaml", Claim, "{apiVersion: v1, kind: ServiceAccount, metadata: {name: a} }");
+        await UpAsync("name: app");
+        await _cluster.KubectlAsync("-n", _space, "annotate", "pvc/data", "helm.sh/resource-policy-");
+        Write(
+            "app/templates/all.yaml",
+            "{apiVersion: v1, kind: ServiceAccount, metadata: {name: a, annotations: {helm.sh/hook: pre-upgrade} } }"
+        );
+
+        await UpAsync("name: app");
+
+        Assert.Equal("data a", await GetAsync("pvc/data serviceaccount/a", "{..metadata.name}{..deletionTimestamp}"));
+    }
+
+    [Fact]
+    public async Task A_subcharts_definition_comes_before_and_outlives_a_release_that_has_it_as_a_template()
+    {
+        Write("app/charts/sub/Chart.yaml", "{apiVersion: v2, name: sub, version: 1.0.0}");
+        Write("app/charts/sub/crds/widgets.yaml", Definition("size"));
+        Write("other/Chart.yaml", "{apiVersion: v2, name: other, version: 1.0.0}");
+        Write("other/templates/widgets.yaml", Definition("size"));
+        await UpAsync($"name: app}}, {{name: other, chart: other, namespace: {_space}");
+
+        await UpAsync("name: app", "--prune");
+
+        Assert.Equal("string", await GetAsync($"crd/{Widgets}", "{..size.type}{..deletionTimestamp}"));
+    }
+
     [Theory]
     [InlineData("*hunter2", 2)]
     [InlineData("hunter2", 1)]
