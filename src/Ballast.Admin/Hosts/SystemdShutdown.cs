@@ -18,6 +18,7 @@ internal static class SystemdShutdown
     /// </summary>
     private static readonly string[] SliceDropIns =
     [
+        "/etc/systemd/system/ballast.slice.d/ballast.conf", // An administrator may have given it a unit file.
         "/etc/systemd/system/kubepods.slice.d/ballast.conf",
         "/etc/systemd/system/kubepods-.slice.d/ballast.conf",
     ];

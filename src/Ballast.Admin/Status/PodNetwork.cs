@@ -24,7 +24,7 @@ public static class PodNetwork
     public static IEnumerable<Problem> NarrowLinks(IEnumerable<V1Node> nodes) =>
         from loss in Holding(nodes, "LargePacketsLost", "pings of full size are lost")
         let summary = $"the network of node {loss.Node} loses packets of its MTU"
-        select About(loss.Node, summary, loss.Problem, $"{summary}: {loss.Problem}");
+        select About(loss.Node, summary, $"{loss.Problem}: lower the MTU of its interface", $"{summary}: {loss.Problem}");
 
     private static Problem About(string node, string summary, string evidence, string sentence) =>
         NodeProblems.About(node, summary, evidence).AsProblem() with

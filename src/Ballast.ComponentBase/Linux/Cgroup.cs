@@ -25,10 +25,14 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
         );
 
     /// <summary>The page cache that <c>memory.min</c> keeps the kernel from dropping, in bytes; 0 if the group does not exist.</summary>
-    public long ProtectedCache() =>
-        IsV2 && Directory.Exists(FolderOf("memory"))
-            ? Math.Clamp(Bytes("memory.min") - Bytes("memory.stat", "anon "), 0, Bytes("memory.stat", "file "))
-            : 0;
+    public long ProtectedCache()
+    {
+        if (!IsV2 || !Directory.Exists(FolderOf("memory")))
+            return 0;
+        // Shared memory counts as files, but could not be dropped anyway.
+        var cache = Math.Min(Bytes("memory.min") - Bytes("memory.stat", "anon "), Bytes("memory.stat", "file "));
+        return Math.Max(0, cache - Bytes("memory.stat", "shmem "));
+    }
 
     /// <summary>Creates the group if need be, and sets its limits.</summary>
     /// <exception cref="IOException">The kernel refuses.</exception>

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Runtimes.Processes;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -40,6 +41,23 @@ public sealed class ProcessScopesTests
         Sync(Etcd);
         _refusal = null;
         Assert.Equal(2, Sync(Etcd).Count);
+    }
+
+    [Theory]
+    [InlineData("0", 0)]
+    [InlineData("150", 30)]
+    [InlineData("max", 60)]
+    public void Only_protected_page_cache_is_taken_from_the_available_memory(string least, long cache)
+    {
+        var mount = Directory.CreateTempSubdirectory("ballast-cgroup-");
+        File.WriteAllText($"{mount}/cgroup.controllers", "memory");
+        File.WriteAllText($"{mount}/memory.min", least);
+        File.WriteAllText($"{mount}/memory.stat", "anon 100\nfile 80\nshmem 20\n");
+
+        var found = new Cgroup("/", mount.FullName).ProtectedCache();
+
+        mount.Delete(recursive: true);
+        Assert.Equal(cache, found);
     }
 
     private List<string> Sync(ScopedProcess process)

@@ -14,13 +14,13 @@ public sealed class CgroupV2ControlPlaneTests
     private const string Init = """
         ip link set eth0 mtu 1400
         mkdir /srv/patches
-        echo 'spec: {containers: [{name: kube-scheduler, resources: {limits: {cpu: 900m, memory: 400Mi}}}]}' >/srv/patches/kube-scheduler.yaml
+        echo 'spec: {containers: [{name: kube-scheduler, resources: {limits: {cpu: 900m, memory: 400Mi}, requests: {memory: 1Mi}}}]}' >/srv/patches/kube-scheduler.yaml
         echo '{apiVersion: kubeadm.k8s.io/v1beta4, kind: InitConfiguration, patches: {directory: /srv/patches}}' >/srv/init.yaml
         ballast init --wait 10m --config /srv/init.yaml
         ballast image load /srv/busybox.tar
         """;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(6);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     private SshDatacenter _laptop = null!;
     private SshVirtualMachine _machine = null!;
@@ -28,7 +28,7 @@ public sealed class CgroupV2ControlPlaneTests
     [Fact]
     public async Task The_API_answers_while_pods_take_all_CPU_and_memory_and_is_back_after_a_power_cut()
     {
-        using var machine = _machine = new(processors: 2);
+        using var machine = _machine = new(hasSlowClock: true);
         await using var laptop = _laptop = await SshDatacenter.CreateAsync(hasBallast: true);
         try
         {
@@ -92,7 +92,7 @@ public sealed class CgroupV2ControlPlaneTests
     private async Task OutlastsItsNeighboursAsync()
     {
         await RunAsync("spin", "for i in $(seq 20); do while true; do true; done & done; wait");
-        await RunAsync("leak", "while true; do dd if=/dev/zero bs=50M count=1 | sleep 3600 & sleep 1; done");
+        await RunAsync("leak", "while true; do dd if=/dev/zero bs=100M count=1 | sleep 3600 & sleep 1; done");
         var (slowest, requests) = (TimeSpan.Zero, 0);
         for (var all = Stopwatch.StartNew(); await TimedAsync("get pod leak -o 'jsonpath={.status.phase}'") != "Failed"; )
         {

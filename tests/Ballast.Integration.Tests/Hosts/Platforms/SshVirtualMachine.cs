@@ -4,7 +4,7 @@ using Ballast.Integration.Tests.Clusters;
 namespace Ballast.Integration.Tests.Hosts.Platforms;
 
 /// <summary>A <see cref="VirtualMachine"/> with swap, sshd and this build, in the first zone of an <see cref="SshDatacenter"/>.</summary>
-internal sealed class SshVirtualMachine(int processors = 1) : IDisposable
+internal sealed class SshVirtualMachine(bool hasSlowClock = false) : IDisposable
 {
     public const string Name = "vm";
     public const string Address = "10.0.1.99";
@@ -17,7 +17,7 @@ internal sealed class SshVirtualMachine(int processors = 1) : IDisposable
         echo {Name} >merged/etc/hostname
         echo 'nameserver {RoutedNetwork.Router}' >merged/etc/resolv.conf
         # W^X and early optimization cost an emulator dearly.
-        slow='DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=4000'
+        slow='DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCounting=0'
         printf '[Manager]\nDefaultEnvironment=%s\n' "$slow" >merged/etc/systemd/system.conf
         printf '%s\n' $slow >merged/etc/environment
         """;
@@ -34,7 +34,7 @@ internal sealed class SshVirtualMachine(int processors = 1) : IDisposable
         exec journalctl --follow --output cat --unit kubelet
         """;
 
-    private readonly VirtualMachine _machine = new() { Processors = processors };
+    private readonly VirtualMachine _machine = new() { HasSlowClock = hasSlowClock };
     private SshDatacenter _datacenter = null!;
 
     /// <summary>The end of the kernel's and the kubelet's output.</summary>
@@ -61,7 +61,11 @@ internal sealed class SshVirtualMachine(int processors = 1) : IDisposable
     /// <summary>The output of a script that must succeed, as root.</summary>
     public async Task<string> RunAsync(string script)
     {
-        var result = await _datacenter.RunAsync($"ssh -F \"$BALLAST_SSH_CONFIG\" {Address} sudo sh -e", script, TimeSpan.FromMinutes(12));
+        var result = await _datacenter.RunAsync(
+            $"ssh -F \"$BALLAST_SSH_CONFIG\" {Address} sudo sh -e",
+            $"export $(cat /etc/environment)\n{script}",
+            TimeSpan.FromMinutes(12)
+        );
         return result.Code == 0 ? result.Output.Trim() : throw new InvalidOperationException($"{result}\n{Console}");
     }
 

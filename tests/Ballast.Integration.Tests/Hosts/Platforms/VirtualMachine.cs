@@ -36,11 +36,14 @@ internal sealed class VirtualMachine : IDisposable
 
     private const string CommandLine =
         $"{Mark} root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet panic=-1 mitigations=off systemd.show_status=no "
+        // Any other clock is a device, and code at another address is translated anew.
+        + "tsc=reliable norandmaps init_on_alloc=0 "
         + "systemd.run=\"/bin/sh -e /srv/check\" systemd.run_success_action=poweroff-immediate systemd.run_failure_action=poweroff-immediate";
 
     public static bool IsThisMachine => File.ReadAllText("/proc/cmdline").Split(' ').Contains(Mark);
 
-    public int Processors { get; init; } = 1;
+    /// <summary>While it is busy, its clock goes by its instructions. Otherwise a control plane would miss all its own timeouts.</summary>
+    public bool HasSlowClock { get; init; }
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("ballast-vm-").FullName;
 
@@ -85,8 +88,9 @@ internal sealed class VirtualMachine : IDisposable
 
     private string[] Arguments(string console) =>
         [
-            // Without AVX2, the program would use none of its precompiled code.
-            .. $"-accel tcg -cpu max -smp {Processors}".Split(' '),
+            // Without AVX2, the program would use none of its precompiled code. The other two are slow to emulate.
+            .. "-accel tcg -cpu max,la57=off,erms=off".Split(' '),
+            .. HasSlowClock ? (string[])["-icount", "shift=1"] : [],
             // The kernel needs no initrd for an NVMe disk.
             .. "-m 2G -nodefaults -display none -no-reboot -device nvme,drive=disk,serial=1".Split(' '),
             .. (string[])["-drive", $"id=disk,file={Folder}/disk,format=raw,if=none,cache=unsafe"],
