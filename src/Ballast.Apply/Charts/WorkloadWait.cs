@@ -37,13 +37,25 @@ internal sealed class WorkloadWait(ReleaseContents contents, ChartCluster cluste
     public async Task<ClusterObject?> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
         var poll = new Poll(TimeSpan.FromSeconds(1), timeout, TimeProvider.System);
-        foreach (var workload in contents.Objects.Where(item => item.Kind is "Deployment.apps" or "StatefulSet.apps" or "DaemonSet.apps"))
+        foreach (var workload in contents.Objects.Where(item => item is { Pod: not null, Kind: not ("Job.batch" or "CronJob.batch") }))
         {
-            if (!await poll.UntilAsync(async () => await ReadAsync(workload, cancel) is { } live && IsRolledOut(live), cancel))
+            if (!await poll.UntilAsync(async () => await ReadAsync(workload, cancel) is { } live && IsReady(workload.Kind, live), cancel))
                 return workload;
         }
         return null;
     }
+
+    private static bool IsReady(string kind, JsonObject live) =>
+        kind switch
+        {
+            "Pod" => TextAt(live, "status", "phase") == "Succeeded"
+                || (live["status"]?["conditions"] as JsonArray ?? []).Any(condition =>
+                    (TextAt(condition, "type"), TextAt(condition, "status")) == ("Ready", "True")
+                ),
+            "ReplicaSet.apps" or "ReplicationController" => ((int?)live["status"]?["readyReplicas"] ?? 0)
+                >= (int?)live["spec"]!["replicas"],
+            _ => IsRolledOut(live),
+        };
 
     /// <summary>As <c>kubectl rollout status</c>. The three kinds have different names for the same numbers.</summary>
     private static bool IsRolledOut(JsonObject live)
