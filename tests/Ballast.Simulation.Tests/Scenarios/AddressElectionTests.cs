@@ -286,6 +286,20 @@ public sealed class AddressElectionTests : Scenario
         Assert.True(_segment.IsReachable);
     }
 
+    /// <summary>On a control plane, kube-proxy also hears the answers to the load balancer's questions.</summary>
+    [Fact]
+    public async Task A_host_that_is_not_needed_sends_no_pings_and_so_loses_none()
+    {
+        await StartAsync(8);
+        await PassAsync(5);
+
+        foreach (var host in _all)
+            _segment.Send(_segment[Client.Host], host.Kernel, new NeighbourReply(Sender: 99, Address: Client.Host.Address));
+        await PassAsync(0.5);
+
+        Assert.DoesNotContain(_all, host => host.Elector.Reports()[0].LosesPings);
+    }
+
     [Fact]
     public async Task A_routed_claim_without_the_holders_cookie_has_no_effect()
     {

@@ -21,6 +21,7 @@ internal sealed class AddressElection
 
     /// <summary>Null while the address is not on the interface.</summary>
     private long? _keptAt;
+    private bool _isHeard; // A host that sends no heartbeats sends no pings either.
 
     public AddressElection(VirtualAddress vip, Candidacy candidacy, LinkView view, ILogger log, CancellationToken stop)
     {
@@ -57,7 +58,8 @@ internal sealed class AddressElection
         {
             IsCandidate = Standing.Fitness != Fitness.None,
             LosesPings =
-                Standing.Reach == Reach.Link
+                _isHeard
+                && Standing.Reach == Reach.Link
                 && _view.Peers.Heard.Any(peer => peer.Standings.GetValueOrDefault(Address).Reach == Reach.Full),
             IsVacant = _keptAt is null && _view.Clock.Since(Math.Max(Claims.HeardAt, Claims.KernelAt)) > Claims.RelayedSilence,
         };
@@ -86,6 +88,7 @@ internal sealed class AddressElection
     /// <param name="isHeard">Whether this host sends heartbeats. It takes nothing before it does.</param>
     public void Decide(bool isHeard)
     {
+        _isHeard = isHeard;
         var isLeaving = _stop.IsCancellationRequested && !IsRestarting;
         Standing = _view.Reachability.Standing with { Fitness = isLeaving ? Fitness.None : _candidacy.Fitness() };
         _resignedAt = Standing.Fitness == Fitness.None ? _resignedAt ?? _view.Clock.Now : null;

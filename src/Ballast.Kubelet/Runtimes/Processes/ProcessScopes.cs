@@ -1,6 +1,5 @@
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
-using Microsoft.Extensions.Logging;
 
 namespace Ballast.Kubelet.Runtimes.Processes;
 

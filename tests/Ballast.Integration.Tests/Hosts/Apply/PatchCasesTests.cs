@@ -89,10 +89,19 @@ public sealed class PatchCasesTests
 
     private async Task IsToldOfAnInhibitorAsync()
     {
-        await _machine.MustAsync("systemd-run --quiet systemd-inhibit --what=shutdown --why=backup sleep 600");
+        await _machine.MustAsync("systemd-run --quiet --unit=backup systemd-inhibit --what=shutdown --why=backup sleep 600");
         Assert.Matches("it refuses to reboot .*inhibitor", await PatchAsync("--yes", code: 1));
         Assert.Equal("1.7.2", await _machine.MustAsync("dpkg-query -Wf '${Version}' etcdutl"));
         Assert.Equal("", await _laptop.KubectlAsync("get node cp1 -o 'jsonpath={.spec.unschedulable}'"));
+
+        await _machine.MustAsync("systemctl stop backup");
+        var patch = PatchAsync("--yes");
+        // A container cannot complete its own reboot.
+        await TestCluster.EventuallyAsync(() => Task.FromResult(_machine.HasHalted), Laptop.Timeout, "it has shut down");
+        await _machine.SwitchOffAsync();
+        await _machine.SwitchOnAsync();
+        await patch;
+        Assert.Contains("Nothing to change.", await PatchAsync(), StringComparison.Ordinal);
     }
 
     private async Task<string> PatchAsync(string flags = "--dry-run", int code = 0)

@@ -1,5 +1,4 @@
 using Ballast.Integration.Tests.Applications;
-using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
 namespace Ballast.Integration.Tests.Hosts.Apply;

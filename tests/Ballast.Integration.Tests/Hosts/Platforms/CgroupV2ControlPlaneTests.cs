@@ -6,7 +6,7 @@ namespace Ballast.Integration.Tests.Hosts.Platforms;
 
 /// <summary>A whole control plane on Debian's kernel, with pods beside it. Its client is outside the machine.</summary>
 [Trait("Category", "Long")]
-public sealed class CgroupV2ControlPlaneTests
+public sealed class CgroupV2ControlPlaneTests : IDisposable
 {
     private const string Processes =
         "cat /sys/fs/cgroup/ballast.slice/ballast-etcd-*/cgroup.procs /sys/fs/cgroup/ballast.slice/ballast-kube-apiserver-*/cgroup.procs";
@@ -22,36 +22,37 @@ public sealed class CgroupV2ControlPlaneTests
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
+    private readonly SshVirtualMachine _machine = new(hasSlowClock: true);
     private SshDatacenter _laptop = null!;
-    private SshVirtualMachine _machine = null!;
+
+    public void Dispose() => _machine.Dispose();
 
     [Fact]
     public async Task The_API_answers_while_pods_take_all_CPU_and_memory_and_is_back_after_a_power_cut()
     {
-        using var machine = _machine = new(hasSlowClock: true);
         await using var laptop = _laptop = await SshDatacenter.CreateAsync(hasBallast: true);
         try
         {
-            await machine.InstallAsync(laptop);
-            await machine.SwitchOnAsync();
-            await machine.RunAsync(Init);
+            await _machine.InstallAsync(laptop);
+            await _machine.SwitchOnAsync();
+            await _machine.RunAsync(Init);
             await File.WriteAllTextAsync(
                 $"{laptop.Folder}/admin.conf",
-                await machine.RunAsync("cat /etc/kubernetes/admin.conf"),
+                await _machine.RunAsync("cat /etc/kubernetes/admin.conf"),
                 TestContext.Current.CancellationToken
             );
             laptop.Site.Print("init is done");
             await EachProcessHasItsGroupAsync();
-            var processes = await machine.RunAsync(Processes);
+            var processes = await _machine.RunAsync(Processes);
             await RunsAPodBehindAServiceAsync();
             await OutlastsItsNeighboursAsync();
-            await machine.RunAsync("systemctl restart kubelet");
-            Assert.Equal(processes, await machine.RunAsync(Processes));
+            await _machine.RunAsync("systemctl restart kubelet");
+            Assert.Equal(processes, await _machine.RunAsync(Processes));
             await OutlastsAPowerCutAsync();
         }
         catch
         {
-            laptop.Site.Print(machine.Console);
+            laptop.Site.Print(_machine.Console);
             throw;
         }
     }
