@@ -33,6 +33,7 @@ public sealed partial class PortabilityTests : ClusterTest
         ": AtomicFile.Write", // the same
         "Linux.Libc.Open: ", // a declaration; its callers are judged themselves
         ": CgroupLimits", // numbers
+        ": NodeMtu.Parse", // reads a number from a label
     ];
 
     [Fact]

@@ -18,11 +18,14 @@ public sealed class DeletedNodeTests : KubeletOnFakeCri
         await Eventually.TrueAsync(() => Fake.PodCidr is not null, "the first range");
 
         string[] podCIDRs = ["10.244.9.0/24"];
-        await Client.Resources<V1Node>().MergePatchAsync(null, "node-1", new { spec = new { podCIDR = podCIDRs[0], podCIDRs } }, Cancel);
+        // Without it, the MTU would be this machine's.
+        var labels = new Dictionary<string, string> { ["ballast.dev/mtu"] = "1300" };
+        var patch = new { metadata = new { labels }, spec = new { podCIDR = podCIDRs[0], podCIDRs } };
+        await Client.Resources<V1Node>().MergePatchAsync(null, "node-1", patch, Cancel);
 
         await Eventually.TrueAsync(() => File.ReadAllText(network).Contains(podCIDRs[0], StringComparison.Ordinal), "the new range");
         Assert.Equal(
-            """{"plugins":[{"ipam":{"ranges":[[{"subnet":"10.244.9.0/24"}]]},"forceAddress":true}]}""",
+            """{"plugins":[{"ipam":{"ranges":[[{"subnet":"10.244.9.0/24"}]]},"mtu":1300,"ballastMtu":1300,"forceAddress":true}]}""",
             await File.ReadAllTextAsync(network, Cancel)
         );
     }
