@@ -64,6 +64,10 @@ internal sealed class ScratchEtcd : IAsyncDisposable
     /// <summary>Its data folder.</summary>
     public string Data => Path.Combine(_folder, "data");
 
+    /// <summary>Starts one without data, in a folder below <paramref name="parent"/>.</summary>
+    public static Task<ScratchEtcd> EmptyAsync(string parent, TimeProvider time, CancellationToken cancel) =>
+        CreateAsync(parent, time, _ => Task.CompletedTask, cancel);
+
     /// <summary>Restores the snapshot into a new etcd and starts that. Completes when it answers.</summary>
     /// <param name="snapshot">The file; <see cref="SnapshotFile.CheckAsync"/> gives better diagnostics.</param>
     /// <param name="parent">The folder to make its own folder in.</param>

@@ -74,7 +74,10 @@ internal sealed class EtcdDataSwap(EtcdHosts etcdHosts, ISteps steps, TimeProvid
             "Raise its revision",
             async token =>
             {
-                raised = await source.RaiseAsync(plan.Begins, token);
+                // A host of an external etcd is told only the names of the keys.
+                var keys = etcdHosts is ExternalEtcdHost ? null : etcdHosts.ApiServers.EncryptionConfig;
+                var fencing = new StoredFencing(new(keys, WorkFolder, time), steps);
+                raised = await source.RaiseAsync(plan.Begins, fencing, token);
                 return string.Create(CultureInfo.InvariantCulture, $"to {plan.Begins}");
             },
             cancel

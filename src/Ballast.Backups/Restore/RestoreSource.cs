@@ -81,9 +81,9 @@ internal sealed class RestoreSource : IAsyncDisposable
 
     /// <summary>The snapshot to make members from. Ends the scratch etcd.</summary>
     /// <param name="revision">The restored cluster's initial revision.</param>
-    public async Task<string> RaiseAsync(long revision, CancellationToken cancel)
+    public async Task<string> RaiseAsync(long revision, StoredFencing fencing, CancellationToken cancel)
     {
-        await StoredFencing.RemoveAsync(await WritableAsync(cancel), Identity.Registry, cancel);
+        await fencing.RemoveAsync(await WritableAsync(cancel), Identity.Registry, cancel);
         await RevisionRaise.RunAsync(_scratch, revision, cancel);
         var file = Path.Combine(_workFolder, "raised.db");
         await using (var stream = PrivateFile.Create(file))

@@ -96,7 +96,8 @@ public sealed class SnapshotRaise(IHostSet hostSet, ISteps steps, TimeProvider t
             "Raise its revision",
             async token =>
             {
-                await using var made = File.OpenRead(await source.RaiseAsync(revision, token));
+                var fencing = new StoredFencing(new(ClusterEtcd.EncryptionConfigOf(Paths), WorkFolder, time), steps);
+                await using var made = File.OpenRead(await source.RaiseAsync(revision, fencing, token));
                 await SnapshotFile.CreateAsync(
                     raised,
                     made.CopyToAsync,

@@ -49,7 +49,8 @@ public sealed class RestoredOwnerTests : IDisposable
             time,
             Cancel
         );
-        var raised = await source.RaiseAsync(source.Revision + RevisionRaise.Margin, Cancel);
+        var fencing = new StoredFencing(new(encryptionConfig: null, folder, time), new NoSteps());
+        var raised = await source.RaiseAsync(source.Revision + RevisionRaise.Margin, fencing, Cancel);
         await using var restored = await ScratchEtcd.FromSnapshotAsync(raised, folder, time, Cancel);
         var owner = await BackupOwner.ReadAsync(restored.Client.KeyValues, Prefix, Cancel);
         return (raised, (owner.Uid, owner.IsCopy));
