@@ -8,6 +8,9 @@ public sealed record QuorumSize(int Voters, int Healthy)
     /// <summary>Voters that could not be queried in time, so their health is unknown.</summary>
     public int Unknown { get; init; }
 
+    /// <summary>Some voters answer, and none of them sees a leader. If the silent ones were only slow, they would have elected one.</summary>
+    public bool IsLeaderless { get; init; }
+
     /// <summary>How many have to agree to a write.</summary>
     public int Needed => Voters / 2 + 1;
 
@@ -18,14 +21,17 @@ public sealed record QuorumSize(int Voters, int Healthy)
     public bool Holds => Voters > 0 && Healthy >= Needed;
 
     /// <summary>Whether writes are possible, as far as anyone knows.</summary>
-    public bool MayHold => Voters > 0 && Healthy + Unknown >= Needed;
+    public bool MayHold => Voters > 0 && !IsLeaderless && Healthy + Unknown >= Needed;
 
     /// <summary>How many more may fail before writes stop.</summary>
     public int MayFail => Math.Max(0, Healthy - Needed);
 
     /// <summary>What is wrong, with the numbers; null if every member is healthy.</summary>
     public string? Problem =>
-        !MayHold ? $"etcd has no quorum: {Healthy} of {Voters} members answer, {AreNeeded}; writes are refused"
+        IsLeaderless && Unknown >= Needed
+            ? $"etcd has no quorum: {Unknown} of {Voters} members are silent, and the rest see no leader; "
+                + "writes are refused, unless the silent ones are only cut off from here"
+        : !MayHold ? $"etcd has no quorum: {Healthy} of {Voters} members answer, {AreNeeded}; writes are refused"
         : !Holds ? $"whether etcd has a quorum is unknown: {Unknown} of {Voters} members could not be asked in time"
         : Healthy < Voters ? $"etcd: {Healthy} of {Voters} members answer; {MayFail} more may fail"
         : null;

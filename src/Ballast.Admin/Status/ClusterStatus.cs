@@ -136,6 +136,8 @@ public sealed record EtcdMemberStatus(
     string Error
 )
 {
+    internal const string SeesNoLeader = "it sees no leader";
+
     /// <summary>It could not be queried in time, so its health is unknown.</summary>
     public bool Unknown { get; init; }
 
@@ -169,7 +171,7 @@ public sealed record EtcdMemberStatus(
                 status.IsLeader,
                 status.Revision,
                 status.DatabaseSize,
-                status.Leader == 0 ? "it sees no leader" : ""
+                status.Leader == 0 ? SeesNoLeader : ""
             )
             {
                 Id = status.MemberId,

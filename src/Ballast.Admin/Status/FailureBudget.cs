@@ -261,7 +261,11 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
         && (!Fronts(status).Any() || Fronts(status).Any(h => LeadsClients(status, h)));
 
     internal static QuorumSize SizeOf(ClusterStatus status) =>
-        new(status.Etcd.Count, status.Etcd.Count(m => m.Healthy)) { Unknown = status.Etcd.Count(m => m.Unknown) };
+        new(status.Etcd.Count, status.Etcd.Count(m => m.Healthy))
+        {
+            Unknown = status.Etcd.Count(m => m.Unknown),
+            IsLeaderless = !status.Etcd.Any(m => m.Healthy) && status.Etcd.Any(m => m.Error == EtcdMemberStatus.SeesNoLeader),
+        };
 
     /// <summary>The hosts whose API server the load balancer sends clients to; if it cannot be asked, those where one runs.</summary>
     private static HashSet<string> Serving(ClusterStatus status) =>

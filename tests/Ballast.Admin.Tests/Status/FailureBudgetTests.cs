@@ -110,6 +110,26 @@ public sealed class FailureBudgetTests
     }
 
     [Fact]
+    public void Silent_members_are_no_quorum_if_the_one_that_answers_sees_no_leader()
+    {
+        var cluster = Cluster(controlPlanes: 3);
+        var silent = cluster.Etcd.Skip(1).Select(m => m with { Healthy = false, Unknown = true });
+        var led = cluster with { Etcd = [cluster.Etcd[0], .. silent] };
+        var leaderless = cluster with
+        {
+            Etcd = [cluster.Etcd[0] with { Healthy = false, Error = "it sees no leader" }, .. led.Etcd.Skip(1)],
+        };
+
+        Assert.StartsWith("whether etcd has a quorum is unknown", FailureBudget.SizeOf(led).Problem, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "etcd has no quorum: 2 of 3 members are silent",
+            FailureBudget.SizeOf(leaderless).Problem,
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith("no quorum", FailureBudget.Of(leaderless).Parts[0].Meaning, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Members_that_could_not_be_asked_in_time_are_not_lost()
     {
         var cluster = Cluster(controlPlanes: 3);
