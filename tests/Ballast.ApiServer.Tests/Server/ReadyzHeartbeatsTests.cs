@@ -15,11 +15,11 @@ public sealed class ReadyzHeartbeatsTests(ApiServerFixture fixture)
     [Fact]
     public async Task A_node_gets_them_past_the_request_timeout_until_the_shutdown_begins()
     {
-        await using var server = await TestApiServer.StartAsync(fixture.Etcd, o =>
-            o with
-            {
-                ShutdownDelayDuration = TimeSpan.FromSeconds(6),
-            }
+        var delay = new HeldDelay();
+        await using var server = await TestApiServer.StartAsync(
+            fixture.Etcd,
+            o => o with { ShutdownDelayDuration = HeldDelay.Length },
+            delay
         );
         using var node = server.ClientFor("system:node:worker", "system:nodes");
         using var answer = await node.GetAsync("/readyz?heartbeat=500ms&timeout=100ms", HttpCompletionOption.ResponseHeadersRead, Cancel);
@@ -31,13 +31,20 @@ public sealed class ReadyzHeartbeatsTests(ApiServerFixture fixture)
 
         var stopped = server.Server.StopAsync();
 
-        await body.CopyToAsync(Stream.Null, Cancel).WaitAsync(Patience.Seconds(60), Cancel);
-        Assert.Contains(
-            "[-]shutdown",
-            await (await node.GetAsync("/readyz", Cancel)).Content.ReadAsStringAsync(Cancel),
-            StringComparison.Ordinal
-        );
-        await stopped;
+        try
+        {
+            await body.CopyToAsync(Stream.Null, Cancel).WaitAsync(Patience.Seconds(60), Cancel);
+            Assert.Contains(
+                "[-]shutdown",
+                await (await node.GetAsync("/readyz", Cancel)).Content.ReadAsStringAsync(Cancel),
+                StringComparison.Ordinal
+            );
+        }
+        finally
+        {
+            delay.End();
+            await stopped;
+        }
     }
 
     [Fact]
@@ -88,5 +95,19 @@ public sealed class ReadyzHeartbeatsTests(ApiServerFixture fixture)
 
         Assert.All(await Task.WhenAll(due), heartbeat => Assert.Equal(isReady ? HeartbeatApi.Prompt : null, heartbeat));
         Assert.Equal(1, runs);
+    }
+
+    /// <summary>The real clock, but the shutdown delay lasts until the test ends it. Its end would close every stream anyway.</summary>
+    private sealed class HeldDelay : TimeProvider
+    {
+        /// <summary>No other timer has it.</summary>
+        public static readonly TimeSpan Length = TimeSpan.FromMilliseconds(6007);
+
+        private readonly FakeTimeProvider _held = new();
+
+        public void End() => _held.Advance(Length);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            (dueTime == Length ? _held : System).CreateTimer(callback, state, dueTime, period);
     }
 }
