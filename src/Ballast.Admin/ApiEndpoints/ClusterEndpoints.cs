@@ -26,7 +26,10 @@ public sealed class ClusterEndpoints(ApiClient api)
             var info = ClusterInfo.Parse(map.Data[ClusterInfo.ContentKey]) with { Server = cluster.Server };
             // A patch, because the bootstrap signer writes here too.
             var patch = new JsonObject { ["data"] = new JsonObject { [ClusterInfo.ContentKey] = info.Render() } };
-            await maps.MergePatchAsync(ClusterInfo.Namespace, ClusterInfo.Name, patch.ToJsonString(), cancel);
+            await Retry.IdempotentAsync(
+                () => maps.MergePatchAsync(ClusterInfo.Namespace, ClusterInfo.Name, patch.ToJsonString(), cancel),
+                cancel
+            );
         }
         await ClusterObjects.ChangeConfigurationAsync(api, cluster, cancel);
     }

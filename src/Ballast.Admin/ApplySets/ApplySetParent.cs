@@ -51,6 +51,9 @@ internal sealed record ApplySetParent(IReadOnlySet<string> Kinds, IReadOnlySet<s
             ["kind"] = "ConfigMap",
             ["metadata"] = metadata,
         };
-        return api.Resources<V1ConfigMap>().ApplyAsync(Namespace, Name, map, "ballast-applyset", dryRun: false, cancel);
+        return Retry.IdempotentAsync(
+            () => api.Resources<V1ConfigMap>().ApplyAsync(Namespace, Name, map, "ballast-applyset", dryRun: false, cancel),
+            cancel
+        );
     }
 }

@@ -74,10 +74,14 @@ public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
     public async Task<string> UncordonAsync(CancellationToken cancel)
     {
         if (await IsUnderWayAsync(cancel))
-            await _nodes.MergePatchAsync(
-                null,
-                node,
-                $$$"""{"metadata":{"annotations":{"{{{Mark}}}":null}},"spec":{"unschedulable":null}}""",
+            await Retry.IdempotentAsync(
+                () =>
+                    _nodes.MergePatchAsync(
+                        null,
+                        node,
+                        $$$"""{"metadata":{"annotations":{"{{{Mark}}}":null}},"spec":{"unschedulable":null}}""",
+                        cancel
+                    ),
                 cancel
             );
         else if ((await _nodes.FindAsync(null, node, cancel))?.Spec?.Unschedulable == true)
@@ -88,10 +92,14 @@ public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
     public async Task CordonAsync(CancellationToken cancel)
     {
         if ((await _nodes.GetAsync(null, node, cancel)).Spec?.Unschedulable != true)
-            await _nodes.MergePatchAsync(
-                null,
-                node,
-                $$$"""{"metadata":{"annotations":{"{{{Mark}}}":"true"}},"spec":{"unschedulable":true}}""",
+            await Retry.IdempotentAsync(
+                () =>
+                    _nodes.MergePatchAsync(
+                        null,
+                        node,
+                        $$$"""{"metadata":{"annotations":{"{{{Mark}}}":"true"}},"spec":{"unschedulable":true}}""",
+                        cancel
+                    ),
                 cancel
             );
     }

@@ -116,7 +116,10 @@ public sealed class NodeMaintenance(ApiClient api, string node, TimeProvider tim
     }
 
     private Task LabelAsync(string? value, CancellationToken cancel) =>
-        _nodes.MergePatchAsync(null, node, new { metadata = new { labels = new JsonObject { [Excluded] = value } } }, cancel);
+        Retry.IdempotentAsync(
+            () => _nodes.MergePatchAsync(null, node, new { metadata = new { labels = new JsonObject { [Excluded] = value } } }, cancel),
+            cancel
+        );
 
     private async Task<V1Pod?> StartingAsync(DateTime since, CancellationToken cancel)
     {

@@ -238,20 +238,13 @@ public static class ClusterObjects
         {
             try
             {
-                await client.Resources<V1Node>().MergePatchAsync(null, node, labels, cancel);
+                await Retry.IdempotentAsync(() => client.Resources<V1Node>().MergePatchAsync(null, node, labels, cancel), cancel, poll);
                 return;
             }
             catch (HttpOperationException error) when (error.IsNotFound)
             {
                 if (!await poll.NextAsync(cancel))
                     throw new ClusterException($"the kubelet of {node} did not register its node {poll.Within}");
-            }
-            catch (Exception lost)
-                when (lost is HttpRequestException { InnerException: IOException } || (lost is HttpOperationException e && e.Code >= 500))
-            {
-                // After a restore, the endpoint leads to API servers without etcd until it has ejected them. The patch is idempotent.
-                if (!await poll.NextAsync(cancel))
-                    throw;
             }
         }
     }

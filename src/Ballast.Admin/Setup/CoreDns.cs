@@ -115,7 +115,7 @@ internal sealed class CoreDns(ApiClient admin, ISteps steps)
         else if (!found.Spec.Template.Spec.Containers.Any(container => container.Name == Name && container.Image == image))
         {
             var patch = new { spec = new { template = new { spec = new { containers = new[] { new { name = Name, image } } } } } };
-            await deployments.StrategicMergePatchAsync(Namespace, Name, patch, cancel);
+            await Retry.IdempotentAsync(() => deployments.StrategicMergePatchAsync(Namespace, Name, patch, cancel), cancel);
         }
     }
 

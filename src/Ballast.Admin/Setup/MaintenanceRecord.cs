@@ -78,7 +78,7 @@ public sealed record MaintenanceRecord(string Command, DateTime Since, IReadOnly
     public static Task NoteAsync(ApiClient api, string host, HostProgress? progress, CancellationToken cancel)
     {
         var data = new JsonObject { [HostPrefix + host] = progress is null ? null : TextOf(progress) };
-        return api.Resources<V1ConfigMap>().MergePatchAsync(Namespace, Name, new { data }, cancel);
+        return Retry.IdempotentAsync(() => api.Resources<V1ConfigMap>().MergePatchAsync(Namespace, Name, new { data }, cancel), cancel);
     }
 
     public static Task DeleteAsync(ApiClient api, CancellationToken cancel) =>

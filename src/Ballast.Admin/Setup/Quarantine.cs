@@ -58,8 +58,14 @@ public static class Quarantine
             Of(V1ValidatingAdmissionPolicy.KubeKind, Policy),
             Of(V1ValidatingAdmissionPolicyBinding.KubeKind, Binding)
         );
-        await api.Resources<V1ValidatingAdmissionPolicy>().ApplyAsync(null, Name, policy, "ballast", dryRun: false, cancel);
-        await api.Resources<V1ValidatingAdmissionPolicyBinding>().ApplyAsync(null, Name, binding, "ballast", dryRun: false, cancel);
+        await Retry.IdempotentAsync(
+            () => api.Resources<V1ValidatingAdmissionPolicy>().ApplyAsync(null, Name, policy, "ballast", dryRun: false, cancel),
+            cancel
+        );
+        await Retry.IdempotentAsync(
+            () => api.Resources<V1ValidatingAdmissionPolicyBinding>().ApplyAsync(null, Name, binding, "ballast", dryRun: false, cancel),
+            cancel
+        );
     }
 
     /// <summary>Ends any pause. That goes last, so that <c>status</c> shows a quarantine while anything is left of it.</summary>

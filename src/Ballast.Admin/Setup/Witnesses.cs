@@ -63,11 +63,14 @@ public static class Witnesses
                 ["zone"] = witness.Zone,
             },
         };
-        return api.Resources<V1ConfigMap>().ApplyAsync(Namespace, MapOf(witness.Name), map, "ballast-witness", dryRun: false, cancel);
+        return Retry.IdempotentAsync(
+            () => api.Resources<V1ConfigMap>().ApplyAsync(Namespace, MapOf(witness.Name), map, "ballast-witness", dryRun: false, cancel),
+            cancel
+        );
     }
 
     internal static Task PatchAsync(ApiClient api, string name, string patch, CancellationToken cancel) =>
-        api.Resources<V1ConfigMap>().MergePatchAsync(Namespace, MapOf(name), patch, cancel);
+        Retry.IdempotentAsync(() => api.Resources<V1ConfigMap>().MergePatchAsync(Namespace, MapOf(name), patch, cancel), cancel);
 
     private static string MapOf(string name) => $"witness-{name}";
 

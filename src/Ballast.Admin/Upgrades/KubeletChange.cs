@@ -61,9 +61,13 @@ public sealed class KubeletChange(
         });
 
     /// <summary>Stores the configuration for the hosts that join later.</summary>
-    private Task<V1ConfigMap> StoreAsync(ApiClient api, CancellationToken cancel) =>
-        api.Resources<V1ConfigMap>()
-            .MergePatchAsync("kube-system", SharedKubeletConfiguration.MapName, SharedKubeletConfiguration.NewMap(cluster), cancel);
+    private Task StoreAsync(ApiClient api, CancellationToken cancel) =>
+        Retry.IdempotentAsync(
+            () =>
+                api.Resources<V1ConfigMap>()
+                    .MergePatchAsync("kube-system", SharedKubeletConfiguration.MapName, SharedKubeletConfiguration.NewMap(cluster), cancel),
+            cancel
+        );
 
     /// <summary>The flags and fields that would change; empty for none.</summary>
     public IReadOnlyList<string> Plan()

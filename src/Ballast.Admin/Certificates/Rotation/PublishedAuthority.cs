@@ -20,10 +20,14 @@ internal static class PublishedAuthority
         var wanted = (info with { CaPem = next.Bundle(info.CaPem, stage, "ca") }).Render();
         // A patch of this key alone: the controller that signs it writes to the others.
         if (wanted != content)
-            await maps.MergePatchAsync(
-                ClusterInfo.Namespace,
-                ClusterInfo.Name,
-                new { data = new Dictionary<string, string> { [ClusterInfo.ContentKey] = wanted } },
+            await Retry.IdempotentAsync(
+                () =>
+                    maps.MergePatchAsync(
+                        ClusterInfo.Namespace,
+                        ClusterInfo.Name,
+                        new { data = new Dictionary<string, string> { [ClusterInfo.ContentKey] = wanted } },
+                        cancel
+                    ),
                 cancel
             );
     }

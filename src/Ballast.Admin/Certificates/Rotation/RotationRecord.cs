@@ -73,10 +73,14 @@ internal sealed class RotationRecord(ApiClient api)
 
     /// <summary>A host of an external etcd has no object of its own, so its progress is an annotation of the record.</summary>
     public Task RecordEtcdHostAsync(string host, RotationStage done, CancellationToken cancel) =>
-        _maps.MergePatchAsync(
-            Namespace,
-            Name,
-            $$$"""{"metadata":{"annotations":{"{{{AnnotationOf(host)}}}":"{{{done.Name}}}"} } }""",
+        Retry.IdempotentAsync(
+            () =>
+                _maps.MergePatchAsync(
+                    Namespace,
+                    Name,
+                    $$$"""{"metadata":{"annotations":{"{{{AnnotationOf(host)}}}":"{{{done.Name}}}"} } }""",
+                    cancel
+                ),
             cancel
         );
 
@@ -120,7 +124,11 @@ internal sealed class RotationRecord(ApiClient api)
     {
         var patch = $$$"""{"metadata":{"annotations":{"{{{DoneAnnotation}}}":{{{json}}} } } }""";
         var isWitness = (await WitnessesAsync(cancel)).Any(witness => witness.Name == host);
-        await (isWitness ? Witnesses.PatchAsync(api, host, patch, cancel) : _nodes.MergePatchAsync(null, host, patch, cancel));
+        await (
+            isWitness
+                ? Witnesses.PatchAsync(api, host, patch, cancel)
+                : Retry.IdempotentAsync(() => _nodes.MergePatchAsync(null, host, patch, cancel), cancel)
+        );
     }
 
     private async Task<IReadOnlyList<Witness>> WitnessesAsync(CancellationToken cancel)

@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.Testing.Api;
@@ -8,12 +9,12 @@ using k8s.Models;
 namespace Ballast.Admin.Tests.Setup;
 
 /// <summary>After a restore, the endpoint may still lead to an API server whose etcd member was removed.</summary>
-public sealed class MarkControlPlaneTests : IDisposable
+public sealed class IdempotentRequestTests : IDisposable
 {
     private readonly InMemoryApiServer _server = new();
     private readonly ApiClient _api;
 
-    public MarkControlPlaneTests() => _api = _server.CreateClient();
+    public IdempotentRequestTests() => _api = _server.CreateClient();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -39,6 +40,22 @@ public sealed class MarkControlPlaneTests : IDisposable
     }
 
     [Fact]
+    public async Task The_record_of_a_witness_is_sent_again_after_a_reset()
+    {
+        using var folder = new TemporaryFolder();
+        var host = new Host("w", IPAddress.Loopback, new(folder.Path));
+        Directory.CreateDirectory(Path.GetDirectoryName(host.Paths.KubeletFlags)!);
+        await File.WriteAllTextAsync(host.Paths.KubeletFlags, "KUBELET_KUBEADM_ARGS=\"--v=1\"\n", Cancel);
+        var sent = 0;
+        _server.Intercept = (_, _) =>
+            ++sent == 1 ? throw Reset() : Task.FromResult<HttpResponseMessage?>(new() { Content = new StringContent("{}") });
+
+        await Witnesses.RecordAsync(_api, host, Cancel);
+
+        Assert.Equal(2, sent);
+    }
+
+    [Fact]
     public async Task A_refusal_is_not_waited_out()
     {
         FailOnce(HttpStatusCode.Forbidden);
@@ -54,6 +71,8 @@ public sealed class MarkControlPlaneTests : IDisposable
         await Assert.ThrowsAsync<HttpRequestException>(() => MarkAsync(TimeSpan.Zero));
     }
 
+    private static HttpRequestException Reset() => new("the request has failed", new IOException("Connection reset by peer"));
+
     private Task MarkAsync(TimeSpan timeout) => ClusterObjects.MarkControlPlaneAsync(_api, "cp1", timeout, TimeProvider.System, Cancel);
 
     /// <param name="code">Null resets the connection.</param>
@@ -61,8 +80,6 @@ public sealed class MarkControlPlaneTests : IDisposable
         _server.Intercept = (_, _) =>
         {
             _server.Intercept = null;
-            return code is { } status
-                ? Task.FromResult<HttpResponseMessage?>(new(status))
-                : throw new HttpRequestException("the request has failed", new IOException("Connection reset by peer"));
+            return code is { } status ? Task.FromResult<HttpResponseMessage?>(new(status)) : throw Reset();
         };
 }
