@@ -148,7 +148,8 @@ public sealed class RunbookTests : IAsyncLifetime
         await CutPowerAsync("cp2", "cp3");
         _reader.Open("runbooks/quorum-lost.md");
 
-        await Task.Delay(TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken); // cp1 misses its leader after an election timeout.
+        // cp1 misses its leader only after an election timeout.
+        await Task.Delay(TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken);
         await _reader.TypeAsync(Status, code: 3);
         _reader.Sees("✗ etcd has no quorum: 2 of 3 members are silent, and the rest see no leader");
         await _reader.TypeAsync("ballast etcd health -f cluster.yaml", code: 3);
