@@ -17,6 +17,7 @@ public sealed class AdminTests
         "LoadBalancers",
         "Tokens",
         "Configuration",
+        "Bird",
         "Setup",
         "ApplySets",
         // What hosts have together, and how it is changed with nobody noticing.

@@ -1,5 +1,5 @@
+using Ballast.Admin.Bird;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Setup;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.ApiEndpoints;

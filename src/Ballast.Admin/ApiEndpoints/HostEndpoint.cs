@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.NetworkInformation;
+using Ballast.Admin.Bird;
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;

@@ -1,3 +1,4 @@
+using Ballast.Admin.Bird;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;

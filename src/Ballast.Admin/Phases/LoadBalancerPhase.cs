@@ -1,6 +1,6 @@
 using System.Net;
+using Ballast.Admin.Bird;
 using Ballast.Admin.LoadBalancers;
-using Ballast.Admin.Setup;
 
 namespace Ballast.Admin.Phases;
 

@@ -1,5 +1,5 @@
+using Ballast.Admin.Bird;
 using Ballast.Admin.Rollouts;
-using Ballast.Admin.Setup;
 using Ballast.Client;
 
 namespace Ballast.Admin.Phases;

@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Admin.Bird;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Kubeconfigs;

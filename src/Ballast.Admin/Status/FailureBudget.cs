@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
+using Ballast.Admin.Bird;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.LoadBalancers;
-using Ballast.Admin.Setup;
 
 namespace Ballast.Admin.Status;
 

@@ -1,3 +1,4 @@
+using Ballast.Admin.Bird;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Setup;
 using Ballast.Client;

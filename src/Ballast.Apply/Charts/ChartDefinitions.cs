@@ -5,7 +5,6 @@ using Ballast.Admin.Configuration;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Facts;
-using Ballast.Backups.History;
 using Ballast.Client;
 using Ballast.Client.Discovery;
 using Ballast.ComponentBase.Waiting;

@@ -1,8 +1,8 @@
 using Ballast.Admin;
 using Ballast.Admin.ApplySets;
+using Ballast.ApiMachinery.Objects;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Facts;
-using Ballast.Backups.History;
 
 namespace Ballast.Apply.Charts;
 

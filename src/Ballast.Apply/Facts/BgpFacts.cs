@@ -1,6 +1,6 @@
 using Ballast.Admin.ApiEndpoints;
+using Ballast.Admin.Bird;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Setup;
 
 namespace Ballast.Apply.Facts;
 

@@ -1,3 +1,5 @@
+using Ballast.ApiMachinery.Objects;
+
 namespace Ballast.Backups.History;
 
 /// <summary>A line of the timeline.</summary>

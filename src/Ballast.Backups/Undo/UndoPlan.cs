@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Ballast.Backups.History;
+using Ballast.ApiMachinery.Objects;
 using Ballast.Backups.Undo.Planning;
 
 namespace Ballast.Backups.Undo;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Ballast.Backups.History;
+using Ballast.ApiMachinery.Objects;
 
 namespace Ballast.Backups.Undo;
 

@@ -1,7 +1,7 @@
 using Ballast.Admin;
+using Ballast.Admin.Bird;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
-using Ballast.Admin.Setup;
 using Ballast.Laboratory.Clusters;
 using Ballast.Laboratory.Network;
 

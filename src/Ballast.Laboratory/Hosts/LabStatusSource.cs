@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.Admin;
+using Ballast.Admin.Bird;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Ballast.Admin;
+using Ballast.Admin.Bird;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Setup;
 using Ballast.ComponentBase.Bgp;
 using Ballast.ComponentBase.Linux;
 using Ballast.Laboratory.Clusters;

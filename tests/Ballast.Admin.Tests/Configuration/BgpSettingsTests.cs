@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Ballast.Admin.Bird;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
-using Ballast.Backups.History;
 using Ballast.Backups.Undo;
 using Ballast.Backups.Undo.Planning;
 using Ballast.Backups.Undo.Running;

@@ -1,8 +1,8 @@
 using System.Net.NetworkInformation;
+using Ballast.Admin.Bird;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Prerequisites;
-using Ballast.Admin.Setup;
 
 namespace Ballast.Admin.Phases.Preflight;
 

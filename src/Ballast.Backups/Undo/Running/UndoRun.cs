@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.Admin;
 using Ballast.ApiMachinery.Objects;
-using Ballast.Backups.History;
 using Ballast.Backups.Undo.Planning;
 using Ballast.Client;
 using k8s.Autorest;

@@ -1,4 +1,4 @@
-using Ballast.Backups.History;
+using Ballast.ApiMachinery.Objects;
 using Ballast.Monitoring.Observations;
 
 namespace Ballast.Commands.History;

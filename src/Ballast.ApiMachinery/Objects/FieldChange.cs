@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
-using Ballast.ApiMachinery.Objects;
 
-namespace Ballast.Backups.History;
+namespace Ballast.ApiMachinery.Objects;
 
 /// <summary>A field that differs between two versions of an object.</summary>
 /// <param name="Path"><c>spec.containers[web].image</c>.</param>

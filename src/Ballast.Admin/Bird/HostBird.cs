@@ -7,7 +7,7 @@ using Ballast.ComponentBase.Bgp;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
 
-namespace Ballast.Admin.Setup;
+namespace Ballast.Admin.Bird;
 
 /// <summary>A host's BGP speaker: the distribution's BIRD as a static pod. Upgrades leave it running, so its sessions stay up.</summary>
 public sealed class HostBird(HostPaths paths)

@@ -7,7 +7,7 @@ using Ballast.Admin.Configuration;
 using Ballast.ComponentBase.Bgp;
 using Ballast.ComponentBase.VirtualAddresses;
 
-namespace Ballast.Admin.Setup;
+namespace Ballast.Admin.Bird;
 
 /// <summary>
 /// A host's <c>bird.conf</c>. It announces the addresses on the <see cref="BgpInterfaces"/>, if they are the cluster's own: a restored copy
