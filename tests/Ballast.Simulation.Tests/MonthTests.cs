@@ -4,16 +4,16 @@ using Ballast.Testing;
 
 namespace Ballast.Simulation.Tests;
 
-/// <summary>Ten simulated days, with new seeds in every run. A simulation that is cheap gets more of them.</summary>
+/// <summary>Eight simulated days, with new seeds in every run. The cluster gets most, because only there the mechanisms meet.</summary>
 [Trait("Category", "Long")]
 public sealed class MonthTests
 {
     [Theory]
-    [InlineData("address", 4)]
-    [InlineData("election", 2)]
-    [InlineData("api", 1.5)]
-    [InlineData("nodes", 2)]
-    [InlineData("cluster", 0.5)]
+    [InlineData("address", 2)]
+    [InlineData("election", 1)]
+    [InlineData("api", 1)]
+    [InlineData("nodes", 1)]
+    [InlineData("cluster", 3)]
     public async Task It_is_safe_calm_and_quick_for_days(string simulation, double days)
     {
         var (first, output, watch) = (Seed.OfThisRun(), TestContext.Current.TestOutputHelper!, Stopwatch.StartNew());
