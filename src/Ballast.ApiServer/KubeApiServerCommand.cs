@@ -22,6 +22,7 @@ public static class KubeApiServerCommand
                 return (context, stop) =>
                 {
                     CpuPolicy.UseBatch();
+                    _ = TieredCompilation.GiveWayAsync(TimeSpan.FromMinutes(1), context.Time, stop);
                     return RunAsync(options(), context, companion: null, stop);
                 };
             }

@@ -121,6 +121,8 @@ internal sealed class ControlPlanes : IAsyncDisposable
             handler.ConnectCallback = (_, cancel) =>
                 balancer is null ? DialAsync(connected, cancel) : balancer.DialAsync(connected, cancel);
             handler.KeepAlivePingDelay = pingAfter ?? Timeout.InfiniteTimeSpan;
+            // As our clients, for both sides.
+            handler.ConnectTimeout = TimeSpan.FromSeconds(32);
             // As client-go.
             handler.KeepAlivePingTimeout = TimeSpan.FromSeconds(15);
             handler.SslOptions.AllowTlsResume = false;

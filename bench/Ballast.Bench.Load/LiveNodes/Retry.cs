@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Ballast.Bench.Load.Api;
 using Ballast.ComponentBase.Waiting;
 
@@ -33,6 +34,7 @@ internal static class Retry
         failure
             is HttpRequestException
                 or IOException
+                or SocketException
                 or OperationCanceledException
                 or ApiException { Code: HttpStatusCode.Conflict or >= HttpStatusCode.TooManyRequests };
 }

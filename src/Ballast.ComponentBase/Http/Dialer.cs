@@ -91,6 +91,8 @@ public sealed record Dialer
             if (!connecting.IsCompleted && TcpInfo.Of(socket) is null)
                 throw new SocketException((int)SocketError.TimedOut);
             await connecting.ConfigureAwait(false);
+            // The socket keeps this. SocketsHttpHandler asks for it, and after a reset would throw what no caller expects.
+            _ = socket.RemoteEndPoint;
             return socket;
         }
         catch

@@ -128,6 +128,12 @@ public static partial class Libc
     [LibraryImport("libc", EntryPoint = "geteuid")]
     public static partial uint GetEffectiveUser();
 
+    [LibraryImport("libc", EntryPoint = "getpriority")]
+    public static partial int GetPriority(int which, int thread);
+
+    [LibraryImport("libc", EntryPoint = "setpriority")]
+    public static partial int SetPriority(int which, int thread, int nice);
+
     [LibraryImport("libc", EntryPoint = "sched_getscheduler")]
     public static partial int GetScheduler(int thread);
 

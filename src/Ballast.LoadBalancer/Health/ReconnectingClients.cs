@@ -9,14 +9,31 @@ internal sealed class ReconnectingClients(TimeProvider time)
     /// <summary>A client that finds no server tries again sooner.</summary>
     private static readonly TimeSpan NextAttempt = TimeSpan.FromSeconds(1);
 
-    /// <summary>Since the first connection. Only a check gets clients away from a server that hangs in their handshake.</summary>
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
+    /// <summary>Servers that are started together open their ports within this time.</summary>
+    private static readonly TimeSpan StartSpread = TimeSpan.FromSeconds(3);
 
     private readonly long _createdAt = time.GetTimestamp();
     private readonly Lock _gate = new(); // Guards all below.
     private TimeSpan? _firstAccepted;
     private TimeSpan _until;
     private int _handshakes;
+    private bool _areAllRestarting;
+
+    /// <summary>The first server is just back. If it stood in for the others now, it would get all clients of all nodes.</summary>
+    public bool AwaitOtherServers
+    {
+        get
+        {
+            lock (_gate)
+                return _areAllRestarting && Now - _firstAccepted < StartSpread;
+        }
+    }
+
+    /// <summary>From 0 to 1. It is the last digits of this machine's uptime, so that a simulation can repeat it.</summary>
+    private double Jitter => _createdAt % 997 / 997.0;
+
+    /// <summary>Since the first connection. A server that hangs meanwhile is left only when its clients' own timers run out.</summary>
+    private TimeSpan LongestWait => TimeSpan.FromSeconds(45 + 45 * Jitter);
 
     private TimeSpan Now => time.GetElapsedTime(_createdAt);
 
@@ -25,6 +42,7 @@ internal sealed class ReconnectingClients(TimeProvider time)
     {
         lock (_gate)
         {
+            _areAllRestarting = areAllRestarting;
             if (!areAllRestarting)
                 (_firstAccepted, _until) = (null, default);
             return areAllRestarting && (_handshakes > 0 || Now < _until) && !(Now - _firstAccepted > LongestWait);
@@ -37,20 +55,25 @@ internal sealed class ReconnectingClients(TimeProvider time)
             _until = _firstAccepted is null ? Now + NextAttempt : _until;
     }
 
+    public void NoteAcceptance()
+    {
+        lock (_gate)
+            _firstAccepted ??= Now;
+    }
+
     /// <param name="answer">The wait for a server's first bytes on a new connection.</param>
     public async ValueTask<T> TimeHandshakeAsync<T>(ValueTask<T> answer)
     {
         var began = Now;
         lock (_gate)
-            (_firstAccepted, _handshakes) = (_firstAccepted ?? began, _handshakes + 1);
+            _handshakes++;
         try
         {
             return await answer;
         }
         finally
         {
-            // The last digits of this machine's uptime are the jitter, so that a simulation can repeat it.
-            var until = Now + (Now - began) * (3 + _createdAt % 997 / 200.0);
+            var until = Now + (Now - began) * (8 + 8 * Jitter);
             lock (_gate)
                 (_until, _handshakes) = (until > _until ? until : _until, _handshakes - 1);
         }

@@ -29,6 +29,8 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
             while (!over.IsCancellationRequested)
             {
                 var next = selector.Next(tried);
+                if (next is { Connections: > 0 } && failed.Count > 0 && Clients.AwaitOtherServers)
+                    next = null;
                 if (next is not null && tried.Add(next))
                     open.Add(TryConnectAsync(next, over.Token), next);
                 if (open.Count == 0)
@@ -84,6 +86,7 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
         try
         {
             await connection.Socket.ConnectAsync(backend.Address.Host, backend.Address.Port, any.Token);
+            Clients.NoteAcceptance();
             return connection;
         }
         catch (SocketException e)

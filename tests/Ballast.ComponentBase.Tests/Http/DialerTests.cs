@@ -26,6 +26,26 @@ public sealed class DialerTests : IDisposable
     private Dialer Dialer => new() { OpenSocket = _ => Add(_dialed) };
 
     [Fact]
+    public async Task A_connection_that_is_reset_at_once_fails_its_request_like_any_other()
+    {
+        var transport = new HttpTransport
+        {
+            Connect = async (context, cancel) =>
+            {
+                var stream = await Dialer.ConnectAsync(context, cancel);
+                _servers[0].Dispose();
+                await Eventually.TrueAsync(() => _dialed[0].Poll(0, SelectMode.SelectRead), "the reset arrives");
+                return stream;
+            },
+        };
+        using var http = transport.CreateClient(TimeSpan.FromSeconds(30));
+
+        await Assert.ThrowsAsync<HttpRequestException>(() =>
+            http.GetAsync(new Uri($"https://{Open}:{_port}"), TestContext.Current.CancellationToken)
+        );
+    }
+
+    [Fact]
     public async Task The_address_that_answers_wins_while_a_silent_one_is_still_tried()
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));

@@ -7,6 +7,7 @@ using Ballast.LoadBalancer.Proxy;
 using Ballast.LoadBalancer.Status;
 using Ballast.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.LoadBalancer.Tests.Proxy;
 
@@ -41,9 +42,35 @@ public sealed class BackendConnectorTests
         Assert.Equal(1, pool.Backends.Sum(server => server.Connections));
     }
 
-    private static BackendConnector ConnectorOf(BackendPool pool)
+    [Theory]
+    [InlineData(true, new[] { 1, 1 })]
+    [InlineData(false, new[] { 2, 0 })]
+    public async Task The_first_server_that_is_back_stands_in_only_for_one_that_stays_away(bool doesSecondStart, int[] connections)
     {
-        var (time, metrics) = (TimeProvider.System, new LoadBalancerMetrics(Prometheus.Metrics.NewCustomRegistry(), pool));
+        int[] ports = [TestPort.Reserve(), TestPort.Reserve()];
+        using var early = new TcpListener(IPAddress.Loopback, ports[0]);
+        using var late = new TcpListener(IPAddress.Loopback, ports[1]);
+        var time = new FakeTimeProvider();
+        var pool = new BackendPool(time);
+        pool.Start([.. ports.Select(port => new BackendAddress("127.0.0.1", port))], []);
+        var connector = ConnectorOf(pool, time);
+        connector.Clients.GoFirst(areAllRestarting: true);
+        early.Start();
+
+        using var first = await connector.ConnectAsync([], Cancel);
+        Assert.Null(await connector.ConnectAsync([], Cancel));
+        if (doesSecondStart)
+            late.Start();
+        else
+            time.Advance(TimeSpan.FromSeconds(3));
+        using var second = await connector.ConnectAsync([], Cancel);
+
+        Assert.Equal(connections, pool.Backends.Select(server => server.Connections));
+    }
+
+    private static BackendConnector ConnectorOf(BackendPool pool, TimeProvider? clock = null)
+    {
+        var (time, metrics) = (clock ?? TimeProvider.System, new LoadBalancerMetrics(Prometheus.Metrics.NewCustomRegistry(), pool));
         var notRunning = new HealthMonitor(pool, null!, new(default, default), metrics, time, NullLogger<HealthMonitor>.Instance);
         return new(new(pool, new LeastConnectionsPolicy()), notRunning, metrics, time);
     }

@@ -194,8 +194,8 @@ public sealed class EjectionTests : Scenario
 
     [Theory]
     [InlineData(0.01, 0.4, 1)]
-    [InlineData(2, 8, 18.5)]
-    [InlineData(100, 30, 30.5)]
+    [InlineData(2, 18, 34.5)]
+    [InlineData(100, 45, 90.5)]
     public async Task After_a_restart_of_all_servers_only_the_clients_make_handshakes_at_first(double handshake, double from, double until)
     {
         await StartAsync();
@@ -211,9 +211,10 @@ public sealed class EjectionTests : Scenario
         servers.ForEach(server => (server.Says, server.Requests) = (() => null, 0));
         (_began, var answer) = (World.Now, new TaskCompletionSource<bool>());
         World.After(handshake, () => answer.SetResult(true));
+        _monitor.Clients.NoteAcceptance();
         _ = _monitor.Clients.TimeHandshakeAsync(new ValueTask<bool>(answer.Task)).AsTask();
 
-        await UntilAsync(() => servers.Exists(server => server.Requests > 0), 40);
+        await UntilAsync(() => servers.Exists(server => server.Requests > 0), 100);
 
         Assert.InRange(Now, from, until);
         await UntilAsync(() => _pool.Backends.All(backend => backend.Health.State == BackendState.Ready), 0.1);
