@@ -31,9 +31,10 @@ internal sealed class BackupTaking(BackupStore store, EtcdClient etcd, HostPaths
         File.Delete(file);
         try
         {
-            var pki = PkiArchive.Pack(host, key);
             var (snapshot, member) = await new SnapshotSave(etcd, time).RunAsync(file, cancel);
-            return await store.AddAsync(name, snapshot, member.Called, time.GetUtcNow(), pki, Owner, cancel, IsExtra);
+            // In this order, a key that is added meanwhile is either in the backup, or newer than it and the reason for another.
+            var (taken, pki) = (time.GetUtcNow(), PkiArchive.Pack(host, key));
+            return await store.AddAsync(name, snapshot, member.Called, taken, pki, Owner, cancel, IsExtra);
         }
         finally
         {

@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using Ballast.Admin;
+using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
@@ -64,9 +65,9 @@ public static class PkiArchive
         return [.. files.Select(f => f.Path)];
     }
 
-    /// <summary>Whether one of its files was written between two times.</summary>
-    internal static bool HasChanged(HostPaths host, DateTimeOffset since, DateTimeOffset now) =>
-        FilesOf(host).Select(File.GetLastWriteTimeUtc).Any(written => written > since && written <= now);
+    /// <summary>Those of its files that were written between two times.</summary>
+    internal static IReadOnlyList<string> Changed(HostPaths host, DateTimeOffset since, DateTimeOffset now) =>
+        [.. FilesOf(host).Where(file => File.GetLastWriteTimeUtc(file) is var written && written > since && written <= now)];
 
     internal static List<(string Name, string Text)> Entries(byte[] archive)
     {
@@ -95,8 +96,8 @@ public static class PkiArchive
             .Where(f => File.Exists(f) || !(hasExternalCa && ControlPlanePki.IsAuthorityKey(f)))
             .Concat(
                 (isExternal ? EtcdFlags : [])
-                    .Append("encryption-provider-config")
                     .Select(f => server is null ? null : ManifestDifference.FlagOf(server, f))
+                    .Append(ClusterEtcd.EncryptionConfigOf(host))
                     .OfType<string>()
             );
     }

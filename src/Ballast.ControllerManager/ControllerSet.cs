@@ -78,7 +78,10 @@ public sealed class ControllerSet(
         Func<IReadOnlyList<(string Name, Func<CancellationToken, Task> RunAsync)>, Task> use
     )
     {
-        using var clients = new ControllerClients(client, kubeconfig, UsesServiceAccounts, Fence, context.Time);
+        using var clients = new ControllerClients(client, kubeconfig, UsesServiceAccounts, Fence, context.Time)
+        {
+            IsReplaced = token => options.Tokens.Signer?.Replaces(token) == true,
+        };
         using var kubelets = new KubeletClient(kubeconfig, context.Time);
         DrillMetrics.Expose(informers, metrics);
         RemediationMetrics.Expose(informers, metrics, context.Time);

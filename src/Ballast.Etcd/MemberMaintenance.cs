@@ -78,6 +78,9 @@ public interface IMemberMaintenance
     /// </summary>
     Task DefragmentAsync(Uri member, CancellationToken cancel);
 
+    /// <summary>Compacts the store, unless that is done, and returns when this member has deleted the old revisions.</summary>
+    Task PurgeAsync(Uri member, long revision, CancellationToken cancel);
+
     /// <summary>The member reads its whole database for this. It answers also while an alarm is raised.</summary>
     Task<EtcdHash> HashAsync(Uri member, long revision, CancellationToken cancel);
 
@@ -173,6 +176,21 @@ internal sealed partial class MaintenanceCalls(Calls calls, EndpointPool pool, E
             DefragmentTimeout,
             cancel
         );
+
+    public async Task PurgeAsync(Uri member, long revision, CancellationToken cancel)
+    {
+        var request = new CompactionRequest { Revision = revision, Physical = true };
+        try
+        {
+            await calls
+                .AtAsync(member, (invoker, o) => new KV.KVClient(invoker).CompactAsync(request, o), DefragmentTimeout, cancel)
+                .ConfigureAwait(false);
+        }
+        catch (EtcdException done) when (done.Error == EtcdError.Compacted)
+        {
+            // The member says so only when it has finished the earlier compaction.
+        }
+    }
 
     public async Task<EtcdHash> HashAsync(Uri member, long revision, CancellationToken cancel)
     {

@@ -8,6 +8,7 @@ using Ballast.Commands.Drill;
 using Ballast.Commands.Envtest;
 using Ballast.Commands.Etcd;
 using Ballast.Commands.History;
+using Ballast.Commands.Keys;
 using Ballast.Commands.Upgrade;
 using Ballast.ControllerManager;
 using Ballast.Kubelet;
@@ -71,6 +72,7 @@ internal static class CommandTree
         {
             ["upgrade"] = () => UpgradeCommand.Create(),
             ["certs"] = () => CertsCommand.Create(),
+            ["keys"] = () => KeysCommand.Create(),
             ["rbac"] = () => RbacCommand.Create(),
             ["lb"] = () => LbCommand.Create(),
             ["image"] = () => ImageCommand.Create(),

@@ -12,9 +12,11 @@ public sealed class EtcdUpkeep(EtcdClient etcd, TimeProvider time)
     /// at the first that is not healthy again afterwards.
     /// </summary>
     /// <exception cref="ClusterException">A member is unhealthy, so no other may be taken out of service.</exception>
-    public async Task DefragmentAsync(ISteps steps, CancellationToken cancel)
+    public Task DefragmentAsync(ISteps steps, CancellationToken cancel) => DefragmentAsync(_ => true, steps, cancel);
+
+    internal async Task DefragmentAsync(Func<MemberStatus, bool> which, ISteps steps, CancellationToken cancel)
     {
-        foreach (var member in (await HealthyAsync("before the first", cancel)).OrderBy(m => m.Leader))
+        foreach (var member in (await HealthyAsync("before the first", cancel)).Where(which).OrderBy(m => m.Leader))
         {
             await steps.RunAsync(
                 $"Defragment {member.Called}{(member.Leader ? " (leader)" : "")}",
@@ -87,7 +89,7 @@ public sealed class EtcdUpkeep(EtcdClient etcd, TimeProvider time)
             ? new Uri(healthy.ClientUrl)
             : throw new ClusterException("no etcd member is healthy") { Hint = "ballast etcd health" };
 
-    private async Task<IReadOnlyList<MemberStatus>> HealthyAsync(string when, CancellationToken cancel)
+    internal async Task<IReadOnlyList<MemberStatus>> HealthyAsync(string when, CancellationToken cancel)
     {
         var members = await _membership.ListAsync(cancel);
         return MemberStatus.Problem(members, _ => true) is { } problem

@@ -25,12 +25,6 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
 
     private static readonly TimeSpan SigningTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>
-    /// How long a request waits out a stall of the API. Repeating the whole run is no substitute: if a stage was recorded and the response
-    /// was lost, it would begin the next stage.
-    /// </summary>
-    private static readonly TimeSpan RetryFor = TimeSpan.FromSeconds(30);
-
     private readonly bool _holdsKeys = HostIdentity.IsAdministrator(hostSet.First);
     private readonly CaRotationKeys _keys = new(hostSet.First.CaRotation);
 
@@ -66,7 +60,7 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
     public async Task<RotationOutcome?> RunAsync(CancellationToken cancel)
     {
         RefuseForeignOptions();
-        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", retryFor: RetryFor);
+        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", retryFor: StageRunner.RetryFor);
         return await ApiFailures.TranslateAsync(() => _holdsKeys ? ControlPlaneAsync(api, cancel) : WorkerAsync(api, cancel));
     }
 
@@ -96,16 +90,18 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
             time,
             (fence, token) => WithLockAsync(fence, begins, token),
             cancel,
-            retryFor: RetryFor
+            retryFor: StageRunner.RetryFor
         );
     }
 
     private async Task<RotationOutcome?> WithLockAsync(WriteFence fence, bool begins, CancellationToken cancel)
     {
-        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence, retryFor: RetryFor);
+        using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence, retryFor: StageRunner.RetryFor);
         var record = new RotationRecord(api);
         using var held = hostSet.Lock();
         var cluster = await ClusterObjects.ConfigurationAsync(api, cancel);
+        if (begins)
+            await new RotationRecord(api, RotationKind.ServiceAccounts).RefuseUnfinishedAsync(hostSet.Flags, cancel);
         var next = await record.FindAsync(cancel)
             ?? (
                 begins
@@ -199,39 +195,12 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
         return made;
     }
 
-    /// <summary>Runs one stage, or all remaining stages with <see cref="AllStages"/>.</summary>
-    /// <param name="record">Each host's progress.</param>
-    /// <param name="next">The new CAs.</param>
-    /// <param name="work">Takes hosts through a stage. False if it stopped partway, as requested.</param>
-    /// <param name="cancel">Stops it; a later run continues from there.</param>
-    private async Task<RotationOutcome> StagesAsync(
-        RotationRecord record,
-        NewAuthorities next,
-        Func<RotationStage, IReadOnlyList<ManagedHost>, CancellationToken, Task<bool>> work,
-        CancellationToken cancel
-    )
-    {
-        for (RotationStage? done = null; ; )
-        {
-            var progress = await record.ProgressAsync(next.Id, cancel);
-            var nodes = progress.Hosts.Where(node => hostSet.Hosts.Any(h => h.Host.Name == node.Name)).ToList();
-            if (nodes.Count == 0)
-                throw new ClusterException($"{hostSet.Hosts[0].Host.Name} is not a node of the cluster")
-                {
-                    Hint = "start its kubelet, which registers it",
-                };
-            var outcome = new RotationOutcome(nodes, done, progress);
-            if (outcome.Next is not { } stage || outcome.WaitedFor.Count > 0 || (done is not null && !AllStages))
-                return outcome;
-            // Progress is not recorded for hosts that are not nodes. Repeating the stage is harmless.
-            var due = hostSet.Hosts.Where(h => nodes.Find(node => node.Name == h.Host.Name) is not { } node || node.Next == stage).ToList();
-            if (EndsBefore(stage) || !await work(stage, due, cancel))
-                return outcome with { StoppedAfter = Until };
-            foreach (var node in nodes.Where(node => node.Next == stage))
-                await record.RecordAsync(next.Id, node.Name, stage, cancel);
-            done = stage;
-        }
-    }
+    private Task<RotationOutcome> StagesAsync(RotationRecord record, NewAuthorities next, StageWork work, CancellationToken cancel) =>
+        new StageRunner(hostSet, record) { AllStages = AllStages, Until = Until }.RunAsync(
+            next.Id,
+            async (stage, hosts, token) => !EndsBefore(stage) && await work(stage, hosts, token),
+            cancel
+        );
 
     /// <summary>Is <see cref="Until"/> a step that comes before the stage?</summary>
     private bool EndsBefore(RotationStage stage) => Until is not null && StepNames.TakeWhile(name => name != stage.Name).Contains(Until);

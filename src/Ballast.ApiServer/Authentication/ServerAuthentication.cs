@@ -45,10 +45,11 @@ public sealed class ServerAuthentication
     {
         var log = logs.CreateLogger("Authentication");
         (_options, _catalog, _time) = (options, catalog, time);
+        OldKeyUses = new(options.ServiceAccounts.Signing.Kid, time);
         List<ITokenAuthenticator> kinds =
         [
-            new ServiceAccountTokenAuthenticator(options.ServiceAccounts, catalog, time),
-            new SecretTokenAuthenticator(options.ServiceAccounts, catalog, time, log),
+            new ServiceAccountTokenAuthenticator(options.ServiceAccounts, catalog, time) { OldKeyUses = OldKeyUses },
+            new SecretTokenAuthenticator(options.ServiceAccounts, catalog, time, log) { OldKeyUses = OldKeyUses },
         ];
         if (options.BootstrapTokens)
             kinds.Add(new BootstrapTokenAuthenticator(catalog, time));
@@ -66,6 +67,10 @@ public sealed class ServerAuthentication
         ways.Add(new BearerTokenAuthenticator(_tokens, options.ServiceAccounts.ApiAudiences));
         Authenticator = new AuthenticatorChain(ways) { IsOpen = _configured.AllowsAnonymous };
     }
+
+    internal OldKeyUses OldKeyUses { get; }
+
+    internal ServiceAccountOptions ServiceAccounts => _options.ServiceAccounts;
 
     /// <summary>Follows the configuration file, if there is one.</summary>
     public Task RunAsync(CancellationToken stop) => _configured.RunAsync(stop);

@@ -386,6 +386,7 @@ public sealed class ApiServer : IAsyncDisposable
             StoredObjectsReport.Path,
             new StoredObjectsReport(_etcd.KeyValues, _storage.Root, _storage.Format, _catalog, _context.Time).ServeAsync
         );
+        yield return new(KeysReport.Path, new KeysReport(_encryption, _authentication).ServeAsync);
         yield return new(IssuerDiscovery.ConfigurationPath, request => Answer.RawAsync(request, MediaTypes.Json, issuer.Configuration));
         yield return new(IssuerDiscovery.KeysPath, request => Answer.RawAsync(request, "application/jwk-set+json", issuer.Keys));
         var openApi = new OpenApiEndpoints(_catalog, _extensions.Aggregator.Apis);

@@ -5,6 +5,7 @@ using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Rotations;
+using Ballast.Admin.Rotations.Keys;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Upgrades;
 using Ballast.Apply.Facts;
@@ -45,6 +46,7 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
                 ExternalEtcd = current.ExternalEtcd?.Endpoints,
                 OverridesEtcdServers = current.ApiServerArguments.Any(flag => flag.Key == ControlPlaneEtcd.Flag),
                 IsRotatingCas = await CaRotation.IsUnderWayAsync(api, cancel),
+                AreSecretsEncrypted = await KeyRotation.AreSecretsEncryptedAsync(agent.Paths, api, cancel),
                 Backups = await BackupSettingsMap.FindAsync(api, cancel),
             }
         );

@@ -31,6 +31,9 @@ internal sealed record ClusterFacts
 
     public bool IsRotatingCas { get; init; }
 
+    /// <summary>False also while a rotation of their key is in progress.</summary>
+    public bool AreSecretsEncrypted { get; init; }
+
     public BackupSettings? Backups { get; init; }
 
     /// <summary>What applying the file's manifests would change.</summary>

@@ -32,6 +32,9 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
 
     public bool NamesChangeLog { get; init; }
 
+    /// <summary>Null if the file does not say.</summary>
+    public bool? EncryptSecrets { get; init; }
+
     /// <summary>Null if the file asks for none.</summary>
     public WantedMonitoring? Monitoring { get; init; }
 

@@ -25,6 +25,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             Backups = inputs.Backups,
             NamesBackups = _file.Given.Contains("backups"),
             NamesChangeLog = _file.Backups.NamesChangeLog,
+            EncryptSecrets = _file.Given.Contains("encryptSecrets") ? _file.EncryptSecrets : null,
             Monitoring = inputs.Monitoring,
             Manifests = inputs.AddOns.Manifests.Files.Count,
             Restore = inputs.Restore?.Facts,

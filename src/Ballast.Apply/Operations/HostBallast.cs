@@ -159,7 +159,10 @@ public sealed class HostBallast(SshHost host, Action<string>? warn = null)
     internal ClusterException Failure(BallastReply reply) =>
         reply switch
         {
-            { Error.Code: MessageCodes.UnknownFlag } => new($"{host.Name} has a build of Ballast that is too old for this")
+            { Error: { } error }
+                when error.Code == MessageCodes.UnknownFlag || error.Text.StartsWith("unknown command", StringComparison.Ordinal) => new(
+                $"{host.Name} has a build of Ballast that is too old for this"
+            )
             {
                 Hint = "upgrade it with ballast apply",
             },

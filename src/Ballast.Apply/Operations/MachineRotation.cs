@@ -9,28 +9,45 @@ using Ballast.ComponentBase.Linux;
 namespace Ballast.Apply.Operations;
 
 /// <summary>
-/// A whole rotation of the CAs: <c>certs rotate-ca</c> on every host, in three passes. The cluster records how far each host is, so a later
-/// run continues.
+/// A whole rotation: its command on every host that takes part, in three passes. The cluster records how far each host is, so a later run
+/// continues.
 /// </summary>
 public sealed class MachineRotation(ClusterMachines machines, ISteps steps, TimeProvider time)
 {
-    private static readonly string[] Command = ["certs", "rotate-ca"];
+    public RotationKind Kind { get; init; } = RotationKind.Authorities;
+
+    /// <summary>Further options for each host's command.</summary>
+    public IReadOnlyList<string> Options { get; init; } = [];
+
+    /// <summary>Gives up the rotation of a key that is in progress, and begins another.</summary>
+    public bool Restart { get; init; }
+
+    /// <summary>Shows the plan for a key, and whether a new rotation would begin. False ends the run.</summary>
+    public Func<RotationState, bool, bool> Planned { get; init; } = (_, _) => true;
 
     /// <summary>The last stage to do.</summary>
     public RotationStage Until { get; init; } = RotationStage.DropOld;
 
-    /// <summary>Asks before a rotation begins. Receives the names of all hosts that take part.</summary>
-    public required Func<IReadOnlyList<string>, bool> IsWanted { get; init; }
+    /// <summary>Asks before a rotation of the CAs begins. Receives the names of all hosts that take part.</summary>
+    public Func<IReadOnlyList<string>, bool> IsWanted { get; init; } = _ => true;
+
+    private string[] Command => [.. Kind.Command.Split(' '), .. Kind.IsOfKey ? Options.Append("--one-stage") : Options];
 
     /// <returns>False if none was in progress, and none was wanted.</returns>
     /// <exception cref="ClusterException">A host that takes part cannot be reached, or its run has failed.</exception>
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
-        var dead = await ClusterMachines.ConnectAsync(machines.Hosts, cancel);
+        var dead = await ClusterMachines.ConnectAsync(Kind.IsOfKey ? machines.ControlPlanes : machines.Hosts, cancel);
         var lead = await machines.AnyControlPlaneAsync(cancel);
         var state = await StateAsync(lead, cancel);
         RefuseMissing(state, dead);
-        if (!state.HasBegun)
+        if (Kind.IsOfKey)
+        {
+            if (!await BeginKeyAsync(lead, state, cancel))
+                return false;
+            state = await StateAsync(lead, cancel);
+        }
+        else if (!state.HasBegun)
         {
             var etcd = await EtcdHostsAsync(lead, state, dead, cancel);
             if (!IsWanted([.. state.Hosts.Select(host => host.Name), .. etcd.Select(host => host.Name)]))
@@ -52,6 +69,18 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
             if (state.HasBegun && state.Hosts.SequenceEqual(before.Hosts))
                 throw new ClusterException("a whole pass has brought no host further") { Hint = $"ballast status{machines.Flags}" };
         }
+        return true;
+    }
+
+    /// <summary>Asks every host first, so that one that is too old or has another file stops it before anything is touched.</summary>
+    private async Task<bool> BeginKeyAsync(SshHost lead, RotationState state, CancellationToken cancel)
+    {
+        var states = await Task.WhenAll(state.Hosts.Select(Find).OfType<SshHost>().Select(host => StateAsync(host, cancel)));
+        var begins = Restart || states.All(own => own.NeedsNewKey);
+        if (!Planned(state, begins))
+            return false;
+        if (begins)
+            await RunOnAsync([lead], Kind.TitleOf(RotationStage.AcceptBoth), [.. Command, "--restart"], cancel);
         return true;
     }
 
@@ -90,10 +119,10 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
         var workers = hosts.FindAll(host => host.Entry.Role == ClusterFileRole.Worker);
         foreach (var host in hosts.Except(workers.Skip(1)))
         {
-            if (stage == RotationStage.AcceptBoth && !workers.Contains(host))
+            if (Kind.IsOfKey || (stage == RotationStage.AcceptBoth && !workers.Contains(host)))
                 await BringKeysAsync(host, cancel);
             string[] command = IsOfEtcd(host) ? [.. Command, $"--etcd-stage={stage}"] : Command;
-            await RunOnAsync(workers.Contains(host) ? workers : [host], stage.Title, command, cancel);
+            await RunOnAsync(workers.Contains(host) ? workers : [host], Kind.TitleOf(stage), command, cancel);
             if (IsOfEtcd(host))
                 await new HostBallast(lead).ChangeAsync([.. command, $"--done-by={host.Entry.Address}"], steps, time, cancel);
         }
@@ -125,15 +154,20 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
             async (host, token) =>
                 host != to && await StateAsync(host, token) is { HasKeys: true } state
                     ? state.KeyFiles
-                    : throw new ClusterException($"{host.Name} does not have the keys of the new CAs"),
+                    : throw new ClusterException($"{host.Name} does not have the new keys"),
             cancel
         );
-        if ((await to.RunAsync(new("install", "-d", "-m", "700", to.Paths.CaRotation), cancel)).Failure is { } failure)
+        if ((await to.RunAsync(new("install", "-d", "-m", "700", Kind.FolderOn(to.Paths)), cancel)).Failure is { } failure)
             throw new ClusterException($"{to.Name}: {failure}");
         foreach (var file in files.Where(file => !IsOfEtcd(to) || file.StartsWith(EtcdHostRotation.Authority, StringComparison.Ordinal)))
         {
-            var content = await from.ReadFileAsync(Path.Combine(from.Paths.CaRotation, file), cancel);
-            await to.WriteFileAsync(Path.Combine(to.Paths.CaRotation, file), new MemoryStream(content ?? []), AtomicFile.Secret, cancel);
+            var content = await from.ReadFileAsync(Path.Combine(Kind.FolderOn(from.Paths), file), cancel);
+            await to.WriteFileAsync(
+                Path.Combine(Kind.FolderOn(to.Paths), file),
+                new MemoryStream(content ?? []),
+                AtomicFile.Secret,
+                cancel
+            );
         }
     }
 
@@ -146,7 +180,10 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
             .OfType<string>()
             .ToList();
         if (missing.Count > 0)
-            throw new ClusterException($"a rotation of the CAs needs every host of the cluster: {string.Join("; ", missing)}")
+            throw new ClusterException(
+                $"a rotation of {Kind.Subject} needs every {(Kind.IsOfKey ? "control plane" : "host")} of the cluster: "
+                    + string.Join("; ", missing)
+            )
             {
                 Hint = $"bring it back; if it is gone for good, take it out of the file, and: ballast apply{machines.Flags} --prune=hosts",
             };
@@ -155,6 +192,6 @@ public sealed class MachineRotation(ClusterMachines machines, ISteps steps, Time
     private SshHost? Find(RotationHost node) =>
         machines.Hosts.FirstOrDefault(host => host.Name == node.Name || (IsOfEtcd(host) && $"{host.Entry.Address}" == node.Name));
 
-    private static Task<RotationState> StateAsync(SshHost host, CancellationToken cancel) =>
+    private Task<RotationState> StateAsync(SshHost host, CancellationToken cancel) =>
         new HostBallast(host).ReadAsync<RotationState>([.. Command, "--progress"], cancel);
 }

@@ -98,4 +98,5 @@ public enum StepAction
     RemoveEndpoint,
     ConfigureBgp,
     StoreBgp,
+    EncryptSecrets,
 }

@@ -85,6 +85,7 @@ internal sealed class Planner
         ConfigureKubelets(ClusterFileRole.Worker);
         _steps.AddRange(backups.Steps());
         _steps.AddRange(monitoring.Steps());
+        EncryptSecrets();
         var areHostsChanging = _survey.Cluster is not null && _steps.Count > 0;
         _problems.AddRange(addOns.Problems(areHostsChanging));
         _steps.AddRange(addOns.Steps());
@@ -305,6 +306,19 @@ internal sealed class Planner
             if ((changes.Count > 0 ? changes : node.Managed.ChangesTo(host.Metadata)) is [_, ..] all)
                 Add(host, StepAction.Label, $"Set labels and taints: {string.Join(", ", all)}");
         }
+    }
+
+    /// <summary>It needs every control plane to run this build, and backups that work.</summary>
+    private void EncryptSecrets()
+    {
+        if (_survey is { EncryptSecrets: false, Cluster.AreSecretsEncrypted: true })
+            _warnings.Add("Secrets stay encrypted: encryptSecrets cannot be turned off");
+        if (_survey is not { EncryptSecrets: true, Cluster.AreSecretsEncrypted: false })
+            return;
+        if (_survey.Hosts.Except(Running).Except(_joining).FirstOrDefault(h => h.Role != ClusterFileRole.Worker) is { } absent)
+            _kept.Add($"Secrets get no new key while {absent.Name} is away");
+        else
+            _steps.Add(new("", StepAction.EncryptSecrets, "Encrypt Secrets: restart the API servers, rewrite all, and defragment etcd"));
     }
 
     private void CheckQuorum()

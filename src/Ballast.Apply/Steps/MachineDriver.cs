@@ -1,3 +1,4 @@
+using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Tokens;
 using Ballast.Apply.Agent;
@@ -44,6 +45,7 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
             StepAction.UpgradeControlPlane or StepAction.UpgradeEtcd or StepAction.UpgradeWorker => each(s => UpgradeAsync(s.Host, cancel)),
             StepAction.ConfigureKubelet => each(step => ConfigureKubeletAsync(step.Host, cancel)),
             StepAction.MaintainControlPlane or StepAction.MaintainWorker => each(step => Maintenance!.RunAsync(step.Maintenance!, cancel)),
+            StepAction.EncryptSecrets => each(_ => EncryptSecretsAsync(cancel)),
             StepAction.AbortMaintenance => each(_ => Maintenance!.AbortAsync(cancel)),
             _ => throw new InvalidOperationException($"{action} has no work"),
         };
@@ -61,6 +63,12 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
 
     /// <summary>The machine is its owner's.</summary>
     public Task ReleaseAsync(string host, CancellationToken cancel) => Task.CompletedTask;
+
+    private Task<bool> EncryptSecretsAsync(CancellationToken cancel)
+    {
+        var machines = new ClusterMachines(_file, [.. survey.Hosts.Select(host => (SshHost)fleet[host.Name].Machine.Host)]);
+        return new MachineRotation(machines, new ProgressSteps(progress), time) { Kind = RotationKind.Secrets }.RunAsync(cancel);
+    }
 
     private async Task InstallAsync(string name, CancellationToken cancel)
     {

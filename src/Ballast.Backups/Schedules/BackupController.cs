@@ -20,6 +20,9 @@ internal sealed class BackupController(
     TimeProvider time
 )
 {
+    /// <summary>The one reason for an extra backup that cannot wait: without it, the end of the change log cannot be read.</summary>
+    public const string NewKey = "the keys of Secrets have changed";
+
     /// <summary>How often the wall clock is checked, since it can jump.</summary>
     private static readonly TimeSpan Glance = TimeSpan.FromSeconds(30);
 
@@ -51,7 +54,7 @@ internal sealed class BackupController(
                 else
                     retry = new Backoff(FirstRetry, LastRetry).Next(retry);
             }
-            if (whyUnscheduled(_stored) is { } reason && retry == TimeSpan.Zero && MayTakeUnscheduled)
+            if (whyUnscheduled(_stored) is { } reason && retry == TimeSpan.Zero && (reason == NewKey || MayTakeUnscheduled))
             {
                 reports.Unscheduled(reason);
                 // After a failure, the round of the due time is repeated, which proves what is unproven.

@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Backups.ChangeLogs.Recording;
@@ -40,7 +41,7 @@ internal sealed class LoggedBackups(
         async Task TakeAsync(CancellationToken token)
         {
             await recorder.Started.WaitAsync(token);
-            await controller.RunAsync(stored => keeper.WhySnapshot(stored) ?? WhyOutdated(stored), token);
+            await controller.RunAsync(stored => WhyOutdated(stored) ?? keeper.WhySnapshot(stored), token);
         }
     }
 
@@ -49,9 +50,10 @@ internal sealed class LoggedBackups(
     {
         try
         {
-            return stored is [.., var newest] && PkiArchive.HasChanged(host, newest.Backup.Time, time.GetUtcNow())
-                ? "the CAs or the keys of Secrets have changed"
-                : null;
+            var changed = stored is [.., var newest] ? PkiArchive.Changed(host, newest.Backup.Time, time.GetUtcNow()) : [];
+            return changed.Count == 0 ? null
+                : changed.Contains(ClusterEtcd.EncryptionConfigOf(host)) ? BackupController.NewKey
+                : "the CAs or the service-account key have changed";
         }
         catch (Exception unreadable) when (unreadable is ClusterException or IOException)
         {

@@ -13,6 +13,9 @@ internal sealed class ControllerClients(ApiClient manager, string kubeconfig, bo
     private readonly List<IDisposable> _owned = [];
     private readonly TokenClients? _tokenClients = useServiceAccounts ? ClientFactory.CreateTokenClients(kubeconfig, fence) : null;
 
+    /// <inheritdoc cref="ServiceAccountTokens.IsReplaced"/>
+    public Func<string, bool> IsReplaced { get; init; } = _ => false;
+
     public ApiClient For(string identity)
     {
         if (identity == ControllerDescriptor.Manager)
@@ -24,7 +27,7 @@ internal sealed class ControllerClients(ApiClient manager, string kubeconfig, bo
             made = ClientFactory.Create(kubeconfig, $"kube-controller-manager/{identity}", fence);
         else
         {
-            var tokens = new ServiceAccountTokens(manager, identity, time);
+            var tokens = new ServiceAccountTokens(manager, identity, time) { IsReplaced = IsReplaced };
             _owned.Add(tokens);
             made = _tokenClients.Create($"kube-controller-manager/system:serviceaccount:kube-system:{identity}", tokens);
         }

@@ -13,9 +13,15 @@ public sealed class ServiceAccountTokens(ApiClient manager, string account, Time
     private const string Namespace = "kube-system";
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
+    /// <summary>Soon every server signs with the new key, and the rotation waits until nobody uses the old one.</summary>
+    private static readonly TimeSpan OfReplacedKey = TimeSpan.FromSeconds(10);
+
     private readonly ResourceClient<V1ServiceAccount> _accounts = manager.Resources<V1ServiceAccount>();
     private readonly SemaphoreSlim _asking = new(1); // one request at a time; the others wait for its answer
     private volatile Token? _token;
+
+    /// <summary>Whether a token is of a key that is being replaced.</summary>
+    public Func<string, bool> IsReplaced { get; init; } = _ => false;
 
     public async ValueTask<string> GetAsync(string? refused, CancellationToken cancel)
     {
@@ -27,7 +33,8 @@ public sealed class ServiceAccountTokens(ApiClient manager, string account, Time
             if (Usable(refused) is { } meanwhile)
                 return meanwhile;
             var asked = time.GetTimestamp();
-            _token = new(await RequestAsync(cancel), asked);
+            var value = await RequestAsync(cancel);
+            _token = new(value, asked, IsReplaced(value) ? OfReplacedKey : Lifetime * 0.8);
             return _token.Value;
         }
         finally
@@ -39,7 +46,7 @@ public sealed class ServiceAccountTokens(ApiClient manager, string account, Time
     public void Dispose() => _asking.Dispose();
 
     private string? Usable(string? refused) =>
-        _token is { } token && token.Value != refused && time.GetElapsedTime(token.Asked) < Lifetime * 0.8 ? token.Value : null;
+        _token is { } token && token.Value != refused && time.GetElapsedTime(token.Asked) < token.UsedFor ? token.Value : null;
 
     private async Task<string> RequestAsync(CancellationToken cancel)
     {
@@ -81,5 +88,5 @@ public sealed class ServiceAccountTokens(ApiClient manager, string account, Time
         }
     }
 
-    private sealed record Token(string Value, long Asked);
+    private sealed record Token(string Value, long Asked, TimeSpan UsedFor);
 }

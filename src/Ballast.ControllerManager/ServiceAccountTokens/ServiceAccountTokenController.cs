@@ -73,6 +73,8 @@ public sealed class ServiceAccountTokenController : IController
     private async Task FillAsync(V1Secret secret, V1ServiceAccount account, CancellationToken cancel)
     {
         var data = new Dictionary<string, byte[]>(secret.Data ?? new Dictionary<string, byte[]>());
+        if (Has(Token) && secret.Immutable != true && _signer.Replaces(Encoding.ASCII.GetString(data[Token])))
+            data.Remove(Token);
         var isComplete = Has(Token) && Has(Namespace) && (_rootCertificates is null || IsCurrent(data.GetValueOrDefault(RootCertificates)));
         if (isComplete)
             return;

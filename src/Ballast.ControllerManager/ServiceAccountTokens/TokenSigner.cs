@@ -1,7 +1,9 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.Client.Access;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.ServiceAccountTokens;
@@ -14,13 +16,13 @@ public sealed class TokenSigner
     private readonly Lock _lock = new(); // a key signs one token at a time
     private readonly Func<byte[], byte[]> _sign;
     private readonly string _header;
+    private readonly HashSet<string> _replaced;
 
-    private TokenSigner(string algorithm, AsymmetricAlgorithm key, Func<byte[], byte[]> sign)
+    private TokenSigner(string algorithm, AsymmetricAlgorithm key, string pem, Func<byte[], byte[]> sign)
     {
         _sign = sign;
-        // API servers know a key by this name.
-        var id = Base64Url.EncodeToString(SHA256.HashData(key.ExportSubjectPublicKeyInfo()));
-        _header = Part(new() { ["alg"] = algorithm, ["kid"] = id });
+        _replaced = [.. TokenKey.ReplacedBy(pem)];
+        _header = Part(new() { ["alg"] = algorithm, ["kid"] = TokenKey.IdOf(key) });
     }
 
     /// <param name="pem">An RSA or ECDSA private key.</param>
@@ -28,7 +30,7 @@ public sealed class TokenSigner
     public static TokenSigner FromPem(string pem)
     {
         if (TryImport(RSA.Create(), pem) is { } rsa)
-            return new("RS256", rsa, data => rsa.SignData(data, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1));
+            return new("RS256", rsa, pem, data => rsa.SignData(data, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1));
         if (TryImport(ECDsa.Create(), pem) is not { } ec)
             throw new FormatException("it holds no RSA or ECDSA private key");
         var (algorithm, hash) = ec.KeySize switch
@@ -37,7 +39,7 @@ public sealed class TokenSigner
             384 => ("ES384", HashAlgorithmName.SHA384),
             _ => ("ES512", HashAlgorithmName.SHA512),
         };
-        return new(algorithm, ec, data => ec.SignData(data, hash));
+        return new(algorithm, ec, pem, data => ec.SignData(data, hash));
     }
 
     public string Sign(V1ServiceAccount account, V1Secret secret)
@@ -55,6 +57,23 @@ public sealed class TokenSigner
         var text = $"{_header}.{Part(claims)}";
         lock (_lock)
             return $"{text}.{Base64Url.EncodeToString(_sign(Encoding.ASCII.GetBytes(text)))}";
+    }
+
+    /// <summary>Whether a token is of a key that a rotation has replaced with this one. Tokens that name no key count too.</summary>
+    public bool Replaces(string token)
+    {
+        if (_replaced.Count == 0 || token.Split('.') is not [var header, _, _])
+            return false;
+        try
+        {
+            return JsonNode.Parse(Base64Url.DecodeFromChars(header)) is JsonObject fields
+                && $"{fields["kid"]}" is var id
+                && (id.Length == 0 || _replaced.Contains(id));
+        }
+        catch (Exception foreign) when (foreign is FormatException or JsonException or ArgumentException or InvalidOperationException)
+        {
+            return false; // A user may put any text into the Secret.
+        }
     }
 
     private static string Part(JsonObject json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json.ToJsonString()));

@@ -33,6 +33,9 @@ public sealed class LabApply(
     /// <summary>A first run has changed everything, whatever its plan says.</summary>
     private readonly bool _isNew = !directory.WasFormed;
 
+    /// <summary>Whether the file or a flag asks for it.</summary>
+    public bool EncryptSecrets { get; init; }
+
     /// <summary>The addresses of the file's ingress, after <see cref="AwaitIngressAsync"/>.</summary>
     public IReadOnlyList<string>? Ingress { get; private set; }
 
@@ -68,7 +71,7 @@ public sealed class LabApply(
     /// <param name="refused">Called if the plan has a problem, so that no step runs.</param>
     /// <exception cref="ClusterException">The plan has a problem, or a step has failed. Running it again continues.</exception>
     public Task RunAsync(Func<Task> refused, CancellationToken cancel) =>
-        directory.Load() is var spec && file is null && !spec.IsChanging
+        directory.Load() is var spec && file is null && !spec.IsChanging && (spec.EncryptSecrets || !EncryptSecrets)
             ? Task.CompletedTask
             : ApiFailures.TranslateAsync(() => ApplyAsync(spec, refused, cancel));
 
@@ -121,7 +124,7 @@ public sealed class LabApply(
         var survey = await surveyor.RunAsync(new(describe), driver, cancel);
         if (wanted is not null && File.Exists(UnfinishedUpgrade) && survey.Cluster is { } cluster)
             survey = survey with { Cluster = cluster with { HasOtherConfiguration = true } };
-        survey = survey with { Prune = survey.Prune | options.Prune };
+        survey = survey with { Prune = survey.Prune | options.Prune, EncryptSecrets = EncryptSecrets ? true : null };
         if (addOns is not null && survey.Cluster is not null)
             survey = await new AddOnSurveyor(addOns, driver).RunAsync(survey, progress, cancel);
         var plan = WithRestarts(Planner.For(survey));

@@ -1,15 +1,19 @@
 using Ballast.Admin;
+using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Rotations.Keys;
 using Ballast.Admin.Setup;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Plans;
 using Ballast.Apply.Steps;
+using Ballast.Backups.Schedules;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Laboratory.Clusters;
+using Ballast.Laboratory.Hosts;
 using Ballast.Laboratory.Network;
 using k8s.Models;
 
@@ -46,6 +50,7 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
                 cancel
             ),
             StepAction.UpgradeControlPlane or StepAction.UpgradeEtcd => each(_ => upgrade()),
+            StepAction.EncryptSecrets => each(_ => EncryptSecretsAsync(cancel)),
             StepAction.StoreEtcdMembers => each(_ =>
                 SaveAsync(directory.Load() with { Topology = directory.Load().WantedTopology }, cancel)
             ),
@@ -86,6 +91,14 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
         MountTable.UnmountBelow(root);
         if (Directory.Exists(root))
             Directory.Delete(root, recursive: true);
+    }
+
+    private async Task EncryptSecretsAsync(CancellationToken cancel)
+    {
+        var (hosts, quiet) = (new LabHostSet(directory, program, time) { IsInsideUp = true }, new Substeps(steps.Warn));
+        var rotation = new KeyRotation(RotationKind.Secrets, hosts, new KeyBackup(quiet, time).AwaitAsync, quiet, time);
+        await rotation.RunAsync((await rotation.PlanAsync(cancel)).NeedsNewKey, cancel);
+        directory.Save(directory.Load() with { EncryptSecrets = true });
     }
 
     private async Task JoinAsync(ForEachStep each, CancellationToken cancel)

@@ -232,7 +232,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             var (option, has, asked, differs) in new (string, object, object?, bool)[]
             {
                 ("--topology", spec.Topology, options.Topology, (options.Described?.Topology ?? spec.Topology) != options.Topology),
-                ("--encrypt-secrets", spec.EncryptSecrets, options.EncryptSecrets, spec.EncryptSecrets != options.EncryptSecrets),
+                ("--encrypt-secrets", spec.EncryptSecrets, options.EncryptSecrets, spec.EncryptSecrets && !options.EncryptSecrets),
                 ("--dual-stack", spec.DualStack, options.DualStack, spec.DualStack != options.DualStack),
                 ("--routed-zones", spec.HasRoutedZones, options.RoutedZones, spec.HasRoutedZones != options.RoutedZones),
                 ("--tracing", traces, options.Tracing, traces != options.Tracing),

@@ -185,7 +185,10 @@ internal static class UpCommand
                     steps,
                     new ApplyConsole(Console.Out, time) { ShowsDiffs = result.GetValue(dryRun) },
                     time
-                );
+                )
+                {
+                    EncryptSecrets = options.EncryptSecrets,
+                };
                 var up = new ClusterUp(directory, program, steps, time) { Apply = apply.RunAsync };
                 await apply.CheckAsync(options, cancel);
                 if (result.GetValue(dryRun))

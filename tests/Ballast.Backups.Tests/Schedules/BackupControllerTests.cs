@@ -96,6 +96,18 @@ public sealed class BackupControllerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_new_key_gets_its_backup_although_an_extra_one_was_just_taken()
+    {
+        var controller = new BackupController(BackupSchedule.Parse("0 * * * *"), 28, _store, _work, _reports, _time);
+        await using (new Term(term => controller.RunAsync(stored => stored.Count == 2 ? BackupController.NewKey : "a gap", term)))
+        {
+            await ToldAsync("stored 2");
+            await MoveAsync(TimeSpan.FromMinutes(2));
+        }
+        Assert.Equal(["120000", "121000", "121030"], (await _store.ListAsync(Cancel)).Where(b => b.Proven).Select(b => Time(b.Name)));
+    }
+
+    [Fact]
     public async Task Of_many_missed_times_one_is_made_up()
     {
         await using (Lead())

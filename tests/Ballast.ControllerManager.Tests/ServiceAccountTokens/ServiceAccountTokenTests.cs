@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Ballast.Client.Access;
 using Ballast.ControllerManager.ServiceAccountTokens;
 using k8s.Models;
 
@@ -70,6 +71,25 @@ public sealed class ServiceAccountTokenTests : IAsyncDisposable
             async () => (await _cluster.GetAsync<V1ServiceAccount>("robot")).Secrets.Select(s => s.Name).SequenceEqual(["registry"]),
             "the account without the secret"
         );
+    }
+
+    [Fact]
+    public async Task A_token_of_a_replaced_key_is_issued_again_and_no_other()
+    {
+        using var old = RSA.Create();
+        using var other = ECDsa.Create();
+        var signer = TokenSigner.FromPem(TokenKey.Replacing(_key.ExportECPrivateKeyPem(), [TokenKey.IdOf(old)]));
+        var account = await CreateAccountAsync("robot");
+        var secret = await CreateSecretAsync("robot-token", "robot");
+        var token = TokenSigner.FromPem(old.ExportRSAPrivateKeyPem()).Sign(account, secret);
+        secret.Data = new Dictionary<string, byte[]> { ["token"] = Encoding.ASCII.GetBytes(token) };
+        await _cluster.Client.Resources<V1Secret>().UpdateAsync(secret, Cluster.Cancel);
+
+        await _cluster.RunAsync(c => new ServiceAccountTokenController(c, signer));
+
+        await _cluster.UntilAsync(async () => Text(await _cluster.GetAsync<V1Secret>("robot-token"), "token") != token, "a new token");
+        string[] kept = [signer.Sign(account, secret), TokenSigner.FromPem(other.ExportECPrivateKeyPem()).Sign(account, secret), "a.b.c"];
+        Assert.DoesNotContain(kept, signer.Replaces);
     }
 
     [Fact]

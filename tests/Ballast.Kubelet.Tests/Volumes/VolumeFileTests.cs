@@ -128,7 +128,7 @@ public sealed class VolumeFileTests : IDisposable
     [InlineData(100_000, 24 * 60)]
     public async Task A_token_is_renewed_in_time_and_its_reader_never_sees_half_of_one(int validMinutes, int renewedAfter)
     {
-        var (time, issued) = (new FakeTimeProvider(), 0);
+        var (time, issued, pod) = (new FakeTimeProvider(), 0, Build.Pod());
         using var server = new InMemoryApiServer();
         server.Intercept = (_, _) =>
         {
@@ -145,10 +145,14 @@ public sealed class VolumeFileTests : IDisposable
         Assert.Equal("token-2", await AfterAsync(2));
         Assert.Equal("token-1", await reader.ReadToEndAsync(Cancel));
 
+        pod.SetAnnotation("ballast.dev/token-key", "new");
+        Assert.Equal("token-3", await AfterAsync(0));
+        Assert.Equal("token-3", await AfterAsync(1));
+
         async Task<string> AfterAsync(int minutes)
         {
             time.Advance(TimeSpan.FromMinutes(minutes));
-            new AtomicFolder(_folder.Path, time).Write(await content.ReadAsync(Build.Pod(), volume, Cancel));
+            new AtomicFolder(_folder.Path, time).Write(await content.ReadAsync(pod, volume, Cancel));
             return await File.ReadAllTextAsync(_folder["token"], Cancel);
         }
     }

@@ -120,12 +120,12 @@ internal sealed class CaRotationKeys(string folder)
         AtomicFile.Write(PathOf(name) + ending, pair.CertificatePem, AtomicFile.Public);
     }
 
-    private static KeyPair NewServiceAccountKey(string oldPublicPem)
+    public static KeyPair NewServiceAccountKey(string oldPublicPem)
     {
         using var old = KeyAlgorithms.FromPem(PemText.Blocks(oldPublicPem)[0]);
         using var key = old is RSA ? KeyAlgorithm.Rsa2048.NewKey() : KeyAlgorithm.EcdsaP256.NewKey();
         return new(PublicPem(key), key.PrivateKeyPem());
     }
 
-    private static string PublicPem(AsymmetricAlgorithm key) => key.ExportSubjectPublicKeyInfoPem() + "\n";
+    public static string PublicPem(AsymmetricAlgorithm key) => key.ExportSubjectPublicKeyInfoPem() + "\n";
 }

@@ -48,7 +48,14 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
         foreach (var authority in next.Certificates.Keys)
             DistributeAuthority(authority, stage);
         new EtcdHostScraping(paths).FollowAuthority();
-        DistributeServiceAccountKey(stage);
+        if (File.Exists(paths.Pki("sa.key")))
+            ServiceAccountKeyFiles.Distribute(
+                paths,
+                next.ServiceAccountKey,
+                () => keys.ServiceAccountKey.KeyPem,
+                stage,
+                replacesTokens: stage == RotationStage.DropOld
+            );
         var left = new List<HostCertificate>();
         foreach (var certificate in HostCertificate.All.Where(c => next.Certificates.ContainsKey(c.Authority) && c.IsOn(paths)))
         {
@@ -86,20 +93,6 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
             KeyPairFiles.Replace(path, wanted, time);
     }
 
-    /// <summary>The public keys change before the private one does, and again after it: issued tokens are always accepted.</summary>
-    private void DistributeServiceAccountKey(RotationStage stage)
-    {
-        if (!File.Exists(paths.Pki("sa.key")))
-            return;
-        AtomicFile.Write(
-            paths.Pki("sa.pub"),
-            NewAuthorities.Bundle(File.ReadAllText(paths.Pki("sa.pub")), next.ServiceAccountKey, stage),
-            AtomicFile.Public
-        );
-        if (stage != RotationStage.AcceptBoth)
-            AtomicFile.Write(paths.Pki("sa.key"), keys.ServiceAccountKey.KeyPem, AtomicFile.Secret);
-    }
-
     /// <returns>False if it should be reissued, and is not.</returns>
     private async Task<bool> DistributeCertificateAsync(HostCertificate certificate, RotationStage stage, CancellationToken cancel)
     {
@@ -132,7 +125,7 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
             : await ReissueAsync(certificate, current, cancel);
     }
 
-    private static string Restarted(string manifest, string at)
+    public static string Restarted(string manifest, string at)
     {
         var pod = ManifestDifference.Parse(manifest);
         pod.Metadata.Annotations = new Dictionary<string, string>(pod.Metadata.Annotations ?? new Dictionary<string, string>())

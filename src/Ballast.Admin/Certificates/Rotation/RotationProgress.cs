@@ -18,11 +18,18 @@ public sealed record RotationHost(string Name, bool IsControlPlane, RotationStag
 
     /// <summary>Reads the progress that a node reports.</summary>
     /// <param name="id">The rotation ID. Progress from other rotations is ignored.</param>
-    public static RotationHost Of(V1Node node, string id) => Of(node.Name(), node.IsControlPlane, node.Metadata.Annotations, id);
+    public static RotationHost Of(V1Node node, string id, RotationKind? kind = null) =>
+        Of(node.Name(), node.IsControlPlane, node.Metadata.Annotations, id, kind);
 
-    internal static RotationHost Of(string name, bool hasKeys, IDictionary<string, string>? annotations, string id)
+    internal static RotationHost Of(
+        string name,
+        bool hasKeys,
+        IDictionary<string, string>? annotations,
+        string id,
+        RotationKind? kind = null
+    )
     {
-        var said = annotations?.TryGetValue(RotationRecord.DoneAnnotation, out var done) == true ? done.Split('.') : [];
+        var said = annotations?.TryGetValue((kind ?? RotationKind.Authorities).DoneAnnotation, out var done) == true ? done.Split('.') : [];
         return new(name, hasKeys, said is [var rotation, var stage] && rotation == id ? RotationStages.Find(stage) : null);
     }
 

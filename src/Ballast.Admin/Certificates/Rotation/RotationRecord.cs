@@ -7,15 +7,12 @@ using k8s.Models;
 namespace Ballast.Admin.Certificates.Rotation;
 
 /// <summary>
-/// The state of a CA rotation in a cluster of machines: the ConfigMap <c>kube-system/ballast-ca-rotation</c> has the new CAs and is never
+/// The state of a rotation. For the CAs, the ConfigMap <c>kube-system/ballast-ca-rotation</c> has the new CAs and is never
 /// changed; each host's node says, in an annotation, what the host has done. A node can write only its own annotation and not the
 /// ConfigMap: only an administrator decides what all hosts trust.
 /// </summary>
-internal sealed class RotationRecord(ApiClient api)
+internal sealed class RotationRecord(ApiClient api, RotationKind kind)
 {
-    public const string Name = "ballast-ca-rotation";
-    public const string DoneAnnotation = "ca-rotation.ballast.dev/done";
-
     private const string Namespace = "kube-system";
     private const string RoleName = "ballast:ca-rotation";
     private const string Id = "id";
@@ -24,7 +21,20 @@ internal sealed class RotationRecord(ApiClient api)
     private readonly ResourceClient<V1ConfigMap> _maps = api.Resources<V1ConfigMap>();
     private readonly ResourceClient<V1Node> _nodes = api.Resources<V1Node>();
 
-    /// <summary>Null if no rotation is in progress.</summary>
+    public RotationRecord(ApiClient api)
+        : this(api, RotationKind.Authorities) { }
+
+    private string Name => kind.RecordName;
+
+    private string DoneAnnotation => kind.DoneAnnotation;
+
+    /// <summary>What names the rotation in progress; null if there is none. For a key, that is its hash.</summary>
+    public async Task<string?> FindIdAsync(CancellationToken cancel) =>
+        await _maps.FindAsync(Namespace, Name, cancel) is not { } map ? null
+        : map.Data?.TryGetValue(Id, out var id) == true ? id
+        : throw new ClusterException($"the ConfigMap {Namespace}/{Name} is damaged: it should have {Id}");
+
+    /// <summary>Null if no rotation of the CAs is in progress.</summary>
     /// <exception cref="ClusterException">It is damaged.</exception>
     public async Task<NewAuthorities?> FindAsync(CancellationToken cancel)
     {
@@ -45,6 +55,23 @@ internal sealed class RotationRecord(ApiClient api)
     {
         await JoinAccess.EnsureReadAsync(api, RoleName, Name, cancel);
         await JoinAccess.EnsureNodesAsync(api, RoleName, cancel);
+        return await CreateAsync(Written(next), cancel);
+    }
+
+    /// <summary>Publishes the hash of a new key.</summary>
+    /// <returns>False if another rotation started first.</returns>
+    public async Task<bool> BeginAsync(string id, CancellationToken cancel) =>
+        await CreateAsync(new() { [Id] = id }, cancel) || await FindIdAsync(cancel) == id;
+
+    /// <exception cref="ClusterException">It is in progress.</exception>
+    public async Task RefuseUnfinishedAsync(string flags, CancellationToken cancel)
+    {
+        if (await FindIdAsync(cancel) is not null)
+            throw new ClusterException($"a rotation of {kind.Subject} is not finished") { Hint = $"first: ballast {kind.Command}{flags}" };
+    }
+
+    private async Task<bool> CreateAsync(Dictionary<string, string> data, CancellationToken cancel)
+    {
         try
         {
             await _maps.CreateAsync(
@@ -52,7 +79,7 @@ internal sealed class RotationRecord(ApiClient api)
                 {
                     Metadata = new() { Name = Name, NamespaceProperty = Namespace },
                     Immutable = true,
-                    Data = Written(next),
+                    Data = data,
                 },
                 cancel
             );
@@ -66,7 +93,9 @@ internal sealed class RotationRecord(ApiClient api)
 
     public async Task<RotationProgress> ProgressAsync(string id, CancellationToken cancel) =>
         new([
-            .. (await _nodes.ListAsync(ListScope.All, cancel)).Items.Select(n => RotationHost.Of(n, id)),
+            .. (await _nodes.ListAsync(ListScope.All, cancel))
+                .Items.Where(n => n.IsControlPlane || !kind.IsOfKey)
+                .Select(n => RotationHost.Of(n, id, kind)),
             .. (await WitnessesAsync(cancel)).Select(w => RotationHost.Of(w.Name, hasKeys: true, w.Annotations, id)),
             .. await EtcdHostsAsync(cancel),
         ]);
@@ -84,7 +113,7 @@ internal sealed class RotationRecord(ApiClient api)
             cancel
         );
 
-    private static string AnnotationOf(string etcdHost) => $"{DoneAnnotation}-{etcdHost.Replace(':', '-')}-etcd";
+    private string AnnotationOf(string etcdHost) => $"{DoneAnnotation}-{etcdHost.Replace(':', '-')}-etcd";
 
     /// <summary>They go by their addresses, and take part only if etcd's CA is among the new ones.</summary>
     private async Task<IEnumerable<RotationHost>> EtcdHostsAsync(CancellationToken cancel) =>
@@ -112,6 +141,18 @@ internal sealed class RotationRecord(ApiClient api)
         await api.Resources<V1Role>().DeleteIfExistsAsync(Namespace, RoleName, cancel);
         await api.Resources<V1ClusterRoleBinding>().DeleteIfExistsAsync(null, RoleName, cancel);
         await api.Resources<V1ClusterRole>().DeleteIfExistsAsync(null, RoleName, cancel);
+        await ForgetProgressAsync(cancel);
+    }
+
+    /// <summary>Ends the rotation of a key, or gives it up.</summary>
+    public async Task DeleteAsync(CancellationToken cancel)
+    {
+        await _maps.DeleteIfExistsAsync(Namespace, Name, cancel);
+        await ForgetProgressAsync(cancel);
+    }
+
+    private async Task ForgetProgressAsync(CancellationToken cancel)
+    {
         foreach (
             var node in (await _nodes.ListAsync(ListScope.All, cancel)).Items.Where(n =>
                 n.Metadata.Annotations?.ContainsKey(DoneAnnotation) == true
@@ -135,7 +176,7 @@ internal sealed class RotationRecord(ApiClient api)
     {
         try
         {
-            return await Witnesses.ListAsync(api, cancel);
+            return kind.IsOfKey ? [] : await Witnesses.ListAsync(api, cancel);
         }
         catch (HttpOperationException forbidden) when (forbidden.IsForbidden)
         {
@@ -150,7 +191,7 @@ internal sealed class RotationRecord(ApiClient api)
             [ServiceAccountKey] = next.ServiceAccountKey,
         };
 
-    private static NewAuthorities Read(IDictionary<string, string> data)
+    private NewAuthorities Read(IDictionary<string, string> data)
     {
         var certificates = HostCertificate.Authorities.Where(a => data.ContainsKey(KeyOf(a))).ToDictionary(a => a, a => data[KeyOf(a)]);
         return data.TryGetValue(Id, out var id) && data.TryGetValue(ServiceAccountKey, out var key) && certificates.ContainsKey("ca")

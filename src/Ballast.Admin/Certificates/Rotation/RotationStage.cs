@@ -1,6 +1,6 @@
 namespace Ballast.Admin.Certificates.Rotation;
 
-/// <summary>The stages of a CA rotation, in order. No host starts a stage until all hosts have completed the previous one.</summary>
+/// <summary>The stages of a rotation, in order. No host starts a stage until all hosts have completed the previous one.</summary>
 public enum RotationStage
 {
     /// <summary>Trust both the old and the new CAs.</summary>

@@ -27,6 +27,8 @@ internal sealed class SecretTokenAuthenticator(ServiceAccountOptions options, IR
 
     public static string DateOf(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
 
+    internal OldKeyUses? OldKeyUses { get; init; }
+
     public async ValueTask<TokenIdentity?> AuthenticateAsync(string token, IReadOnlyList<string> audiences, CancellationToken cancel)
     {
         if (ServiceAccountTokenAuthenticator.TryRead(token) is not { Issuer: Issuer } jwt)
@@ -44,6 +46,7 @@ internal sealed class SecretTokenAuthenticator(ServiceAccountOptions options, IR
         if (jwt.Subject != identity.Subject)
             throw StatusException.Unauthorized("sub claim is invalid");
         await CheckAsync(identity, Claim(jwt, "secret.name"), token, cancel);
+        OldKeyUses?.Note(jwt.Kid, identity);
         return new TokenIdentity(identity.ToUser(""), meant);
     }
 

@@ -22,6 +22,8 @@ public sealed class ServiceAccountTokenAuthenticator(ServiceAccountOptions optio
     private static readonly TimeSpan DeletionLeeway = TimeSpan.FromMinutes(1);
     private static readonly JsonWebTokenHandler Handler = new() { MapInboundClaims = false };
 
+    internal OldKeyUses? OldKeyUses { get; init; }
+
     public async ValueTask<TokenIdentity?> AuthenticateAsync(string token, IReadOnlyList<string> audiences, CancellationToken cancel)
     {
         if (TryRead(token) is not { } read || !options.Issuers.Contains(read.Issuer))
@@ -41,6 +43,7 @@ public sealed class ServiceAccountTokenAuthenticator(ServiceAccountOptions optio
         var jwt = (JsonWebToken)result.SecurityToken;
         var identity = IdentityOf(jwt);
         await CheckBoundAsync(identity, jwt.IssuedAt, cancel);
+        OldKeyUses?.Note(jwt.Kid, identity);
         return new TokenIdentity(identity.ToUser(jwt.Id), [.. audiences.Intersect(jwt.Audiences)]);
     }
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Configuration;
@@ -33,12 +34,23 @@ internal sealed record EncryptionConfiguration
     private static IEnumerable<IEncryptionProvider> Create(Provider provider, Func<Plugin, KmsProvider> connect) =>
         provider switch
         {
-            { Aesgcm.Keys: { } keys } => keys.Select(k => new LocalKeyProvider("aesgcm", k.Name, new AesGcmCipher(k.Secret))),
-            { Aescbc.Keys: { } keys } => keys.Select(k => new LocalKeyProvider("aescbc", k.Name, new AesCbcCipher(k.Secret))),
-            { Secretbox.Keys: { } keys } => keys.Select(k => new LocalKeyProvider("secretbox", k.Name, new SecretboxCipher(k.Secret))),
+            { Aesgcm.Keys: { } keys } => keys.Select(k => new LocalKeyProvider("aesgcm", k.Name, new AesGcmCipher(k.Secret))
+            {
+                Hash = HashOf(k),
+            }),
+            { Aescbc.Keys: { } keys } => keys.Select(k => new LocalKeyProvider("aescbc", k.Name, new AesCbcCipher(k.Secret))
+            {
+                Hash = HashOf(k),
+            }),
+            { Secretbox.Keys: { } keys } => keys.Select(k => new LocalKeyProvider("secretbox", k.Name, new SecretboxCipher(k.Secret))
+            {
+                Hash = HashOf(k),
+            }),
             { Kms: { } plugin } => new IEncryptionProvider[] { connect(plugin) },
             _ => [new IdentityProvider()],
         };
+
+    private static string HashOf(Key key) => Convert.ToHexStringLower(SHA256.HashData(key.Secret));
 
     internal sealed record Rule
     {

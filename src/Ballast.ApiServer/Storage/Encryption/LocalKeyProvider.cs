@@ -11,6 +11,9 @@ internal sealed class LocalKeyProvider(string provider, string name, ICipher cip
 
     public string KeyId { get; } = $"{provider}:{name}";
 
+    /// <summary>Tells two keys of one name apart, and reveals neither.</summary>
+    public string Hash { get; init; } = "";
+
     public bool Recognizes(ReadOnlySpan<byte> stored) => stored.StartsWith(_prefix);
 
     public byte[] Encrypt(byte[] plain, string etcdKey) => [.. _prefix, .. cipher.Seal(plain, etcdKey)];

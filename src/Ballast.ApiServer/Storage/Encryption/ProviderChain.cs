@@ -12,6 +12,8 @@ internal sealed class ProviderChain(IEncryptionProvider[] providers)
 
     public IEncryptionProvider Writer => providers[0];
 
+    public IReadOnlyList<IEncryptionProvider> Readers => providers;
+
     public static bool IsEncrypted(ReadOnlySpan<byte> stored) => stored.StartsWith("k8s:enc:"u8);
 
     /// <exception cref="CryptographicException">The provider has no usable key.</exception>

@@ -64,7 +64,7 @@ public sealed class RotationProgressTests
                         Metadata = new()
                         {
                             Name = "cp1",
-                            Annotations = new Dictionary<string, string> { [RotationRecord.DoneAnnotation] = said },
+                            Annotations = new Dictionary<string, string> { ["ca-rotation.ballast.dev/done"] = said },
                         },
                     },
                     "20260501T120000Z"

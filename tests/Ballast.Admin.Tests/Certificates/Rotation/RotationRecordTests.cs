@@ -103,7 +103,7 @@ public sealed class RotationRecordTests : IDisposable
             .CreateAsync(
                 new()
                 {
-                    Metadata = new() { Name = RotationRecord.Name, NamespaceProperty = "kube-system" },
+                    Metadata = new() { Name = "ballast-ca-rotation", NamespaceProperty = "kube-system" },
                     Data = new Dictionary<string, string> { ["id"] = "1" },
                 },
                 Cancel

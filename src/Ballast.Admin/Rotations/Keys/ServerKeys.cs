@@ -1,0 +1,83 @@
+using System.Net;
+using Ballast.Admin.HostSets;
+using Ballast.Admin.Manifests;
+using Ballast.Admin.Status;
+using Ballast.Client;
+using Ballast.ComponentBase.Waiting;
+using k8s.Autorest;
+using k8s.Models;
+
+namespace Ballast.Admin.Rotations.Keys;
+
+/// <summary>The hashes of the key that a server encrypts or signs with, and of all that it accepts.</summary>
+internal sealed record LoadedKeys(string? Writes, IReadOnlyList<string> Reads);
+
+/// <summary>An API server's answer at <c>/debug/keys</c>.</summary>
+/// <param name="OldTokenUsers">Who has shown a token of another than the signing key in the last minute.</param>
+internal sealed record KeysReport(LoadedKeys Secrets, LoadedKeys ServiceAccounts, IReadOnlyList<string> OldTokenUsers);
+
+/// <summary>Asks every API server what it has loaded.</summary>
+internal sealed class ServerKeys(IHostSet hostSet, ApiClient api, TimeProvider time)
+{
+    /// <summary>Long enough for the restart that a killed run has begun.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(45);
+
+    /// <summary>The control planes' and any other that shares their etcd, with the names of their hosts.</summary>
+    private async Task<Dictionary<IPAddress, string>> ListAsync(CancellationToken cancel)
+    {
+        Dictionary<IPAddress, string> servers = [];
+        foreach (var node in (await api.Resources<V1Node>().ListAsync(new(LabelSelector: NodeRoles.ControlPlaneLabel), cancel)).Items)
+        {
+            var address = node.Status?.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address
+                ?? throw new ClusterException($"the control plane {node.Name()} has reported no address");
+            servers[IPAddress.Parse(address)] = node.Name();
+        }
+        var serving = await api.Resources<V1EndpointSlice>().FindAsync("default", "kubernetes", cancel);
+        foreach (var address in serving?.Endpoints?.SelectMany(endpoint => endpoint.Addresses) ?? [])
+            servers.TryAdd(IPAddress.Parse(address), address);
+        return servers;
+    }
+
+    /// <summary>Waits until all answer, and all have what they should.</summary>
+    /// <param name="isLoaded">Gets a host's name, and its server's answer.</param>
+    /// <exception cref="ClusterException">Names a host that is off, too old, or lacks a key.</exception>
+    public async Task<KeysReport[]> AwaitAsync(Func<string, KeysReport, bool> isLoaded, CancellationToken cancel) =>
+        await Task.WhenAll((await ListAsync(cancel)).Select(server => AwaitAsync(server.Value, server.Key, isLoaded, cancel)));
+
+    private async Task<KeysReport> AwaitAsync(
+        string host,
+        IPAddress address,
+        Func<string, KeysReport, bool> isLoaded,
+        CancellationToken cancel
+    )
+    {
+        using var server = ClientFactory.CreateDirect(hostSet.Kubeconfig, new(address, ApiServerPort.On(hostSet.First)), "ballast");
+        var poll = new Poll(TimeSpan.FromSeconds(1), Timeout, time);
+        ClusterException failure;
+        do
+        {
+            try
+            {
+                var report = await Probe.RunAsync(token => server.FindAsync<KeysReport>("debug/keys", token), time, cancel)
+                    ?? throw new ClusterException($"the API server of {host} is too old for this, or is not Ballast's")
+                    {
+                        Hint = "upgrade or adopt that host first",
+                    };
+                if (isLoaded(host, report))
+                    return report;
+                failure = new($"the API server of {host} has not loaded the new key {poll.Within}")
+                {
+                    Hint = "its log says why. If its files were replaced meanwhile, run the same command with --restart",
+                };
+            }
+            catch (Exception silent) when (silent is HttpRequestException or HttpOperationException or IOException or TimeoutException)
+            {
+                failure = new($"a rotation needs every API server, and that of {host} does not answer: {silent.ApiMessage}")
+                {
+                    Hint = "bring that host back, or remove it from the cluster; then run the same command again",
+                };
+            }
+        } while (await poll.NextAsync(cancel));
+        throw failure;
+    }
+}

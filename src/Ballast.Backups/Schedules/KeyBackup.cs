@@ -1,0 +1,67 @@
+using Ballast.Admin;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Manifests;
+using Ballast.Admin.Setup;
+using Ballast.Backups.Copies;
+using Ballast.Backups.Targets;
+using Ballast.ComponentBase.Waiting;
+
+namespace Ballast.Backups.Schedules;
+
+/// <summary>
+/// The change log has no files, so a new key of Secrets must be in a backup before anything is written with it. The backup-controller takes
+/// one when it sees the key. It has to be proven, because a restore on new machines begins with the newest that is.
+/// </summary>
+public sealed class KeyBackup(ISteps steps, TimeProvider time)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
+
+    /// <exception cref="ClusterException">The target cannot be read, or gets no such backup.</exception>
+    public Task AwaitAsync(HostPaths host, string name, CancellationToken cancel) =>
+        BackupSettings.Find(host) is { ChangeLog: not null } settings
+            ? steps.RunAsync("Wait for a backup that has the new key", token => FindAsync(host, settings, name, token), cancel)
+            : Task.CompletedTask;
+
+    private async Task<string> FindAsync(HostPaths host, BackupSettings settings, string name, CancellationToken cancel)
+    {
+        var files = new HostBackups(host);
+        using var target = BackupTarget.Open(settings.Target, files.S3CredentialsFile, host);
+        var store = new BackupStore(target, time) { KeyFile = files.KeyFile };
+        var poll = new Poll(TimeSpan.FromSeconds(3), Timeout, time);
+        var why = "none is proven";
+        do
+        {
+            // Other clusters may share the target.
+            foreach (
+                var newest in (await store.ListAsync(cancel)).Where(s => s.Proven).GroupBy(s => s.Backup.Cluster).Select(g => g.Last())
+            )
+            {
+                if ((why = await ProblemAsync(store, newest.Backup, name, cancel)) is null)
+                    return newest.Name;
+            }
+        } while (await poll.NextAsync(cancel));
+        throw new ClusterException($"the new key is not used, because no backup in {store.Description} got it {poll.Within}: {why}")
+        {
+            Hint = "see the log of the backup-controller, then run the same command again",
+        };
+    }
+
+    private static async Task<string?> ProblemAsync(BackupStore store, Backup backup, string name, CancellationToken cancel)
+    {
+        var scratch = ScratchFolder.Make(Path.GetTempPath());
+        try
+        {
+            var keys = Path.Combine(scratch, "keys");
+            await CopiedBackup.UnsealAsync(store, backup, store.RequireKey(), keys, cancel);
+            return File.Exists(keys) && SnapshotKeys.FirstMissing([name], keys) is null ? null : $"{backup.Name} is the newest proven one";
+        }
+        catch (ClusterException unreadable)
+        {
+            return unreadable.Message;
+        }
+        finally
+        {
+            Directory.Delete(scratch, recursive: true);
+        }
+    }
+}
