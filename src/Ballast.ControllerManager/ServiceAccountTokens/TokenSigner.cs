@@ -48,6 +48,8 @@ public sealed class TokenSigner
         var claims = new JsonObject
         {
             ["iss"] = Issuer,
+            // RSA signs the same claims in the same way, so a Secret that is made again would get its revoked token back.
+            ["jti"] = RandomNumberGenerator.GetHexString(32, lowercase: true),
             ["kubernetes.io/serviceaccount/namespace"] = ns,
             ["kubernetes.io/serviceaccount/secret.name"] = secret.Metadata.Name,
             ["kubernetes.io/serviceaccount/service-account.name"] = account.Metadata.Name,

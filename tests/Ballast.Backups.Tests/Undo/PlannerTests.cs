@@ -268,6 +268,12 @@ public sealed class PlannerTests
             "ns/shop",
             ["skip secret/bootstrap-token-abcdef: a deleted join token stays invalid"]
         ),
+        ["a join token was revoked by a change"] = new(
+            ["secret/bootstrap-token-abcdef {type: bootstrap.kubernetes.io/token, data: {token-secret: b2xk}}"],
+            ["secret/bootstrap-token-abcdef {type: bootstrap.kubernetes.io/token, data: {token-secret: bmV3}}"],
+            "ns/shop",
+            ["skip secret/bootstrap-token-abcdef: a changed join token stays as it is"]
+        ),
         ["a claim has grown"] = new(
             ["pvc/c {spec: {resources: {requests: {storage: 1Gi}}}}"],
             ["pvc/c {spec: {resources: {requests: {storage: 2Gi}}}}"],
@@ -419,6 +425,13 @@ public sealed class PlannerTests
     public void A_protected_claim_keeps_its_set_from_being_scaled_down() =>
         Assert.Throws<ClusterException>(() =>
             Plan(new([Set(1)], [Set(2), "pvc/data-db-1 {metadata: {labels: {ballast.dev/protected: 'true'}}}"], "sts/db --prune", []))
+        );
+
+    [Fact]
+    public void A_request_for_a_certificate_never_comes_back() =>
+        Assert.Matches(
+            "never restored",
+            Assert.Throws<ClusterException>(() => Plan(new(["csr/a {status: {conditions: [{type: Approved}]}}"], [], "csr/a", []))).Message
         );
 
     [Fact]

@@ -27,9 +27,11 @@ public sealed class ServiceAccountTokenTests : IAsyncDisposable
         Assert.Equal(account.Metadata.Uid, secret.Metadata.Annotations["kubernetes.io/service-account.uid"]);
         var parts = Text(secret, "token").Split('.');
         Assert.True(_key.VerifyData(Encoding.ASCII.GetBytes($"{parts[0]}.{parts[1]}"), Decode(parts[2]), HashAlgorithmName.SHA256));
+        var claims = JsonNode.Parse(Decode(parts[1]))!.AsObject();
+        Assert.True(claims.Remove("jti"));
         Assert.Equal(
             $$"""{"iss":"kubernetes/serviceaccount","kubernetes.io/serviceaccount/namespace":"default","kubernetes.io/serviceaccount/secret.name":"robot-token","kubernetes.io/serviceaccount/service-account.name":"robot","kubernetes.io/serviceaccount/service-account.uid":"{{account.Metadata.Uid}}","sub":"system:serviceaccount:default:robot"}""",
-            JsonNode.Parse(Decode(parts[1]))!.ToJsonString()
+            claims.ToJsonString()
         );
     }
 
@@ -80,7 +82,8 @@ public sealed class ServiceAccountTokenTests : IAsyncDisposable
         using var other = ECDsa.Create();
         var signer = TokenSigner.FromPem(TokenKey.Replacing(_key.ExportECPrivateKeyPem(), [TokenKey.IdOf(old)]));
         var account = await CreateAccountAsync("robot");
-        var secret = await CreateSecretAsync("robot-token", "robot");
+        await CreateSecretAsync("robot-token", "robot");
+        var secret = await _cluster.GetAsync<V1Secret>("robot-token");
         var token = TokenSigner.FromPem(old.ExportRSAPrivateKeyPem()).Sign(account, secret);
         secret.Data = new Dictionary<string, byte[]> { ["token"] = Encoding.ASCII.GetBytes(token) };
         await _cluster.Client.Resources<V1Secret>().UpdateAsync(secret, Cluster.Cancel);

@@ -112,10 +112,7 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
             Kinds.Claim => CreateClaim(item, volumes),
             Kinds.Volume => CreateVolume(volumes.Last(item.Id.Name)!, volumes),
             "Pod" when item.Spec("restartPolicy") != "Always" => Skip(item, "it would run a second time"),
-            "Secret" when item.Document.StringAt("type") == "bootstrap.kubernetes.io/token" => Skip(
-                item,
-                "a deleted join token stays invalid; ballast token create makes another"
-            ),
+            "Secret" when IsJoinToken(item) => Skip(item, "a deleted join token stays invalid; ballast token create makes another"),
             Kinds.Job when HasExpired(item) => Skip(item, "its ttlSecondsAfterFinished has run out"),
             "ServiceAccount" when !Options.NewUids && HasPods(item) => Create(
                 item,
@@ -127,6 +124,9 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
             _ => Create(item, CreationOf(item)),
         };
     }
+
+    private static bool IsJoinToken(ApiObject item) =>
+        item.Kind == "Secret" && item.Document.StringAt("type") == "bootstrap.kubernetes.io/token";
 
     private bool HasPods(ApiObject account) =>
         Live.In(account.Id.Namespace).Any(item => item.Kind == "Pod" && item.Spec("serviceAccountName") == account.Id.Name);
@@ -211,6 +211,9 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
             return volume is not null || LacksLinks(item, present, scope) ? new(UndoAction.Link, item) { Volume = volume, Note = remark }
                 : remark is null ? null
                 : Skip(item, remark);
+        // Another secret, an earlier end or fewer usages revoke it as a deletion does.
+        if (IsJoinToken(item))
+            return Skip(item, "a changed join token stays as it is; ballast token create makes another");
 
         var (refusal, creation) = (Refusals.GetValueOrDefault(item.Id), CreationOf(item));
         var mayReplace = refusal?.IsReplaceable == true && MayReplace(item, present);
