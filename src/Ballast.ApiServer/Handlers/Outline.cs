@@ -35,7 +35,7 @@ internal sealed class Outline(Action<JsonObject> cut)
     public static Outline? For(ApiRequest request, ResourceScope scope, ListOptions options) =>
         scope.Definition.GroupResource switch
         {
-            ("", "pods") when request.NodeName is { Length: > 0 } node && options.Fields.RequiredValue("spec.nodeName") != node => OfPods,
+            ("", "pods") when request.NodeName is { } node && !SelectsOwnPods(node, options) => OfPods,
             ("", "nodes") when options.Outline => OfNodes,
             _ => null,
         };
@@ -45,6 +45,10 @@ internal sealed class Outline(Action<JsonObject> cut)
     /// <summary>Whether more than the resourceVersion has changed.</summary>
     public bool Differs(StoredObject was, StoredObject now) =>
         !JsonOf(now).Span.SequenceEqual(ResourceVersionText.Replace(JsonOf(was).Span, now.Version));
+
+    /// <summary>A member of the nodes' group without a node's name has none: its empty name would select the unscheduled ones.</summary>
+    private static bool SelectsOwnPods(string node, ListOptions options) =>
+        node.Length > 0 && options.Fields.RequiredValue("spec.nodeName") == node;
 
     private ReadOnlyMemory<byte> JsonOf(StoredObject whole) => whole.FormFor(this, Encode);
 

@@ -15,6 +15,9 @@ public enum AuditLevel
 /// <param name="level">The level at which the request is audited.</param>
 public sealed class AuditAnnotations(AuditLevel level)
 {
+    private const string Decision = "authorization.k8s.io/decision";
+    private const string Reason = "authorization.k8s.io/reason";
+
     private readonly ConcurrentDictionary<string, string> _all = new(concurrencyLevel: 1, capacity: 4);
 
     public IReadOnlyDictionary<string, string> All => _all;
@@ -27,5 +30,20 @@ public sealed class AuditAnnotations(AuditLevel level)
     {
         if (level >= minimumLevel)
             _all.TryAdd(key, value);
+    }
+
+    /// <summary>A request may need several permissions, as a restore does. The one that it lacks replaces those that it has.</summary>
+    /// <param name="isAllowed">Null if the authorizer has failed.</param>
+    /// <param name="reason">The authorizer's.</param>
+    internal void AddAuthorization(bool? isAllowed, string reason)
+    {
+        if (isAllowed != true)
+        {
+            _all.TryRemove(Decision, out _);
+            _all.TryRemove(Reason, out _);
+        }
+        Add(Reason, reason);
+        if (isAllowed is { } allowed)
+            Add(Decision, allowed ? "allow" : "forbid");
     }
 }

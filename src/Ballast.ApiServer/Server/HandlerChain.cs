@@ -265,10 +265,10 @@ public sealed class HandlerChain(
     {
         using var span = Tracer.StartChild("authorization");
         var (decision, reason) = await authorization.AuthorizeAsync(attributes, request.Cancel);
-        request.AuditAnnotations?.Add("authorization.k8s.io/reason", reason);
-        if (decision is AuthorizationDecision.Failed or AuthorizationDecision.FailedClosed)
+        var hasFailed = decision is AuthorizationDecision.Failed or AuthorizationDecision.FailedClosed;
+        request.AuditAnnotations?.AddAuthorization(hasFailed ? null : decision == AuthorizationDecision.Allow, reason);
+        if (hasFailed)
             throw StatusException.Internal(reason);
-        request.AuditAnnotations?.Add("authorization.k8s.io/decision", decision == AuthorizationDecision.Allow ? "allow" : "forbid");
         if (decision != AuthorizationDecision.Allow)
             throw attributes.ToForbidden(reason);
     }

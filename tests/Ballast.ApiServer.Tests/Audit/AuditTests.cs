@@ -71,6 +71,29 @@ public sealed class AuditTests(ConfiguredServer fixture)
     }
 
     [Fact]
+    public async Task A_restore_by_a_user_who_may_only_create_is_logged_as_forbidden()
+    {
+        var ns = await fixture.Server.NamespaceAsync();
+        using var bound = await PostAsync(
+            $"/apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/rolebindings",
+            "metadata: {name: all}\nsubjects: [{kind: User, name: tenant}]\nroleRef: {kind: ClusterRole, name: cluster-admin}"
+        );
+        using var tenant = fixture.Server.ClientFor("tenant");
+        await Eventually.TrueAsync(async () => (await CreateAsync("dryRun=All")).IsSuccessStatusCode, "the binding counts");
+
+        var refused = (await fixture.AuditedAsync(await CreateAsync("restore=true"), 2))[1];
+
+        Assert.Equal("forbid", refused.Text("annotations", "authorization.k8s.io/decision"));
+        Assert.DoesNotContain("allowed by", refused.Text("annotations", "authorization.k8s.io/reason"));
+
+        async Task<HttpResponseMessage> CreateAsync(string query)
+        {
+            using var secret = new StringContent("""{"metadata": {"name": "a"}}""", null, "application/json");
+            return await tenant.PostAsync($"/api/v1/namespaces/{ns}/secrets?{query}", secret, Cancel);
+        }
+    }
+
+    [Fact]
     public async Task Refusals_are_logged_with_who_pretended_to_be_whom()
     {
         var client = fixture.Server.ClientFor("root", "system:masters");

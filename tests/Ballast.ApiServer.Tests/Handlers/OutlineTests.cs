@@ -48,6 +48,25 @@ public sealed class OutlineTests(ApiServerFixture fixture)
         Assert.Equal(("MODIFIED", heartbeat), await NextAsync(whole));
     }
 
+    [Theory]
+    [InlineData("nameless", "")]
+    [InlineData("nameless", "?fieldSelector=spec.nodeName%3D")]
+    [InlineData("system:node:", "?fieldSelector=spec.nodeName%3D")]
+    public async Task A_member_of_the_nodes_without_a_nodes_name_gets_no_whole_pod(string user, string query)
+    {
+        const string Pod =
+            """{"metadata": {"name": "web"}, "spec": {"containers": [{"name": "app", "image": "i", "args": ["hunter2"]}]}}""";
+        var ns = $"/api/v1/namespaces/{await Server.NamespaceAsync()}";
+        await Server.SendAsync(HttpMethod.Post, $"{ns}/serviceaccounts", """{"metadata": {"name": "default"}}""");
+        await Server.SendAsync(HttpMethod.Post, $"{ns}/pods", Pod);
+        using var member = Server.ClientFor(user, "system:nodes", "system:masters");
+
+        var pods = await member.GetStringAsync($"{ns}/pods{query}", TestContext.Current.CancellationToken);
+
+        Assert.Contains("\"web\"", pods);
+        Assert.DoesNotContain("hunter2", pods);
+    }
+
     private static async Task<(string? Type, string Version)> NextAsync(WatchStream watch)
     {
         var change = await watch.NextEventAsync();
