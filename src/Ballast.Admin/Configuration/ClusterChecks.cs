@@ -61,6 +61,8 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
             Places.Dns[field].Refuse(problem);
         if (DnsChecks.WhyUnused(cluster) is { } unused)
             Places.Dns.Warn(unused);
+        if (NodeRestrictionFlag.Warning(cluster) is { } unrestricted)
+            document["apiServer"]["extraArgs"].Warn(unrestricted);
         foreach (var (component, field) in ClusterDocument.Sections)
         {
             Flags(component, document[field]["extraArgs"]);

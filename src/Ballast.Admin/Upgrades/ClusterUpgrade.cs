@@ -39,6 +39,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
             var wanted = change.On(current);
             await new VersionUpgrade(hostSet, api, wanted.ServedVersion, steps).CheckAsync(current.ServedVersion, change.Force, cancel);
             WarnOfOwnStaticPods();
+            WarnOfArguments(change, wanted);
             var versions = await VersionsAsync(api, cancel);
             var here = hostSet.Hosts.SelectMany(host => TargetOf(host, wanted).Plan(versions)).ToList();
             var etcd = new EtcdUpgrade(await hostSet.RolloutAsync(api, wanted, cancel), steps, time);
@@ -71,6 +72,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
                     var objects = new ClusterObjectsUpgrade(hostSet, program, steps, time);
                     if (DnsChecks.WhyUnused(wanted) is { } unused)
                         steps.Warn($"dns {unused}");
+                    WarnOfArguments(change, wanted);
                     // Before the configuration is stored, so that a run that is cut short leaves a difference for the next.
                     var withDns = current with { Dns = wanted.Dns };
                     await steps.RunAsync("Create missing roles and add-ons", inner => objects.RunAsync(api, withDns, fence, inner), token);
@@ -224,6 +226,13 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         foreach (var member in await new EtcdMembership(etcd, time).ListAsync(cancel))
             versions[(member.Name, "etcd")] = member.Version;
         return versions;
+    }
+
+    /// <summary>A file gets its warnings when it is read.</summary>
+    private void WarnOfArguments(ConfigurationChange change, ClusterConfiguration wanted)
+    {
+        if (change.Arguments.Count > 0 && NodeRestrictionFlag.Warning(wanted) is { } unrestricted)
+            steps.Warn(unrestricted);
     }
 
     private void WarnOfOwnStaticPods()

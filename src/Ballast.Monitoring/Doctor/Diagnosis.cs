@@ -47,6 +47,7 @@ public sealed record Diagnosis(string Server, string? Version, FailureBudget? Bu
         new EncryptionCheck(),
         new AuditCheck(),
         new AnonymousAccessCheck(),
+        new NodeRestrictionCheck(),
         new ClocksCheck(),
     ];
 

@@ -208,6 +208,21 @@ public sealed class ClusterFileTests : IDisposable
             StringComparison.Ordinal
         );
 
+    [Theory]
+    [InlineData("AlwaysPullImages", 1)]
+    [InlineData("AlwaysPullImages,NodeRestriction", 0)]
+    public void Plugins_that_displace_NodeRestriction_get_a_warning(string plugins, int warnings)
+    {
+        var document = $$"""
+            ---
+            apiVersion: kubeadm.k8s.io/v1beta4
+            kind: ClusterConfiguration
+            apiServer: {extraArgs: [{name: enable-admission-plugins, value: "{{plugins}}"}]}
+            """;
+
+        Assert.Equal(warnings, Read(One + document).Warnings.Count(text => text.Contains("NodeRestriction", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void No_text_ends_in_another_exception() =>
         SpoiledFiles.Check<ClusterException>("registries: {r.io: {mirrors: ['https://m']}}\nnetwork: loopback\n" + Whole, text =>

@@ -95,6 +95,9 @@ public sealed class CheckTests
     [InlineData("audit", Severity.Warning, "advertise-address=10.0.0.1", "audit-policy-file=file, --audit-log-path=log")]
     [InlineData("anonymous-access", Severity.Warning, "system:public-info-viewer", "view")]
     [InlineData("anonymous-access", Severity.Warning, "kube-public", "shop")]
+    [InlineData("node-restriction", Severity.Warning, "advertise-address=10.0.0.1", "enable-admission-plugins=AlwaysPullImages")]
+    [InlineData("node-restriction", Severity.Warning, "advertise-address=10.0.0.1", "authorization-mode=Node")]
+    [InlineData("node-restriction", Severity.Ok, "--advertise-address=10.0.0.1", "'--enable-admission-plugins=A,NodeRestriction'")]
     [InlineData("clocks", Severity.Warning, "11:59:50", "11:57:50")]
     public async Task One_change_to_a_kubeadm_cluster_is_judged(string check, Severity expected, string from, string to) =>
         AssertFinds(check, expected, await SampleCluster.FactsAsync(Changed(SampleCluster.Kubeadm(3), from, to)));
