@@ -32,6 +32,9 @@ public abstract class EtcdHosts(IHostSet hostSet, TimeProvider time)
     /// <inheritdoc cref="IHostSet.Kubeconfig"/>
     public string Kubeconfig => hostSet.Kubeconfig;
 
+    /// <inheritdoc cref="IHostSet.First"/>
+    public HostPaths First => hostSet.First;
+
     /// <inheritdoc cref="IHostSet.Flags"/>
     public string Flags => hostSet.Flags;
 

@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Rollouts;
@@ -98,6 +99,7 @@ internal sealed record AwaitControlPlane(long Revision) : Request<bool>
         }
         using var api = agent.Api();
         await new RestoredLeases(api, Revision, agent.Time).HandOverAsync(agent.Steps, cancel);
+        await RestoredTrust.MendAsync(agent.Paths.Kubeconfig("admin.conf"), agent.Paths, agent.Steps, cancel);
         return true;
     }
 }

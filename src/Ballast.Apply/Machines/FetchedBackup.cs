@@ -6,6 +6,7 @@ using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
 using Ballast.Backups;
 using Ballast.Backups.ChangeLogs;
+using Ballast.Backups.Restore;
 using Ballast.Backups.Targets;
 
 namespace Ballast.Apply.Machines;
@@ -55,7 +56,11 @@ internal sealed class FetchedBackup : IDisposable
         try
         {
             await fetched.OpenAsync(store, point, key, cancel);
-            fetched.Facts = fetched.Facts with { IsTest = from.IsTest };
+            fetched.Facts = fetched.Facts with
+            {
+                IsTest = from.IsTest,
+                OldTrust = await ReplacedTrust.WarningAsync(store, point.Backup, cancel),
+            };
             fetched.Pki = Usable(fetched.Pki, hasEtcdHosts: file.Cluster.ExternalEtcd is not null);
             return fetched;
         }

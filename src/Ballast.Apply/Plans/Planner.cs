@@ -228,6 +228,8 @@ internal sealed class Planner
         )
             return;
         _joining.Remove(first);
+        if (_survey.Restore?.OldTrust is { } oldTrust)
+            _warnings.Add(oldTrust);
         if (_survey.Restore is { } backup)
             Add(
                 first,

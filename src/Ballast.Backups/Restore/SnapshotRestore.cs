@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
 using Ballast.Client;
@@ -59,6 +60,7 @@ public sealed class SnapshotRestore(EtcdHosts etcdHosts, ISteps steps, TimeProvi
                 using var api = ClientFactory.Create(etcdHosts.Kubeconfig, "ballast");
                 var leases = new RestoredLeases(api, journal.Revision, time);
                 await steps.RunAsync("Wait for new leaders", token => leases.HandOverAsync(steps, token), cancel);
+                await RestoredTrust.MendAsync(etcdHosts.Kubeconfig, etcdHosts.First, steps, cancel);
             }
             swap.Finished();
         }
