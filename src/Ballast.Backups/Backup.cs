@@ -43,7 +43,7 @@ public sealed partial record Backup(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Cluster { get; init; }
 
-    /// <summary>The <see cref="BackupKey.Id"/> of the snapshot and of the log that continues it; null if the change log was off.</summary>
+    /// <summary>The <see cref="BackupKey.Id"/> of the snapshot; null if the change log was off.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Key { get; init; }
 

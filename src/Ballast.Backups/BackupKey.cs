@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Ballast.Admin;
+using Ballast.Admin.Pki;
 using Ballast.Backups.Encryption;
 
 namespace Ballast.Backups;
@@ -14,6 +15,7 @@ namespace Ballast.Backups;
 /// 28  16  tag
 /// 44      AES-256-GCM with HKDF-SHA256 of the key with the info "ballast backup data"; bytes 0 to 15 are its associated data
 /// </code>
+/// It also opens what the other keys of its <see cref="BackupKeyRing"/> have encrypted.
 /// </summary>
 public sealed class BackupKey
 {
@@ -27,9 +29,11 @@ public sealed class BackupKey
     private readonly byte[] _data;
     private readonly byte[] _which;
     private readonly byte[] _passphrase;
+    private readonly BackupKey[] _readers;
 
-    private BackupKey(byte[] key)
+    private BackupKey(byte[] key, IEnumerable<byte[]> others)
     {
+        _readers = [this, .. others.Select(other => new BackupKey(other, []))];
         _data = HKDF.DeriveKey(HashAlgorithmName.SHA256, key, KeyBytes, info: "ballast backup data"u8.ToArray());
         _which = HKDF.DeriveKey(HashAlgorithmName.SHA256, key, NonceAt - WhichAt, info: "ballast backup key"u8.ToArray());
         _passphrase = Encoding.ASCII.GetBytes(Convert.ToBase64String(key));
@@ -41,22 +45,26 @@ public sealed class BackupKey
 
     private static ReadOnlySpan<byte> Magic => "BALLAST"u8;
 
-    /// <param name="path">A file with 32 bytes in base64, readable only by its owner.</param>
+    /// <param name="path">A file with 32 bytes in base64 on each line, readable only by its owner.</param>
     /// <exception cref="ClusterException">It is not a valid key, or others can read it.</exception>
     public static BackupKey Read(string path)
     {
         if (Directory.Exists(path))
             throw new ClusterException($"{path} is a folder, not a backup key");
-        var key = new byte[KeyBytes + 2];
         try
         {
             if ((File.GetUnixFileMode(path) & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) != 0)
                 throw new ClusterException($"the backup key {path} can be read by other users") { Hint = $"chmod 600 {path}" };
-            if (!Convert.TryFromBase64String(File.ReadAllText(path).Trim(), key, out var bytes) || bytes != KeyBytes)
+            var keys = BackupKeyRing.KeysIn(File.ReadAllText(path));
+            if (
+                keys is []
+                || !keys.All(key => Convert.TryFromBase64String(key, new byte[KeyBytes + 2], out var bytes) && bytes == KeyBytes)
+            )
                 throw new ClusterException($"{path} is not a backup key: it must hold 32 bytes in base64")
                 {
                     Hint = $"create one with: (umask 077; openssl rand -base64 32 > {path})",
                 };
+            return new(Convert.FromBase64String(keys[0]), keys.Skip(1).Select(Convert.FromBase64String));
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -65,7 +73,6 @@ public sealed class BackupKey
                 Hint = $"create one with: (umask 077; openssl rand -base64 32 > {path})",
             };
         }
-        return new(key[..KeyBytes]);
     }
 
     /// <param name="path">Null if the user has named none.</param>
@@ -76,11 +83,23 @@ public sealed class BackupKey
     internal static ClusterException Wrong(string name) =>
         new($"{name} was encrypted with another key") { Hint = "use --key FILE with the key that was in use when the backup was taken" };
 
+    /// <param name="id">A key's <see cref="Id"/>.</param>
+    internal bool Opens(string? id) => Array.Exists(_readers, key => key.Id == id);
+
     internal void Encrypt(Stream plain, Stream encrypted, CancellationToken cancel) => Age.Encrypt(_passphrase, plain, encrypted, cancel);
 
     /// <inheritdoc cref="Age.TryDecrypt"/>
-    internal bool TryDecrypt(Stream encrypted, Stream plain, CancellationToken cancel) =>
-        Age.TryDecrypt(_passphrase, encrypted, plain, cancel);
+    internal bool TryDecrypt(Stream encrypted, Stream plain, CancellationToken cancel)
+    {
+        var start = encrypted.Position;
+        foreach (var key in _readers)
+        {
+            encrypted.Position = start;
+            if (Age.TryDecrypt(key._passphrase, encrypted, plain, cancel))
+                return true;
+        }
+        return false;
+    }
 
     public byte[] Seal(ReadOnlySpan<byte> plain)
     {
@@ -114,10 +133,10 @@ public sealed class BackupKey
             {
                 Hint = "open it with the version of ballast that created it",
             };
-        if (!CryptographicOperations.FixedTimeEquals(sealedBytes[WhichAt..NonceAt], _which))
-            throw Wrong(name);
+        var which = sealedBytes[WhichAt..NonceAt].ToArray();
+        var sealer = Array.Find(_readers, key => CryptographicOperations.FixedTimeEquals(which, key._which)) ?? throw Wrong(name);
         var plain = new byte[sealedBytes.Length - DataAt];
-        using var aes = new AesGcm(_data, DataAt - TagAt);
+        using var aes = new AesGcm(sealer._data, DataAt - TagAt);
         try
         {
             aes.Decrypt(sealedBytes[NonceAt..TagAt], sealedBytes[DataAt..], sealedBytes[TagAt..DataAt], plain, sealedBytes[..NonceAt]);

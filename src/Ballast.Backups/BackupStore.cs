@@ -90,6 +90,7 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     /// <param name="pki">A sealed <see cref="PkiArchive"/>.</param>
     /// <param name="owner">The cluster that it is of.</param>
     /// <param name="cancel">Cancels the operation; the backup is either complete or absent.</param>
+    /// <param name="pkiKey">The snapshot gets the same key as its PKI, even if a rotation has come between.</param>
     public async Task<Backup> AddAsync(
         string name,
         SnapshotFile snapshot,
@@ -98,12 +99,13 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
         byte[] pki,
         BackupOwner owner,
         CancellationToken cancel,
-        bool isExtra = false
+        bool isExtra = false,
+        BackupKey? pkiKey = null
     )
     {
         var contents = SnapshotContents.Read(snapshot.Path, cancel);
         var attempt = $"{name}-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
-        var key = LoggedPrefix is null ? null : RequireKey();
+        var key = LoggedPrefix is null ? null : pkiKey ?? RequireKey();
         var file = $"{attempt}.db{(key is null ? "" : EncryptedSnapshot.Suffix)}";
         var keys = new BackupPart($"{attempt}.pki", pki.Length, Convert.ToHexStringLower(SHA256.HashData(pki)));
         BackupPart database;

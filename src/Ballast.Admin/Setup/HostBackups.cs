@@ -1,5 +1,6 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Pki;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Setup;
@@ -27,7 +28,10 @@ public sealed class HostBackups(HostPaths host)
         // What an earlier schedule has not sent belongs to its target.
         if (!File.Exists(host.Manifest(BackupSettings.Component)) && Directory.Exists(host.ChangeLogSpool))
             Directory.Delete(host.ChangeLogSpool, recursive: true);
-        var changed = Write(BackupSettings.KeyOn(host), key);
+        var changed = Write(
+            BackupSettings.KeyOn(host),
+            BackupKeyRing.Merge(KeyFile is { } present ? File.ReadAllText(present) : null, key)
+        );
         if (s3Credentials is not null)
             changed |= Write(BackupSettings.S3CredentialsOn(host), s3Credentials);
         // Also on a control plane that takes no backup until it leads.

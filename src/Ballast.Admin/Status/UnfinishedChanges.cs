@@ -16,7 +16,7 @@ internal static class UnfinishedChanges
                 found.Add(Of($"a {run.Command}", $"it has {NodeProblems.Some([.. run.Left.Keys])} left", $"{run.Command} -f FILE"));
             if (await new RotationRecord(api).FindAsync(cancel) is not null)
                 found.Add(Of("a rotation of the CAs", "", $"certs rotate-ca{flags}"));
-            foreach (var kind in new[] { RotationKind.Secrets, RotationKind.ServiceAccounts })
+            foreach (var kind in new[] { RotationKind.Secrets, RotationKind.ServiceAccounts, RotationKind.Backups })
             {
                 if (await new RotationRecord(api, kind).FindIdAsync(cancel) is not null)
                     found.Add(Of($"a rotation of {kind.Subject}", "", kind.Command + flags));

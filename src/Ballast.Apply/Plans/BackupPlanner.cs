@@ -1,4 +1,6 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Manifests;
+using Ballast.Admin.Pki;
 using Ballast.Apply.Facts;
 
 namespace Ballast.Apply.Plans;
@@ -21,7 +23,7 @@ internal sealed class BackupPlanner(Survey survey)
                 settings = settings with { ChangeLog = scheduled.ChangeLog };
             return new(
                 settings,
-                asked.Key ?? present.Select(p => p.Key).FirstOrDefault(key => key is not null),
+                Merged(PresentKeys, asked.Key),
                 settings.IsFolder ? null : asked.S3Credentials ?? present.Find(p => p.Settings.Target == settings.Target)?.S3Credentials
             );
         }
@@ -30,15 +32,24 @@ internal sealed class BackupPlanner(Survey survey)
     private IEnumerable<SurveyedHost> ControlPlanes =>
         survey.Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts: not null });
 
-    public IEnumerable<string> Warnings() =>
-        ControlPlanes.Select(h => h.Facts!.Backups?.Key).OfType<string>().ToList() is [_, ..] keys && !keys.Contains(Wanted?.Key ?? "")
-            ? [$"the backups' key is {(Wanted is null ? "deleted" : "replaced")} on the hosts: older backups need your copy"]
-            : [];
+    private IEnumerable<string> KeyFiles => ControlPlanes.Select(h => h.Facts!.Backups?.Key).OfType<string>();
+
+    /// <summary>Hosts differ during a rotation, which only adds keys.</summary>
+    private string? PresentKeys => KeyFiles.MaxBy(text => BackupKeyRing.KeysIn(text).Count);
+
+    public IEnumerable<string> Warnings()
+    {
+        var wanted = BackupKeyRing.KeysIn(Wanted?.Key);
+        if (KeyFiles.Any() && !KeyFiles.SelectMany(BackupKeyRing.KeysIn).Intersect(wanted).Any())
+            yield return $"the backups' key is {(Wanted is null ? "deleted" : "replaced")} on the hosts: older backups need your copy";
+        else if (survey.Backups?.Key is { } copy && wanted.Except(BackupKeyRing.KeysIn(copy)).Any())
+            yield return $"backups.keyFile lacks keys that the backups need: replace it with a control plane's {BackupSettings.KeyOn(new("/"))}";
+    }
 
     public IEnumerable<PlanStep> Steps()
     {
         var wanted = Wanted;
-        var differing = ControlPlanes.Where(h => h.Facts!.Backups != wanted).ToList();
+        var differing = ControlPlanes.Where(h => Changes(h.Facts!.Backups, wanted)).ToList();
         if (differing.Count == 0 && survey.Cluster is { } cluster && cluster.Backups != wanted?.Settings)
             differing.AddRange(ControlPlanes.Take(1));
         var description = wanted?.Settings is { } settings
@@ -47,4 +58,9 @@ internal sealed class BackupPlanner(Survey survey)
             : "Stop taking backups";
         return differing.Select(host => new PlanStep(host.Name, StepAction.Backups, description));
     }
+
+    private static bool Changes(BackupSetup? present, BackupSetup? wanted) =>
+        present != (wanted is null ? null : wanted with { Key = Merged(present?.Key, wanted.Key) });
+
+    private static string? Merged(string? present, string? given) => given is null ? present : BackupKeyRing.Merge(present, given).Trim();
 }

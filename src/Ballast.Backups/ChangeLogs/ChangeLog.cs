@@ -16,7 +16,7 @@ internal sealed class ChangeLog(IBackupTarget target, IReadOnlyList<Segment> seg
     /// <summary>By their first revision, with those that others cover.</summary>
     public IReadOnlyList<Segment> Segments => segments;
 
-    /// <summary>Oldest first. Between two there is a gap, a restore, or a new key.</summary>
+    /// <summary>Oldest first. Between two there is a gap or a restore.</summary>
     public IReadOnlyList<SegmentRun> Runs { get; } = SegmentRun.Of(segments);
 
     /// <param name="cluster">Its <see cref="BackupOwner.Uid"/>. Without one there is no log.</param>

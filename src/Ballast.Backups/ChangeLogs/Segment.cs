@@ -56,7 +56,12 @@ internal sealed partial record Segment(string Cluster, string Key, long First, l
         {
             file.Position = 0;
             if (!key.TryDecrypt(file, plain.BaseStream, cancel))
-                throw Key == key.Id ? Damaged("it was not encrypted with the key that its name has") : BackupKey.Wrong(called);
+                throw key.Opens(Key)
+                    ? Damaged("it was not encrypted with the key that its name has")
+                    : new ClusterException(BackupKey.Wrong(called).Message)
+                    {
+                        Hint = $"add that key to the key file as a further line, or stop before it with --to rev:{First - 1}",
+                    };
             plain.BaseStream.Position = 0;
             if (plain.ReadByte() is var version and not Version)
                 throw Damaged($"it is of version {version}, but this program reads version {Version}");

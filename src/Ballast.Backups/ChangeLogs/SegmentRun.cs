@@ -12,11 +12,14 @@ internal sealed record SegmentRun(IReadOnlyList<Segment> Segments)
     public DateTimeOffset Until => Segments[^1].Until;
 
     /// <summary>Whether it takes a snapshot further.</summary>
-    public bool Continues(Backup backup) => backup.Revision >= First - 1 && backup.Revision <= Last && backup.Key == Segments[0].Key;
+    public bool Continues(Backup backup) => backup.Revision >= First - 1 && backup.Revision <= Last && backup.Key is not null;
+
+    /// <summary>The keys that a replay between two revisions needs.</summary>
+    public IEnumerable<string> KeysBetween(long after, long until) =>
+        Segments.Where(segment => segment.Last > after && segment.First <= until).Select(segment => segment.Key);
 
     /// <summary>
-    /// Where segments overlap, the one that was recorded first has the truest times, and the longest saves requests. A new key begins a
-    /// new run, because a reader has only one.
+    /// Where segments overlap, the one that was recorded first has the truest times, and the longest saves requests.
     /// </summary>
     /// <param name="segments">Of one cluster, by their first revision.</param>
     public static IReadOnlyList<SegmentRun> Of(IEnumerable<Segment> segments)
@@ -32,7 +35,7 @@ internal sealed record SegmentRun(IReadOnlyList<Segment> Segments)
                 candidates.Enqueue(rest.Dequeue(), (reached.From, -reached.Last));
             if (candidates.Dequeue() is var best && best.Last < next)
                 continue;
-            if (runs is not [.., [.., var previous]] || previous.Last + 1 < best.First || previous.Key != best.Key)
+            if (runs is not [.., [.., var previous]] || previous.Last + 1 < best.First)
                 runs.Add([]);
             runs[^1].Add(best);
             next = best.Last + 1;

@@ -45,11 +45,11 @@ public sealed class HistorySearch(ObjectSelection selection)
             {
                 Hint = "check the target, or turn the log on: ballast etcd snapshot schedule --change-log on",
             };
-        if (log.Segments.All(segment => segment.Key != key.Id))
+        if (!log.Segments.Any(segment => key.Opens(segment.Key)))
             throw BackupKey.Wrong($"the change log in {store.Description}");
 
         var unknown = await ResolveTypesAsync(log, key, cancel);
-        var found = await log.ReadAsync(s => s.Key == key.Id && Overlaps(s.First, s.From, s.Last, s.Until), newestFirst: true, key, cancel)
+        var found = await log.ReadAsync(s => key.Opens(s.Key) && Overlaps(s.First, s.From, s.Last, s.Until), newestFirst: true, key, cancel)
             .SelectMany(changes => Enumerable.Reverse(changes).Select(EntryOf).OfType<HistoryEntry>())
             .Take(Limit + 1)
             .ToListAsync(cancel);
@@ -77,7 +77,7 @@ public sealed class HistorySearch(ObjectSelection selection)
             live = await LiveDefinitions(cancel);
         if (!selection.Names.All(new ResourceTypes(live ?? []).Knows))
         {
-            await foreach (var changes in log.ReadAsync(segment => segment.Key == key.Id, newestFirst: false, key, cancel))
+            await foreach (var changes in log.ReadAsync(segment => key.Opens(segment.Key), newestFirst: false, key, cancel))
                 logged.AddRange(changes.Where(IsOfDefinition).Select(DefinitionIn).OfType<JsonObject>());
         }
         var types = new ResourceTypes([.. live ?? [], .. logged]);
@@ -112,7 +112,10 @@ public sealed class HistorySearch(ObjectSelection selection)
             if (before.Last + 1 < after.First && Overlaps(before.Last, before.Until, after.First, after.From))
                 yield return $"the log lacks {before.Until:u} to {after.From:u}: etcd was restored, or segments are missing";
         }
-        foreach (var run in log.Runs.Where(run => run.Segments[0].Key != key.Id && Overlaps(run.First, run.From, run.Last, run.Until)))
+        var closed = SegmentRun.Of(
+            log.Runs.SelectMany(run => run.Segments).Where(segment => !key.Opens(segment.Key)).OrderBy(segment => segment.First)
+        );
+        foreach (var run in closed.Where(run => Overlaps(run.First, run.From, run.Last, run.Until)))
             yield return $"{run.From:u} to {run.Until:u} needs another --key";
     }
 

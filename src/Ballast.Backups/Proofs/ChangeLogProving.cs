@@ -37,18 +37,18 @@ internal sealed class ChangeLogProving(BackupStore store, TimeProvider time)
 
     private async Task<Backup?> PredecessorAsync(Backup backup, CancellationToken cancel)
     {
+        var key = store.RequireKey();
         var earlier = (await store.ListAsync(cancel)).Where(stored => stored.Proven).Select(stored => stored.Backup);
-        if (
-            earlier.LastOrDefault(b => (b.Cluster, b.Key) == (backup.Cluster, backup.Key) && b.Revision < backup.Revision)
-            is not { } previous
-        )
+        if (earlier.LastOrDefault(b => b.Cluster == backup.Cluster && key.Opens(b.Key) && b.Revision < backup.Revision) is not { } previous)
             return null;
         var poll = new Poll(TimeSpan.FromSeconds(2), ChangeLog.Lag, time);
         do
         {
             var log = await ChangeLog.OpenAsync(store.Target, backup.Cluster, cancel);
             if (log.Runs.FirstOrDefault(run => run.Last >= backup.Revision) is { } reaching)
-                return reaching.Continues(previous) ? previous : null;
+                return reaching.Continues(previous) && reaching.KeysBetween(previous.Revision, backup.Revision).All(key.Opens)
+                    ? previous
+                    : null;
         } while (await poll.NextAsync(cancel));
         return null;
     }

@@ -1,5 +1,6 @@
 using Ballast.Admin;
 using Ballast.Admin.Manifests;
+using Ballast.Backups.ChangeLogs.Recording;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
 
@@ -20,7 +21,7 @@ internal sealed class BackupController(
     TimeProvider time
 )
 {
-    /// <summary>The one reason for an extra backup that cannot wait: without it, the end of the change log cannot be read.</summary>
+    /// <summary>A reason for an extra backup that cannot wait: without it, the end of the change log cannot be read.</summary>
     public const string NewKey = "the keys of Secrets have changed";
 
     /// <summary>How often the wall clock is checked, since it can jump.</summary>
@@ -54,7 +55,11 @@ internal sealed class BackupController(
                 else
                     retry = new Backoff(FirstRetry, LastRetry).Next(retry);
             }
-            if (whyUnscheduled(_stored) is { } reason && retry == TimeSpan.Zero && (reason == NewKey || MayTakeUnscheduled))
+            if (
+                whyUnscheduled(_stored) is { } reason
+                && retry == TimeSpan.Zero
+                && (reason is NewKey or ChangeLogKeeper.NewKey || MayTakeUnscheduled)
+            )
             {
                 reports.Unscheduled(reason);
                 // After a failure, the round of the due time is repeated, which proves what is unproven.
@@ -150,7 +155,7 @@ internal sealed class BackupController(
         reports.Taken(backup, time.GetElapsedTime(start));
     }
 
-    private bool HasKeyOf(Backup backup) => backup.Key is null || backup.Key == store.RequireKey().Id;
+    private bool HasKeyOf(Backup backup) => backup.Key is null || store.RequireKey().Opens(backup.Key);
 
     private static TimeSpan Least(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }

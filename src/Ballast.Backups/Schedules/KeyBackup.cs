@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
@@ -15,6 +16,9 @@ namespace Ballast.Backups.Schedules;
 public sealed class KeyBackup(ISteps steps, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
+
+    /// <summary>A backup has the backups' own key if it is encrypted with the one that the host uses now.</summary>
+    public RotationKind Kind { get; init; } = RotationKind.Secrets;
 
     /// <exception cref="ClusterException">The target cannot be read, or gets no such backup.</exception>
     public Task AwaitAsync(HostPaths host, string name, CancellationToken cancel) =>
@@ -40,14 +44,16 @@ public sealed class KeyBackup(ISteps steps, TimeProvider time)
                     return newest.Name;
             }
         } while (await poll.NextAsync(cancel));
-        throw new ClusterException($"the new key is not used, because no backup in {store.Description} got it {poll.Within}: {why}")
+        throw new ClusterException($"the rotation waits: no backup in {store.Description} got the new key {poll.Within}: {why}")
         {
             Hint = "see the log of the backup-controller, then run the same command again",
         };
     }
 
-    private static async Task<string?> ProblemAsync(BackupStore store, Backup backup, string name, CancellationToken cancel)
+    private async Task<string?> ProblemAsync(BackupStore store, Backup backup, string name, CancellationToken cancel)
     {
+        if (Kind == RotationKind.Backups)
+            return backup.Key == store.RequireKey().Id ? null : $"{backup.Name} is the newest proven one";
         var scratch = ScratchFolder.Make(Path.GetTempPath());
         try
         {

@@ -33,6 +33,19 @@ public sealed class HostBackupsTests : IDisposable
         Assert.False(new HostBackups(Host).Remove());
     }
 
+    [Theory]
+    [InlineData("new=\nold=\n", "old=", "new=\nold=\n")]
+    [InlineData("new=\nold=\n", "new=", "new=\nold=\n")]
+    [InlineData("old=\nnew=\n", "new=\nold=", "old=\nnew=\n")]
+    [InlineData("new=\nold=\n", "own=", "own=\nnew=\nold=\n")]
+    [InlineData("old=\n", "own=\n", "own=\n")]
+    public void No_key_file_undoes_a_rotation(string present, string given, string expected)
+    {
+        Apply(Settings, present, "credentials");
+        Apply(Settings, given, "credentials");
+        Assert.Equal(expected, File.ReadAllText(BackupSettings.KeyOn(Host)));
+    }
+
     [Fact]
     public void The_manifest_holds_no_secret_and_mounts_what_it_needs()
     {

@@ -291,6 +291,23 @@ public sealed class PlannerTests
     [Fact]
     public void A_new_control_plane_gets_the_key_that_the_others_have() => Assert.Equal("key", Five.Wiped("cp1").Plan.Backups!.Key);
 
+    [Theory]
+    [InlineData(null, 0)]
+    [InlineData("old=", 1)]
+    [InlineData("new=\nold=", 0)]
+    public void A_rotation_of_the_backup_key_is_left_alone_and_an_outdated_copy_is_named(string? copy, int warnings)
+    {
+        var survey = Five.Facts("cp1", With("new=\nold=")).Facts("cp2", With("new=\nold=")).Facts("cp3", With("old=\nnew=")) with
+        {
+            Backups = Scene.Backups with { Key = copy },
+        };
+
+        Assert.Equal(("", warnings), (survey.Steps, survey.Plan.Warnings.Count));
+        Assert.Equal("new=\nold=", survey.Wiped("cp1").Plan.Backups!.Key);
+
+        static Func<HostFacts, HostFacts> With(string keys) => facts => facts with { Backups = Scene.Backups with { Key = keys } };
+    }
+
     [Fact]
     public void A_key_does_not_go_without_a_word()
     {

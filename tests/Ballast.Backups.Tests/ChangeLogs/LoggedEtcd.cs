@@ -103,6 +103,15 @@ public abstract class LoggedEtcd : IAsyncLifetime
         return revision;
     }
 
+    /// <summary>Returns once the recorder uses it.</summary>
+    protected async Task NewKeyAsync(bool keepsOld)
+    {
+        var next = TestBackups.KeyFile(_folder.Path);
+        await File.AppendAllTextAsync(next, keepsOld ? await File.ReadAllTextAsync(Store.KeyFile!, Cancel) : "", Cancel);
+        File.Move(next, Store.KeyFile!, overwrite: true);
+        await UntilAsync(async () => await LogAsync("tick") > 0 && (await OpenAsync()).Segments[^1].Key == Store.RequireKey().Id);
+    }
+
     protected async Task UntilAsync(Func<Task<bool>> condition) =>
         Assert.True(
             await new Poll(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(30), TimeProvider.System).UntilAsync(condition, Cancel),

@@ -177,8 +177,7 @@ public sealed class RecorderTests : LoggedEtcd
         await BackUpAsync();
         await using var leader = await RunAsync();
         await LogAsync("under-the-old-key");
-        File.Move(TestBackups.KeyFile(PathOf("")), Store.KeyFile!, overwrite: true);
-        await UntilAsync(() => Task.FromResult(!Warnings.IsEmpty));
+        await NewKeyAsync(keepsOld: false);
         await LogAsync("pods/1");
 
         Assert.Equal("the change log has a new key", await WhySnapshotAsync());

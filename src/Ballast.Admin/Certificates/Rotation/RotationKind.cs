@@ -14,6 +14,8 @@ public sealed record RotationKind(string Name, string Subject, string Command)
     public static RotationKind ServiceAccounts { get; } =
         new("service-accounts", "the service-account key", "keys rotate service-accounts");
 
+    public static RotationKind Backups { get; } = new("backups", "the backups' key", "keys rotate backups");
+
     /// <summary>Only control planes take part.</summary>
     public bool IsOfKey => this != Authorities;
 
@@ -29,7 +31,8 @@ public sealed record RotationKind(string Name, string Subject, string Command)
         {
             _ when !IsOfKey => stage.Title,
             RotationStage.AcceptBoth => "Load the new key",
-            RotationStage.Reissue => this == Secrets ? "Encrypt with the new key" : "Sign with the new key",
+            RotationStage.Reissue => this == ServiceAccounts ? "Sign with the new key" : "Encrypt with the new key",
+            _ when this == Backups => "Finish with the new key",
             _ => this == Secrets ? "Clear etcd of the old values" : "Accept the new key only",
         };
 }

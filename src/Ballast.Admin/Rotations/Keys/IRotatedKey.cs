@@ -26,7 +26,8 @@ internal interface IRotatedKey
     /// <summary>The hash by which API servers report it.</summary>
     string IdOf(string key);
 
-    LoadedKeys In(KeysReport report);
+    /// <summary>Null for a key that API servers do not hold.</summary>
+    LoadedKeys? In(KeysReport report);
 
     Task RunAsync(KeyStage work, CancellationToken cancel);
 }

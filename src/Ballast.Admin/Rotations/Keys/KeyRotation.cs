@@ -14,7 +14,7 @@ namespace Ballast.Admin.Rotations.Keys;
 public delegate Task AwaitKeyBackup(HostPaths host, string name, CancellationToken cancel);
 
 /// <summary>
-/// Replaces the key of Secrets or of service accounts, in the stages of a <see cref="CaRotation"/>. The record says who is next, but only
+/// Replaces a key that all control planes share, in the stages of a <see cref="CaRotation"/>. The record says who is next, but only
 /// the API servers' own answers let a stage begin. It can be repeated and killed at any moment.
 /// </summary>
 public sealed class KeyRotation(RotationKind kind, IHostSet hostSet, AwaitKeyBackup awaitBackup, ISteps steps, TimeProvider time)
@@ -131,14 +131,14 @@ public sealed class KeyRotation(RotationKind kind, IHostSet hostSet, AwaitKeyBac
         return true;
 
         bool HasDone(RotationStage done, KeysReport report) =>
-            done == RotationStage.AcceptBoth ? rotated.In(report).Reads.Contains(id) : rotated.In(report).Writes == id;
+            rotated.In(report) is not { } loaded || (done == RotationStage.AcceptBoth ? loaded.Reads.Contains(id) : loaded.Writes == id);
     }
 
     private string? FindKey(IRotatedKey rotated, string? id) =>
         id is not null && File.Exists(KeyFile) && File.ReadAllText(KeyFile) is [_, ..] key && rotated.IdOf(key) == id ? key : null;
 
     private IRotatedKey Rotated(ApiClient api) =>
-        kind == RotationKind.Secrets
-            ? new SecretsKey(hostSet, api, awaitBackup, steps, time)
-            : new ServiceAccountKey(hostSet, api, steps, time) { Force = Force };
+        kind == RotationKind.Secrets ? new SecretsKey(hostSet, api, awaitBackup, steps, time)
+        : kind == RotationKind.Backups ? new BackupsKey(hostSet, awaitBackup, steps)
+        : new ServiceAccountKey(hostSet, api, steps, time) { Force = Force };
 }

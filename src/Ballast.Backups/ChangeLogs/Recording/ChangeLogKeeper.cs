@@ -8,6 +8,9 @@ namespace Ballast.Backups.ChangeLogs.Recording;
 /// <summary>Looks after the log in the target: prunes it, measures it, and knows when it needs a snapshot. Runs on the leader.</summary>
 internal sealed class ChangeLogKeeper(BackupStore store, ChangeLogSettings settings, TimeProvider time, ILogger logger)
 {
+    /// <summary>A reason that arises once for each key, and that a rotation waits for.</summary>
+    public const string NewKey = "the change log has a new key";
+
     /// <summary>With so many files that cannot be deleted, an index saves each reader a request.</summary>
     private const int IndexAt = 1000;
 
@@ -24,7 +27,7 @@ internal sealed class ChangeLogKeeper(BackupStore store, ChangeLogSettings setti
         : newest.Key is null ? "the change log begins"
         : _survey is not var (run, expired) ? null
         : Segment.ClusterOf(newest.Cluster ?? "") != run.Segments[0].Cluster ? "the cluster has a new identity"
-        : newest.Key != run.Segments[0].Key && newest.Revision <= run.Last ? "the change log has a new key"
+        : run.KeysBetween(newest.Revision, run.Last).Any(key => key != newest.Key) ? WhyRekeyed(run)
         : newest.Revision < run.First - 1 ? $"the change log goes on only at revision {run.First}"
         : newest.Revision < expired ? "the changes since the last one exceed the log's maxAge or maxSize"
         : null;
@@ -92,6 +95,9 @@ internal sealed class ChangeLogKeeper(BackupStore store, ChangeLogSettings setti
             throw;
         }
     }
+
+    private string WhyRekeyed(SegmentRun run) =>
+        _backups!.Any(stored => stored.Backup.Key == run.Segments[^1].Key) ? "the changes since the last one need another key" : NewKey;
 
     private sealed record Survey(SegmentRun Newest, long Expired);
 }

@@ -57,8 +57,7 @@ internal sealed class ChangeRecorder(
 
     private async Task RecordAsync(RecordingStart.Point start, CancellationToken cancel)
     {
-        var key = store.RequireKey();
-        using var writer = new SegmentWriter(spool.Files, Segment.ClusterOf(start.Cluster), key, start.After);
+        using var writer = new SegmentWriter(spool.Files, Segment.ClusterOf(start.Cluster), store.RequireKey(), start.After);
         using var writing = new SemaphoreSlim(1);
         var seen = start.After;
         await Supervisor.RunAsync([WatchAsync, FlushRegularlyAsync, token => CheckpointRegularlyAsync(start, writer, token)], cancel);
@@ -86,9 +85,8 @@ internal sealed class ChangeRecorder(
                 await Ticker.NextAsync(FlushEvery, time, token);
                 await writing.WaitAsync(token);
                 await FlushAsync(token);
+                writer.Use(store.RequireKey());
                 writing.Release();
-                if (store.RequireKey().Id != key.Id)
-                    throw new ClusterException("the backup key was replaced");
                 // A watch of a revision that is yet to come just waits.
                 if (Volatile.Read(ref seen) == before && await etcd.KeyValues.CurrentRevisionAsync(token) < before)
                     throw new ClusterException($"etcd has gone back to before revision {before}");

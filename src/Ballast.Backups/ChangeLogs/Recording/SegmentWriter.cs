@@ -20,6 +20,7 @@ internal sealed class SegmentWriter(IBackupTarget spool, string cluster, BackupK
     // Those of the unmerged segments, and after them those of the open one.
     private readonly BinaryWriter _blocks = new(new MemoryStream());
     private readonly List<Segment> _unmerged = [];
+    private BackupKey _key = key;
     private int _openAt;
     private Segment? _open;
 
@@ -39,7 +40,7 @@ internal sealed class SegmentWriter(IBackupTarget spool, string cluster, BackupK
             if (_block.IsFull)
                 _block.MoveTo(_blocks);
         }
-        var added = new Segment(cluster, key.Id, Written + 1, revision, now, now);
+        var added = new Segment(cluster, _key.Id, Written + 1, revision, now, now);
         _open = _open is null ? added : Joined(_open, added);
     }
 
@@ -67,6 +68,16 @@ internal sealed class SegmentWriter(IBackupTarget spool, string cluster, BackupK
         return true;
     }
 
+    /// <summary>Only right after a flush. Segments of two keys are never merged, so each key keeps opening what it did.</summary>
+    public void Use(BackupKey next)
+    {
+        if (next.Id == _key.Id)
+            return;
+        _unmerged.Clear();
+        _blocks.BaseStream.SetLength(0);
+        (_key, _open, _openAt) = (next, _open is null ? null : _open with { Key = next.Id }, 0);
+    }
+
     public void Dispose()
     {
         _block.Dispose();
@@ -84,7 +95,7 @@ internal sealed class SegmentWriter(IBackupTarget spool, string cluster, BackupK
 
     private async Task WriteAsync(Segment segment, ReadOnlyMemory<byte> blocks, CancellationToken cancel)
     {
-        using var file = segment.Seal(blocks.Span, key);
+        using var file = segment.Seal(blocks.Span, _key);
         await spool.WriteAsync(segment.Name, file, cancel);
     }
 }

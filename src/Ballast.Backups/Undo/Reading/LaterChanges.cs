@@ -77,7 +77,7 @@ internal sealed class LaterChanges(BackupStore store, PointInTime point, TimePro
     private IAsyncEnumerable<Change> After(ChangeLog log, long revision, CancellationToken cancel)
     {
         var key = store.RequireKey();
-        return log.ReadAsync(segment => segment.Last > revision && segment.Key == key.Id, newestFirst: false, key, cancel)
+        return log.ReadAsync(segment => segment.Last > revision && key.Opens(segment.Key), newestFirst: false, key, cancel)
             .SelectMany(changes => changes.Where(change => change.Revision > revision));
     }
 }

@@ -8,6 +8,11 @@ internal static class KeysCommand
     public static Command Create() =>
         new("keys", "Replace the cluster's keys.")
         {
-            new Command("rotate", "Replace a key of a running cluster.") { RotateKeyCommand.Secrets(), RotateKeyCommand.ServiceAccounts() },
+            new Command("rotate", "Replace a key of a running cluster.")
+            {
+                RotateKeyCommand.Secrets(),
+                RotateKeyCommand.ServiceAccounts(),
+                RotateBackupKeyCommand.Create(),
+            },
         };
 }

@@ -37,7 +37,7 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
             "The key is replaced, and the old one's tokens are refused. Take a new backup."
         ).Create("Replace the key that signs the tokens of service accounts, and the tokens of pods and Secrets.");
 
-    private Command Create(string description)
+    public Command Create(string description)
     {
         var command = new Command(kind.Name, $"{description} If interrupted, run it again.")
         {
@@ -58,7 +58,7 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
     private async Task<int> HereAsync(HostSetSelection scope, ParseResult result, CancellationToken cancel)
     {
         var (steps, time) = (new ConsoleSteps(TimeProvider.System), TimeProvider.System);
-        var rotation = new KeyRotation(kind, scope.Of(result), new KeyBackup(steps, time).AwaitAsync, steps, time)
+        var rotation = new KeyRotation(kind, scope.Of(result), new KeyBackup(steps, time) { Kind = kind }.AwaitAsync, steps, time)
         {
             OneStage = result.GetValue(_oneStage),
             Force = result.GetValue(_force),
@@ -102,7 +102,7 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
         );
         foreach (var sentence in state.Plan)
             Console.WriteLine($"  - {sentence}");
-        if (state.Hosts.Count == 1)
+        if (state.Hosts.Count == 1 && kind != RotationKind.Backups)
             Console.WriteLine("  - With one control plane, the API is away during each restart or defragmentation.");
         if (result.GetValue(_dryRun))
             return false;
