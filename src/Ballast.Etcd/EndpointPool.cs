@@ -53,8 +53,10 @@ internal sealed class EndpointPool : IDisposable
         return best!;
     }
 
-    private static long Rank(Endpoint endpoint, IReadOnlySet<Endpoint> tried) =>
+    /// <summary>An election fails calls on every member. The survivors are those that have answered in the new term.</summary>
+    private long Rank(Endpoint endpoint, IReadOnlySet<Endpoint> tried) =>
         endpoint.Outstanding
+        + (endpoint.Failed && endpoint.Term < Term ? 1L << 31 : 0)
         + (endpoint.Failed ? 1L << 32 : 0)
         + (tried.Contains(endpoint) ? 1L << 33 : 0)
         + (endpoint.Silent ? 1L << 34 : 0);

@@ -113,6 +113,19 @@ public sealed class SlowEtcdTests
         }
     }
 
+    [Fact]
+    public void After_an_election_has_failed_calls_on_all_members_the_dead_leader_is_not_chosen_for_being_idle()
+    {
+        using var pool = new EndpointPool(new([new("http://127.0.0.1:1"), new("http://127.0.0.1:2")]), new FakeTimeProvider());
+        var (dead, survivor) = (pool.Endpoints[0], pool.Endpoints[1]);
+        (dead.Term, survivor.Term, pool.Term) = (2, 3, 3);
+        pool.ReportFailure(dead);
+        pool.ReportFailure(survivor);
+        survivor.Enter();
+
+        Assert.Same(survivor, pool.Pick(new HashSet<Endpoint>()));
+    }
+
     /// <param name="answers">What each of three members says, in turn, once a second.</param>
     [Theory]
     [InlineData("no leader|refused|refused", 5)]
