@@ -9,6 +9,7 @@ using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
+using Ballast.ComponentBase.Revocations;
 
 namespace Ballast.Bench.Micro;
 
@@ -41,9 +42,14 @@ internal static class Operations
     private static readonly Dictionary<string, string> Labels = new() { ["app"] = "web", ["tier"] = "front" };
     private static readonly byte[] Stored = Documents.Encode(Live);
     private static readonly Snapshot Many = Snapshot.From(Enumerable.Range(0, 3000).Select(i => new StoredObject($"ns/{i:D5}", i, Pod)));
+    private static readonly ClientCertificate Client = new($"{-1:x32}", "01", "kubernetes-admin", [], default, default);
+    private static readonly RevocationSet Revoked = RevocationSet.Empty.With(
+        Enumerable.Range(0, 10_000).Select(i => Revocation.OfOlder($"user-{i}", DateTimeOffset.UnixEpoch))
+    );
 
     public static IReadOnlyList<Operation> All { get; } =
     [
+        new("check 10,000 revocations", 0, () => Revoked.Covers(Client)),
         new("decode", 2500, () => RequestBody.Decode(Pod, BodyFormat.Json)),
         new("check types", 4600, () => TypeErrors.FindFirst(Sent, Schema)),
         new("copy", 7600, () => Copy(Sent)),

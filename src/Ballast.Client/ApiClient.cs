@@ -145,6 +145,10 @@ public sealed class ApiClient : IDisposable
     public Task<HttpResponseMessage> GetRawAsync(string path, CancellationToken cancel) =>
         SendAsync(HttpMethod.Get, path, null, "*/*", cancel);
 
+    /// <summary>POSTs to a path that is not a resource, without a body.</summary>
+    public async Task PostAsync(string path, CancellationToken cancel) =>
+        (await SendAsync(HttpMethod.Post, path, null, "*/*", cancel)).Dispose();
+
     /// <summary>
     /// Names in a path may be untrusted. One like <c>..</c> could reach a resource that this client may access but the
     /// name's author may not.

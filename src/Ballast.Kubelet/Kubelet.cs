@@ -75,6 +75,11 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         var server = new KubeletServer(options, workers, statuses, runtimes, stats, usage, _signed, api, context);
         _ = supervisor.Start("server", server.RunAsync);
         _ = supervisor.Start("healthz server", server.ServeHealthzAsync);
+        if (api is not null && server.Revocations is { } revocations)
+            _ = supervisor.Start(
+                "revocations",
+                new RevocationFollower(api, revocations, _time, _logs.CreateLogger<RevocationFollower>()).RunAsync
+            );
         if (options.ManifestPath is { } path)
         {
             var manifests = new ManifestFolder(

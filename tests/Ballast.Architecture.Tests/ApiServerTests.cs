@@ -24,6 +24,7 @@ public sealed class ApiServerTests
         ["Handlers"] = ["Admission", "Backends", "Authentication", "Groups", "Registry", "Storage"],
         ["CustomResources"] = ["Backends", "Discovery", "Admission", "Authorization", "Authentication", "Groups", "Registry", "Storage"],
         ["Admission"] = ["Backends", "Authorization", "Authentication", "Groups", "Registry", "Storage"],
+        ["Revocations"] = ["Handlers", "Authorization", "Registry", "Storage"],
         ["Audit"] = ["Handlers", "Authentication", "Registry"],
         ["FlowControl"] = ["Handlers", "Admission", "Bootstrap", "Authorization", "Authentication", "Registry", "Storage"],
         ["Bootstrap"] = ["Authorization", "Authentication", "Groups", "Registry", "Storage"],

@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Admin.Certificates;
@@ -14,9 +15,12 @@ namespace Ballast.Admin.Certificates;
 /// <param name="authorities">Where the CAs' keys are.</param>
 public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, TimeProvider time)
 {
+    /// <summary>Until every component uses the new one.</summary>
+    public static TimeSpan UntilReloaded => Rotation.HostRotation.UntilReloaded;
+
     /// <summary>Renews those of <paramref name="wanted"/> that the host has and whose CA's key is here.</summary>
     /// <param name="wanted">In this order.</param>
-    /// <param name="onlyDue">Only those that are past two thirds of their lifetime, or do not name the host.</param>
+    /// <param name="onlyDue">Only those that are past two thirds of their lifetime, do not name the host, or are revoked.</param>
     /// <returns>Their names.</returns>
     /// <exception cref="ClusterException">Another command has locked the host's certificates.</exception>
     /// <exception cref="PkiException">A file is damaged, or a CA has expired.</exception>
@@ -36,7 +40,7 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
                 continue;
             using var current = HostCertificate.Parse(pair.CertificatePem, certificate.Name);
             var missing = ServedNames.MissingIn(certificate, paths);
-            if (onlyDue && !IsDue(current) && missing.Count == 0)
+            if (onlyDue && !IsDue(current) && missing.Count == 0 && !IsRevoked(certificate, current))
                 continue;
             using var ca = CertificateAuthority.Load(authorities.Pki(certificate.Authority));
             string[] names = missing.Count > 0 && HostIdentity.Name(paths) is { } host ? [host, .. missing] : [.. missing];
@@ -64,6 +68,11 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
         } while (await poll.NextAsync(cancel));
         throw ClusterException.Locked($"the certificates in {paths.Kubernetes}");
     }
+
+    /// <summary>A node that was removed does not admit itself again. The servers log a file that they cannot read.</summary>
+    private bool IsRevoked(HostCertificate kind, X509Certificate2 certificate) =>
+        kind.Name != "kubelet.conf"
+        && new RevocationFolder(paths.Pki(kind.Authority + ".crt"), _ => { }).Read().Covers(ClientCertificate.Of(certificate));
 
     private bool IsDue(X509Certificate2 certificate)
     {

@@ -4,7 +4,7 @@ using Ballast.Admin.Hosts;
 namespace Ballast.Admin.Manifests;
 
 /// <summary>All API servers of a cluster listen on one port, so a control plane's own manifest tells that of the others.</summary>
-internal static class ApiServerPort
+public static class ApiServerPort
 {
     public const int Default = 6443;
 

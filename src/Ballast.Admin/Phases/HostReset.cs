@@ -6,6 +6,7 @@ using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
 using k8s.Autorest;
@@ -66,6 +67,8 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         if ((api is not null || paths.RunsOnlyEtcd) && EtcdFlag("--name") is { } member)
             await steps.RunAsync("Leave the etcd quorum", token => LeaveQuorumAsync(api, member, force, token), cancel);
         var mayPodsRun = !await RemovePodsAsync(force && !LeavesNodeToCaller, cancel);
+        if (api is null && !LeavesNodeToCaller && processes.List().Any(p => p.Component == LoadBalancers.HostBalancer.Component))
+            await steps.RunAsync("Revoke the node's certificate", RevokeAsync, cancel);
         await steps.RunAsync(
             "Stop the kubelet and everything it runs",
             async token =>
@@ -194,6 +197,31 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         await new Poll(PollEvery, UntilDrained, time).UntilAsync(() => !Runs("kube-apiserver") || !Runs("kubelet"), cancel);
 
         bool Runs(string component) => processes.List().Any(p => p.Component == component);
+    }
+
+    /// <summary>Its key is deleted here, but a backup or an image of the machine may have a copy.</summary>
+    private async Task<string> RevokeAsync(CancellationToken cancel)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(Grace);
+        try
+        {
+            using var own = ClientFactory.Create(paths.Kubeconfig("kubelet.conf"), "ballast");
+            await own.PostAsync(RevocationApi.Revocations[1..], deadline.Token);
+            return "";
+        }
+        catch (HttpOperationException refused) when (refused.Code == 401)
+        {
+            return "it is no longer valid";
+        }
+        catch (Exception failed) when (IsUnreachable(failed, cancel) || failed is k8s.Exceptions.KubeConfigException)
+        {
+            steps.Warn(
+                $"it stays valid ({failed.ApiMessage}); if no other machine is this node: ballast certs revoke --node {HostIdentity.Name(paths)}",
+                MessageCodes.StillRegistered
+            );
+            return "not revoked";
+        }
     }
 
     private async Task<string> RemoveNodeAsync(ApiClient? api, CancellationToken cancel)

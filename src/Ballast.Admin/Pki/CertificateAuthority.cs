@@ -131,7 +131,7 @@ public sealed class CertificateAuthority : IDisposable
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
         if (spec.DnsNames.Count + spec.Addresses.Count > 0)
             request.CertificateExtensions.Add(AlternativeNames(spec.DnsNames, spec.Addresses));
-        return Sign(request, key, time);
+        return Sign(request, key, time, spec.Lifetime);
     }
 
     /// <summary>
@@ -210,7 +210,7 @@ public sealed class CertificateAuthority : IDisposable
         return ECDsa.Create(ecdsa.ExportParameters(false).Curve);
     }
 
-    private KeyPair Sign(CertificateRequest request, AsymmetricAlgorithm key, TimeProvider time)
+    private KeyPair Sign(CertificateRequest request, AsymmetricAlgorithm key, TimeProvider time, TimeSpan? lifetime = null)
     {
         var now = time.GetUtcNow();
         if (NotAfter <= now)
@@ -220,7 +220,7 @@ public sealed class CertificateAuthority : IDisposable
             );
         if (HasKeyIdentifier)
             request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_certificate, true, false));
-        var until = now.AddDays(CertificateDays);
+        var until = now + (lifetime ?? TimeSpan.FromDays(CertificateDays));
         if (until > NotAfter)
             until = NotAfter;
         var from = now.AddMinutes(-5);

@@ -16,6 +16,9 @@ public sealed record CertificateSpec(string CommonName)
     /// <summary>The one among <see cref="Addresses"/> that a server cannot do without: where the other components reach it.</summary>
     public IPAddress? ServedAt { get; init; }
 
+    /// <summary>Null for the usual year.</summary>
+    public TimeSpan? Lifetime { get; init; }
+
     public bool Server { get; init; }
 
     public bool Client { get; init; }

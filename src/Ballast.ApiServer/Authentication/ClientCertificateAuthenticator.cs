@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Serving;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -25,6 +26,11 @@ public sealed class ClientCertificateAuthenticator(CertificateAuthorities author
         }
     );
 
+    /// <summary>Once for each connection with a valid certificate.</summary>
+    public event Action<ClientCertificate>? Used;
+
+    public CertificateAuthorities Authorities => authorities;
+
     public ValueTask<UserInfo?> AuthenticateAsync(HttpContext context, CancellationToken cancel)
     {
         if (context.Connection.ClientCertificate is not { } certificate)
@@ -33,6 +39,16 @@ public sealed class ClientCertificateAuthenticator(CertificateAuthorities author
         var remaining = verdict.NotAfter - time.GetUtcNow();
         if (verdict.Refusal is not null || remaining < TimeSpan.Zero)
             throw StatusException.Unauthorized();
+        if (verdict.User?.Certificate is { } known && authorities.Revocations.Refuses(known, context))
+        {
+            log.LogInformation(
+                "Refused the revoked certificate {Serial} of {User}, from {Address}",
+                known.Serial,
+                known.User,
+                context.Connection.RemoteIpAddress
+            );
+            throw StatusException.Unauthorized();
+        }
         Expiration.Observe(remaining.TotalSeconds);
         return new(verdict.User);
     }
@@ -67,6 +83,7 @@ public sealed class ClientCertificateAuthenticator(CertificateAuthorities author
         var user = UserInfo.Authenticated(identity.CommonName, groups) with
         {
             Uid = identity.Uid,
+            Certificate = ClientCertificate.Of(certificate, authorities.Certificates),
             Extra = new Dictionary<string, IReadOnlyList<string>>
             {
                 ["authentication.kubernetes.io/credential-id"] =
@@ -75,6 +92,7 @@ public sealed class ClientCertificateAuthenticator(CertificateAuthorities author
                 ],
             },
         };
+        Used?.Invoke(user.Certificate);
         return new(generation, user, null, notAfter);
     }
 

@@ -63,7 +63,12 @@ public sealed class Impersonation(IAuthorizer authorizer)
                 },
                 cancel
             );
-        return new UserInfo(name, GroupsOf(name, groups)) { Uid = uid, Extra = extra };
+        return new UserInfo(name, GroupsOf(name, groups))
+        {
+            Uid = uid,
+            Extra = extra,
+            Certificate = user.Certificate,
+        };
     }
 
     private Task CheckUserAsync(UserInfo user, string name, CancellationToken cancel) =>

@@ -27,7 +27,7 @@ public sealed class RequestHeaderAuthenticator(RequestHeaderOptions options, Cer
         var name = options.UsernameHeaders.Select(h => headers[h].ToString()).FirstOrDefault(v => v.Length > 0);
         if (name is null || context.Connection.ClientCertificate is not { } certificate)
             return new((UserInfo?)null);
-        if (authorities.Verify(certificate) is not null)
+        if (!authorities.Trusts(context))
             throw StatusException.Unauthorized();
         if (options.AllowedNames.Count > 0 && !options.AllowedNames.Contains(CertificateIdentity.Of(certificate).CommonName))
             throw StatusException.Unauthorized();

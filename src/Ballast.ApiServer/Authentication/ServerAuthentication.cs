@@ -63,7 +63,7 @@ public sealed class ServerAuthentication
         if (options.RequestHeaderCaFile is { } proxies)
             ways.Add(new RequestHeaderAuthenticator(options.RequestHeader, new CertificateAuthorities(proxies, time, log)));
         if (options.ClientCaFile is { } clients)
-            ways.Add(new ClientCertificateAuthenticator(new CertificateAuthorities(clients, time, log), time, log));
+            ways.Add(Certificates = new(new CertificateAuthorities(clients, time, log), time, log));
         ways.Add(new BearerTokenAuthenticator(_tokens, options.ServiceAccounts.ApiAudiences));
         Authenticator = new AuthenticatorChain(ways) { IsOpen = _configured.AllowsAnonymous };
     }
@@ -74,6 +74,9 @@ public sealed class ServerAuthentication
 
     /// <summary>Follows the configuration file, if there is one.</summary>
     public Task RunAsync(CancellationToken stop) => _configured.RunAsync(stop);
+
+    /// <summary>Null without <c>--client-ca-file</c>.</summary>
+    public ClientCertificateAuthenticator? Certificates { get; }
 
     /// <summary>Never returns null: an unknown client is anonymous where that is allowed, and refused elsewhere.</summary>
     public IAuthenticator Authenticator { get; }

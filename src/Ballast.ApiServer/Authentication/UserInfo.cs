@@ -1,3 +1,5 @@
+using Ballast.ComponentBase.Revocations;
+
 namespace Ballast.ApiServer.Authentication;
 
 /// <summary>
@@ -10,6 +12,9 @@ public sealed record UserInfo(string Name, IReadOnlyList<string> Groups)
     public string Uid { get; init; } = "";
 
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Extra { get; init; } = NoExtra;
+
+    /// <summary>The one that the request was authenticated with, also if it impersonates somebody.</summary>
+    public ClientCertificate? Certificate { get; init; }
 
     /// <summary>
     /// The API servers' identity towards kubelets. Older clusters' certificates put it in the administrators' group, which their kubelets

@@ -17,10 +17,19 @@ internal interface IFeedConsumer
 }
 
 /// <summary>Watches one resource for as long as the server runs and hands every change to a consumer.</summary>
-internal sealed class ObjectFeed(IResourceCatalog catalog, GroupResource resource, IFeedConsumer consumer, TimeProvider time, ILogger log)
+internal sealed class ObjectFeed(Func<IObjectStore> store, GroupResource resource, IFeedConsumer consumer, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
     private readonly TaskCompletionSource _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public ObjectFeed(IResourceCatalog catalog, GroupResource resource, IFeedConsumer consumer, TimeProvider time, ILogger log)
+        : this(
+            () => catalog.Find(resource)?.Objects ?? throw new InvalidOperationException($"{resource} is needed here and not served"),
+            resource,
+            consumer,
+            time,
+            log
+        ) { }
 
     /// <summary>Completes once the consumer has received the initial list.</summary>
     public Task Synced => _synced.Task;
@@ -48,10 +57,9 @@ internal sealed class ObjectFeed(IResourceCatalog catalog, GroupResource resourc
 
     private async Task FollowAsync(CancellationToken cancel)
     {
-        var store = catalog.Find(resource) ?? throw new InvalidOperationException($"{resource} is needed here and not served");
         List<StoredObject>? initial = [];
         var query = new WatchQuery("", SinceVersion: null) { SendInitialEventsEnd = true, Follower = this };
-        await foreach (var change in store.Objects.WatchAsync(query, cancel))
+        await foreach (var change in store().WatchAsync(query, cancel))
         {
             if (change.InitialEventsEnd && initial is not null)
             {

@@ -13,6 +13,9 @@ public sealed record BuiltInOptions(TimeSpan EventTtl, PortRange NodePorts)
 
     /// <summary>With the version of Kubernetes.</summary>
     public FeatureGates Gates { get; init; } = FeatureGates.DefaultsOf(KubernetesVersion.Latest);
+
+    /// <summary>What is recorded with the writes of CertificateSigningRequests; null for nothing.</summary>
+    public Registry.IWriteEffects? Issuance { get; init; }
 }
 
 /// <summary>Ports from <paramref name="First"/> to <paramref name="Last"/>, both included.</summary>

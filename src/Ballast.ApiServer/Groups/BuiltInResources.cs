@@ -98,7 +98,10 @@ public static class BuiltInResources
             HorizontalPodAutoscalers.Definition(gates),
             CronJobs.Definition,
             Jobs.Definition,
-            CertificateSigningRequests.Definition,
+            CertificateSigningRequests.Definition with
+            {
+                Effects = options.Issuance,
+            },
             IngressClasses.Definition,
             Ingresses.Definition,
             IPAddresses.Definition,

@@ -1,4 +1,5 @@
 using Ballast.ComponentBase.Health;
+using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Serving;
 using Microsoft.AspNetCore.Http;
 
@@ -44,10 +45,13 @@ public sealed record RequestInfo
     public bool IsLongRunning =>
         IsResourceRequest
             ? Verb is "watch" || Subresource is "log" or "exec" or "attach" or "portforward" or "proxy"
-            : AsksForHeartbeats || Path.StartsWith("/debug/pprof/", StringComparison.Ordinal);
+            : AsksForHeartbeats || FollowsRevocations || Path.StartsWith("/debug/pprof/", StringComparison.Ordinal);
 
     /// <summary>See <see cref="HeartbeatApi"/>.</summary>
     public bool AsksForHeartbeats { get; init; }
+
+    /// <summary>See <see cref="RevocationApi.Follow"/>.</summary>
+    public bool FollowsRevocations { get; init; }
 
     public bool IsReadOnly => Verb is "get" or "list" or "watch" or "head" or "options";
 
@@ -70,6 +74,7 @@ public sealed record RequestInfo
                 Verb = method.ToLowerInvariant(),
                 Path = path,
                 AsksForHeartbeats = path == "/readyz" && request.Query.ContainsKey(HeartbeatApi.Parameter),
+                FollowsRevocations = path == RevocationApi.Revocations && request.Query.ContainsKey(RevocationApi.Follow),
             };
 
         var group = first == 2 ? parts[1] : "";

@@ -9,5 +9,10 @@ public interface IWriteEffects
     /// <summary>Writes nothing. It is called again if one of its conditions no longer holds.</summary>
     /// <param name="document">Gets what is allocated for it; null for a deletion.</param>
     /// <param name="old">Null for a creation.</param>
-    Task<IReadOnlyList<WriteCondition>> PrepareAsync(JsonObject? document, JsonObject? old, CancellationToken cancel);
+    Task<IReadOnlyList<WriteCondition>> PrepareAsync(
+        ResourceRequest request,
+        JsonObject? document,
+        JsonObject? old,
+        CancellationToken cancel
+    );
 }

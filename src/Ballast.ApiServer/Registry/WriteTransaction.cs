@@ -48,7 +48,7 @@ internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceR
         {
             var began = Time.GetTimestamp();
             var completed = document?.DeepClone().AsObject();
-            var changes = await effects.PrepareAsync(completed, old, cancel);
+            var changes = await effects.PrepareAsync(Request, completed, old, cancel);
             try
             {
                 return await commit(

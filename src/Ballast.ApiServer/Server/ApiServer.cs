@@ -19,6 +19,7 @@ using Ballast.ApiServer.Handlers.Connect;
 using Ballast.ApiServer.Handlers.ResourceMetrics;
 using Ballast.ApiServer.OpenApi;
 using Ballast.ApiServer.Registry;
+using Ballast.ApiServer.Revocations;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
 using Ballast.ApiServer.Storage.Encryption;
@@ -27,6 +28,7 @@ using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Metrics;
+using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Serving;
 using Ballast.ComponentBase.Supervision;
 using Ballast.Etcd;
@@ -58,6 +60,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly PriorityAndFairness? _flowControl;
     private readonly ServerAuthentication _authentication;
     private readonly ServerAuthorization _authorization;
+    private readonly CertificateLedger? _certificates;
     private readonly Connections _connections;
     private readonly ComponentHealth _componentStatuses;
     private readonly BootstrapHooks _bootstrap;
@@ -106,6 +109,7 @@ public sealed class ApiServer : IAsyncDisposable
         var security = options.ToAuthentication();
         _authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
         _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs, options.Authorization);
+        (_certificates, var issuance) = embedding is null && _authentication.Certificates is { } clients ? Record(clients) : default;
         var plugins = new AdmissionConfiguration(options.AdmissionControlConfigFile, context);
         _extensions = new ServerExtensions(options, security.RequestHeader, plugins, _catalog, _authorization.Authorizer, context);
         admission = new AdmissionChain(
@@ -137,7 +141,17 @@ public sealed class ApiServer : IAsyncDisposable
         );
         var optional = OptionalApis.Select(options.RuntimeConfig, options.KubernetesVersion, context.Time, _log);
         var gates = KnownFeatures.Parse(options.FeatureGates, optional, options.KubernetesVersion, _log);
-        var builtIn = BuiltInResources.All(_catalog, handlers, builtInOptions with { Gates = gates }, _storage.Raw, context.Time);
+        var builtIn = BuiltInResources.All(
+            _catalog,
+            handlers,
+            builtInOptions with
+            {
+                Gates = gates,
+                Issuance = issuance,
+            },
+            _storage.Raw,
+            context.Time
+        );
         builtIn =
         [
             .. builtIn.Select(resource => KnownFeatures.Gate(resource, gates)),
@@ -214,6 +228,7 @@ public sealed class ApiServer : IAsyncDisposable
             Auditor = _auditor,
             Interceptor = embedding?.Interceptor,
             Freshness = _storage.Freshness,
+            Certificates = _certificates,
             Isolation = _isolation,
             Tracing = _tracing,
             FlowControl = _flowControl,
@@ -254,6 +269,7 @@ public sealed class ApiServer : IAsyncDisposable
         _ = _background.Start("audit", _auditor.RunAsync);
         _ = _background.Start("priority and fairness", stop => _flowControl?.RunAsync(stop) ?? Task.CompletedTask);
         _ = _background.Start("authentication", _authentication.RunAsync);
+        _ = _background.Start("client certificates", stop => _certificates?.RunAsync(stop) ?? Task.CompletedTask);
         _ = StartChecked(PostStartChecks.Authorization, _authorization.RunAsync);
         _ = _background.Start("encryption", _encryption.RunAsync);
         var bootstrapped = _background.Start("bootstrap", stop => _bootstrap.RunAsync(_catalog, stop));
@@ -325,6 +341,19 @@ public sealed class ApiServer : IAsyncDisposable
     /// <summary>Of the etcds that <c>/readyz</c> checks.</summary>
     private TimeSpan EtcdSilence() => new(Math.Max(_storage.Silence.Ticks, _stores.OfLeases?.Silence.Ticks ?? 0));
 
+    private (CertificateLedger?, IssuanceRecorder?) Record(ClientCertificateAuthenticator clients)
+    {
+        var records = _storage.Open(RevocationApi.StoragePrefix, CertificateRecords.Resource);
+        var ledger = new CertificateLedger(
+            records,
+            clients.Authorities.Revocations,
+            _context.Time,
+            _context.Logs.CreateLogger<CertificateLedger>()
+        );
+        clients.Used += ledger.NoteUse;
+        return (ledger, new(records, clients.Authorities));
+    }
+
     private CachedStorage StorageOn(EtcdClient etcd) =>
         new(
             etcd,
@@ -376,6 +405,17 @@ public sealed class ApiServer : IAsyncDisposable
         yield return new("/metrics/slis", request => MetricsEndpoint.HandleSlisAsync(request.Http));
         yield return new(ClientConnections.Path, request => _clients.ServeAsync(request, _isolation));
         yield return new(RestoreApi.Path, request => Answer.TextAsync(request, 200, "ok"));
+        if (_certificates is not null)
+        {
+            var revocations = new RevocationEndpoints(
+                _certificates,
+                _catalog,
+                Path.ChangeExtension(_options.ClientCaFile, "key"),
+                _context.Time
+            );
+            yield return new(RevocationApi.Certificates, revocations.ServeCertificatesAsync);
+            yield return new(RevocationApi.Revocations, revocations.ServeRevocationsAsync);
+        }
         if (_flowControl is not null)
             yield return new(DebugPages.Path, new DebugPages(_flowControl, _context.Time).ServeAsync, IsPrefix: true);
         var version = VersionDocument.Of(_catalog.Version);
@@ -407,6 +447,7 @@ public sealed class ApiServer : IAsyncDisposable
             new(
                 _storage.NotReadyBecause
                     ?? _authorization.NotReadyBecause
+                    ?? _certificates?.NotReadyBecause
                     ?? _customResources.NotReadyBecause
                     ?? _extensions.Aggregator.NotReadyBecause
             )

@@ -7,6 +7,7 @@ using Ballast.ApiServer.Authorization.Node;
 using Ballast.ApiServer.FlowControl;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
+using Ballast.ApiServer.Revocations;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
 using Ballast.ComponentBase.Flags;
@@ -52,6 +53,8 @@ public sealed class HandlerChain(
     internal Auditor? Auditor { get; init; }
 
     internal Freshness? Freshness { get; init; }
+
+    internal CertificateLedger? Certificates { get; init; }
 
     internal Isolation? Isolation { get; init; }
 
@@ -101,6 +104,8 @@ public sealed class HandlerChain(
             await (audit?.BeginAsync() ?? Task.CompletedTask);
             if (unfit is not null)
                 throw unfit;
+            using var session =
+                request.Info.IsLongRunning && user.Certificate is { } used ? Certificates?.Revocations.AbortWhenRevoked(used, http) : null;
 
             // Impersonation: everything after this, including the limits, applies to the impersonated user.
             request.User = await impersonation.ResolveAsync(http, request.User, request.Cancel);
@@ -169,6 +174,8 @@ public sealed class HandlerChain(
     /// <summary>The refusal of a server that is too far from etcd for this request; null if it is not.</summary>
     private async ValueTask<StatusException?> WhyUnfitAsync(ApiRequest request)
     {
+        if (request.Info.IsResourceRequest && Certificates is { Synced.IsCompleted: false })
+            await Certificates.Synced.WaitAsync(request.Cancel);
         if (request.Info.IsResourceRequest && Isolation?.IsIsolated == true)
         {
             ClientConnections.SendAway(request.Http);

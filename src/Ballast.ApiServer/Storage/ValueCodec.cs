@@ -21,6 +21,9 @@ namespace Ballast.ApiServer.Storage;
 /// <param name="format">Shared by all resources.</param>
 internal sealed class ValueCodec(string root, GroupResource resource, StorageFormat format)
 {
+    /// <summary>Never encrypted, even under <c>*.*</c>: no client could rewrite its values before their key is dropped.</summary>
+    public const string PlainGroup = "_internal";
+
     private readonly LeadingField? _leading = LeadingField.Of(resource);
 
     public string Root => root;
@@ -29,7 +32,7 @@ internal sealed class ValueCodec(string root, GroupResource resource, StorageFor
 
     public RecentObjects Recent { get; } = new();
 
-    private ProviderChain Providers => format.Encryption().For(resource);
+    private ProviderChain Providers => resource.Group == PlainGroup ? ProviderChain.Plain : format.Encryption().For(resource);
 
     /// <summary>The codec of another resource in the same storage.</summary>
     public ValueCodec For(string otherRoot, GroupResource other) => new(otherRoot, other, format);

@@ -6,6 +6,7 @@ using Ballast.Admin.Phases;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Revocations;
 using Ballast.Client;
 using k8s.Autorest;
 using k8s.Models;
@@ -79,7 +80,11 @@ internal sealed record ForgetHost(KnownHost Host, bool Answers) : Request<bool>
         if (Host.Member is { } member)
             await agent.WithChangeLockAsync(token => RemoveMemberAsync(agent, member.Id, token), cancel);
         if (Host.Node is not null)
+        {
+            // First, since it is its Node by which a later run would find it.
+            await AddRevocations.OfNodeAsync(agent, api, Host.Name, cancel);
             await DeleteNodeAsync(api, Host.Name, cancel);
+        }
         return true;
     }
 

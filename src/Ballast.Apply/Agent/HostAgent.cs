@@ -4,6 +4,7 @@ using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
 using Ballast.Apply.AddOns;
+using Ballast.Apply.Revocations;
 using Ballast.Client;
 using Ballast.Etcd;
 using k8s.Autorest;
@@ -12,11 +13,15 @@ namespace Ballast.Apply.Agent;
 
 /// <summary>
 /// The part of <c>apply</c> that runs on a host, so that nothing but SSH has to lead there. It reads one request from standard input, and
-/// writes the answer. <c>apply</c> uploads its own build for that. Restores ask the installed one, so their requests must stay compatible.
+/// writes the answer. <c>apply</c> uploads its own build for that. Restores and revocations ask the installed one, so their requests
+/// must stay compatible.
 /// </summary>
 public sealed class HostAgent(HostPaths paths, string program, ISteps steps, TimeProvider time) : IAgent
 {
     public const string Command = "apply-agent";
+
+    /// <summary>Released builds say it in these words.</summary>
+    internal const string UnknownRequest = "only ballast apply of the same build can use this command";
 
     private static readonly TimeSpan UntilOthersAreDone = TimeSpan.FromMinutes(2);
 
@@ -45,7 +50,7 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
         }
         catch (Exception other) when (other is JsonException or NotSupportedException)
         {
-            throw new ClusterException("only ballast apply of the same build can use this command", 2);
+            throw new ClusterException(UnknownRequest, 2);
         }
     }
 
@@ -90,7 +95,7 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
     internal ApiClient Api() => ClientFactory.Create(DirectKubeconfig, "ballast");
 
     /// <summary>It leads past the endpoint, where the host has a way of its own.</summary>
-    private string DirectKubeconfig =>
+    internal string DirectKubeconfig =>
         Kubeconfig ?? paths.Kubeconfig(File.Exists(paths.Kubeconfig("super-admin.conf")) ? "super-admin.conf" : "admin.conf");
 }
 
@@ -100,6 +105,13 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(DescribeCluster), nameof(DescribeCluster))]
 [JsonDerivedType(typeof(InviteHosts), nameof(InviteHosts))]
 [JsonDerivedType(typeof(RevokeToken), nameof(RevokeToken))]
+[JsonDerivedType(typeof(IssueKubeconfig), nameof(IssueKubeconfig))]
+[JsonDerivedType(typeof(ListHeldCertificates), nameof(ListHeldCertificates))]
+[JsonDerivedType(typeof(ListRecordedCertificates), nameof(ListRecordedCertificates))]
+[JsonDerivedType(typeof(ListAccess), nameof(ListAccess))]
+[JsonDerivedType(typeof(RenewCertificates), nameof(RenewCertificates))]
+[JsonDerivedType(typeof(AddRevocations), nameof(AddRevocations))]
+[JsonDerivedType(typeof(AwaitRevocations), nameof(AwaitRevocations))]
 [JsonDerivedType(typeof(AwaitReplicas), nameof(AwaitReplicas))]
 [JsonDerivedType(typeof(DrainNode), nameof(DrainNode))]
 [JsonDerivedType(typeof(ResetHost), nameof(ResetHost))]

@@ -95,8 +95,8 @@ internal sealed record RestoreFacts(string Name, IReadOnlyList<string> Authoriti
 {
     public bool IsTest { get; init; }
 
-    /// <summary>A warning that it brings back replaced CAs or keys; null if nothing says so.</summary>
-    public string? OldTrust { get; init; }
+    /// <summary>Which replaced or revoked credentials it brings back.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>Why the original may still run; null if nothing says so.</summary>
     public string? SignOfLife { get; init; }

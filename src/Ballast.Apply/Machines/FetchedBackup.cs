@@ -8,6 +8,8 @@ using Ballast.Backups;
 using Ballast.Backups.ChangeLogs;
 using Ballast.Backups.Restore;
 using Ballast.Backups.Targets;
+using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Revocations;
 
 namespace Ballast.Apply.Machines;
 
@@ -59,9 +61,10 @@ internal sealed class FetchedBackup : IDisposable
             fetched.Facts = fetched.Facts with
             {
                 IsTest = from.IsTest,
-                OldTrust = await ReplacedTrust.WarningAsync(store, point.Backup, cancel),
+                Warnings = await ReplacedTrust.WarningAsync(store, point.Backup, cancel) is { } oldTrust ? [oldTrust] : [],
             };
             fetched.Pki = Usable(fetched.Pki, hasEtcdHosts: file.Cluster.ExternalEtcd is not null);
+            await fetched.AddRevocationsAsync(store, point, cancel);
             return fetched;
         }
         catch
@@ -99,6 +102,16 @@ internal sealed class FetchedBackup : IDisposable
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
+
+    private async Task AddRevocationsAsync(BackupStore store, PointInTime point, CancellationToken cancel)
+    {
+        if (await LatestRevocations.AfterAsync(point, store, Snapshot + ".newest", Warn, cancel) is not [_, ..] later)
+            return;
+        var (path, text) = new RevocationFolder(new Admin.Hosts.HostPaths("/").Pki("ca.crt"), Warn).FileFor(later);
+        Pki = [.. Pki, new(path, text, AtomicFile.Public)];
+
+        void Warn(string warning) => Facts = Facts with { Warnings = [.. Facts.Warnings, warning] };
+    }
 
     private async Task OpenAsync(BackupStore store, PointInTime point, BackupKey key, CancellationToken cancel)
     {

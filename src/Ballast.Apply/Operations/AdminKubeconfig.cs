@@ -33,10 +33,12 @@ public sealed class AdminKubeconfig : IAsyncDisposable
 
     /// <summary>Where commands leave it for the user. Nothing reads it there.</summary>
     public static string UsualPath(ClusterMachines machines) =>
+        System.IO.Path.Combine(UsualFolder, Uri.EscapeDataString(machines.File.Name ?? machines.File.Cluster.ClusterName) + ".conf");
+
+    public static string UsualFolder =>
         System.IO.Path.Combine(
             Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify),
-            ".kube/ballast",
-            Uri.EscapeDataString(machines.File.Name ?? machines.File.Cluster.ClusterName) + ".conf"
+            ".kube/ballast"
         );
 
     /// <exception cref="ClusterException">No control plane has one.</exception>

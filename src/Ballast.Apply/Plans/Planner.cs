@@ -228,8 +228,7 @@ internal sealed class Planner
         )
             return;
         _joining.Remove(first);
-        if (_survey.Restore?.OldTrust is { } oldTrust)
-            _warnings.Add(oldTrust);
+        _warnings.AddRange(_survey.Restore?.Warnings ?? []);
         if (_survey.Restore is { } backup)
             Add(
                 first,

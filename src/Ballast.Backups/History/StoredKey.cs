@@ -8,7 +8,7 @@ internal readonly record struct StoredKey(string Group, string Resource, string 
     public static StoredKey? Of(string key) =>
         key.Split('/') switch
         {
-            ["ranges", ..] => null,
+            ["ranges" or "ballast", ..] => null,
             ["minions", var name] => new("", "nodes", "", name),
             ["services", var part, var ns, var name] => new("", part == "specs" ? "services" : part, ns, name),
             ["controllers", var ns, var name] => new("", "replicationcontrollers", ns, name),

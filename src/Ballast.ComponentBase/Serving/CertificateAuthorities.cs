@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Revocations;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -29,7 +30,10 @@ public sealed class CertificateAuthorities
         (_path, _time, _log) = (path, time, log);
         _bundle = Bundle.Parse(path, File.ReadAllText(path));
         _lastCheck = time.GetTimestamp();
+        Revocations = new(path, time, log);
     }
+
+    public RevocationList Revocations { get; }
 
     /// <summary>The file that a flag names.</summary>
     /// <exception cref="UsageException">It cannot be used.</exception>
@@ -51,8 +55,11 @@ public sealed class CertificateAuthorities
     /// <summary>The CAs as the file holds them now.</summary>
     public X509Certificate2Collection Certificates => Current().Certificates;
 
-    /// <summary>True if the connection presented a certificate that <see cref="Verify"/> accepts.</summary>
-    public bool Trusts(HttpContext context) => context.Connection.ClientCertificate is { } certificate && Verify(certificate) is null;
+    /// <summary>True if the connection presented a certificate that <see cref="Verify"/> accepts, and that is not revoked.</summary>
+    public bool Trusts(HttpContext context) =>
+        context.Connection.ClientCertificate is { } certificate
+        && Verify(certificate) is null
+        && !Revocations.Refuses(ClientCertificate.Of(certificate), context);
 
     /// <summary>
     /// Null if <paramref name="certificate"/> may be used by a client and one of the CAs vouches for it; else the reason.

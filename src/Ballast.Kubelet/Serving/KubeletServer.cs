@@ -4,6 +4,7 @@ using Ballast.Client.Access;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Metrics;
+using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Serving;
 using Ballast.Kubelet.Certificates;
 using Ballast.Kubelet.Configuration;
@@ -40,6 +41,9 @@ internal sealed class KubeletServer(
     private readonly HealthEndpoints _health = new("/healthz", [HealthCheck.Ping], (check, reason) =>
         context.Logs.CreateLogger<KubeletServer>().LogInformation("{Check}: {Reason}", check, reason)
     );
+
+    /// <summary>Null if it takes no client certificates.</summary>
+    public RevocationList? Revocations => _authority?.Revocations;
 
     /// <summary>Listens until cancelled.</summary>
     /// <exception cref="UsageException">The address is in use, or the certificate cannot be loaded.</exception>
@@ -104,6 +108,9 @@ internal sealed class KubeletServer(
             }
             var route = Find(http, path);
             await access.AuthorizeNodeAsync(http, options.NodeName, route.Verb, route.Subresources);
+            using var session = http.Connection.ClientCertificate is { } used
+                ? Revocations?.AbortWhenRevoked(ClientCertificate.Of(used), http)
+                : null;
             await (route.Takes(http.Request.Method) ? route.Serve() : MethodNotAllowedAsync(http));
         }
         catch (RequestRefusedException refused)
@@ -146,6 +153,9 @@ internal sealed class KubeletServer(
             ["metrics", "cadvisor"] => new("get", ["metrics"], () => _stats.CadvisorAsync(http)),
             ["metrics", var component] => new("get", ["metrics"], () => LoopbackMetrics.RelayAsync(http, component, options.NodeIP)),
             ["stats", "summary"] => new("get", ["stats"], () => _stats.SummaryAsync(http)),
+            ["revocations"] when Revocations is { } list => new("get", ["proxy"], () =>
+                http.Response.WriteAsync(RevocationApi.WriteSince(list.Reload(), http.Request.Query[RevocationApi.Since]))
+            ),
             ["configz"] => new("get", ["configz", "proxy"], () => WriteConfigurationAsync(http)),
             ["pods"] => new("get", ["pods", "proxy"], () => WritePodsAsync(http, AllPods)),
             ["runningpods" or "logs" or "containerLogs" or "exec" or "attach" or "portForward", ..]

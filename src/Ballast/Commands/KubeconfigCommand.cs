@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Apply.Operations;
+using Ballast.Apply.Revocations;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Commands;
@@ -10,9 +11,10 @@ internal static class KubeconfigCommand
 {
     public static Command Create()
     {
-        var command = new Command("kubeconfig", "Print the path of the admin kubeconfig.").WithExamples(
+        var command = new Command("kubeconfig", "Print the path of the admin kubeconfig, or issue one for a user.").WithExamples(
             "export KUBECONFIG=$(ballast kubeconfig)",
             "export KUBECONFIG=$(ballast kubeconfig -f cluster.yaml)",
+            "ballast kubeconfig --user dev --group shop --ttl 8h",
             "ballast kubeconfig -f cluster.yaml --tunnel      # if only SSH reaches the machines"
         );
         var selection = new HostSetSelection(command);
@@ -21,11 +23,18 @@ internal static class KubeconfigCommand
             Description = "With -f: lead the kubeconfig through SSH, and keep running until Ctrl+C.",
         };
         command.Options.Add(tunnel);
+        var (user, time) = (new UserKubeconfig(command), TimeProvider.System);
         command.OnRun(
-            (result, _) =>
+            (result, cancel) =>
             {
                 if (result.GetValue(tunnel))
                     throw new ClusterException("--tunnel needs -f, which names the machines", 2);
+                if (user.IsWanted(result))
+                {
+                    var folder = selection.Machine(result) is null ? selection.Cluster(result).Path : AdminKubeconfig.UsualFolder;
+                    var hosts = CredentialHosts.Of(selection.Of(result), new ConsoleSteps(time), time);
+                    return user.IssueAsync(hosts, folder, selection.Flags(result), result, cancel);
+                }
                 var file = (selection.Machine(result) ?? selection.Of(result).First).Kubeconfig("admin.conf");
                 if (!File.Exists(file) && selection.Machine(result) is not null)
                     throw new ClusterException($"{file} does not exist: run the command on a control plane");
@@ -33,7 +42,17 @@ internal static class KubeconfigCommand
                 return Task.FromResult(0);
             }
         );
-        return command.WithFile((machines, result, cancel) => FetchAsync(machines, result.GetValue(tunnel), cancel));
+        return command.WithFile(
+            async (machines, result, cancel) =>
+            {
+                if (!user.IsWanted(result))
+                    return await FetchAsync(machines, result.GetValue(tunnel), cancel);
+                if (result.GetValue(tunnel))
+                    throw new ClusterException("--tunnel cannot be combined with --user", 2);
+                var hosts = await CredentialHosts.OfAsync(machines, new ConsoleSteps(time), cancel);
+                return await user.IssueAsync(hosts, AdminKubeconfig.UsualFolder, machines.Flags, result, cancel);
+            }
+        );
     }
 
     private static async Task<int> FetchAsync(ClusterMachines machines, bool tunnel, CancellationToken cancel)

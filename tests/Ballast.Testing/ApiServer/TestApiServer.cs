@@ -35,6 +35,8 @@ public sealed class TestApiServer : IAsyncDisposable
 
     public Ballast.ApiServer.Server.ApiServer Server { get; }
 
+    public TestPki Pki => _pki;
+
     public Uri Address { get; }
 
     /// <summary>A cluster administrator, on HTTP/2.</summary>
@@ -86,12 +88,15 @@ public sealed class TestApiServer : IAsyncDisposable
     }
 
     /// <summary>A client with a certificate for this user; with no user, one without a certificate.</summary>
-    public HttpClient ClientFor(string? user, params IEnumerable<string> groups)
+    public HttpClient ClientFor(string? user, params IEnumerable<string> groups) =>
+        ClientWith(user is null ? null : _pki.Client(user, groups));
+
+    public HttpClient ClientWith(X509Certificate2? own)
     {
         var handler = new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.None, EnableMultipleHttp2Connections = true };
         handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, _) => Trusts(certificate);
-        if (user is not null)
-            handler.SslOptions.ClientCertificates = [_pki.Client(user, groups)];
+        if (own is not null)
+            handler.SslOptions.ClientCertificates = [own];
         var client = new HttpClient(handler)
         {
             BaseAddress = Address,

@@ -3,6 +3,7 @@ using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization.Rbac;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using Ballast.ComponentBase.Revocations;
 using static Ballast.ApiServer.Authorization.AuthorizationDecision;
 
 namespace Ballast.ApiServer.Authorization.Node;
@@ -27,6 +28,8 @@ internal sealed class NodeAuthorizer(NodeGraph graph, IResourceCatalog catalog, 
             return (NoOpinion, "");
         if (node.Length == 0)
             return (NoOpinion, $"unknown node for user \"{attributes.User.Name}\"");
+        if (attributes is { IsResourceRequest: false, Path: RevocationApi.Revocations })
+            return (Allow, "");
         // A heartbeat needs no graph, and load balancers use an unready server when there is no other.
         if (attributes.Resource != "leases")
             await graph.Synced.WaitAsync(cancel);

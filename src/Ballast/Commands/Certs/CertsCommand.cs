@@ -6,10 +6,12 @@ namespace Ballast.Commands.Certs;
 internal static class CertsCommand
 {
     public static Command Create() =>
-        new("certs", "Manage certificates: when they expire, renewing them, replacing the CAs.")
+        new("certs", "Manage certificates: when they expire, renewing and revoking them, replacing the CAs.")
         {
             CheckExpirationCommand.Create(),
+            ListCommand.Create(),
             RenewCommand.Create(),
+            RevokeCommand.Create(),
             RotateCaCommand.Create(),
         };
 }

@@ -4,6 +4,7 @@ using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Rotations;
 using Ballast.Admin.Tokens;
 using Ballast.Apply.Operations;
+using Ballast.Apply.Revocations;
 
 namespace Ballast.Commands.Certs;
 
@@ -76,6 +77,8 @@ internal static class RotateCaCommand
                 var certificateKey = result.GetValue(key) is { } text ? CertificateKey.Parse(text) : null;
                 var outcome = await (scope.Machine(result) is null ? OfCluster() : OfMachine()).RunAsync(cancel);
                 Console.WriteLine(outcome is null ? "Nothing was touched." : new RotationReport(outcome, hostSet.Flags).Text);
+                if (outcome is { StoppedAfter: null, Progress.Current: null } && hostSet.Hosts.Any(host => host.IsControlPlane))
+                    await ListCommand.WriteSurvivorsAsync(CredentialHosts.Of(hostSet, steps, TimeProvider.System), hostSet.Flags, cancel);
                 return 0;
 
                 CaRotation OfCluster() =>
@@ -117,14 +120,21 @@ internal static class RotateCaCommand
                         + "that pods hold stop working; with --until you can replace them on the way."
                 ),
         };
+        var hasRun = await rotation.RunAsync(cancel);
         Console.WriteLine(
-            !await rotation.RunAsync(cancel) ? "Nothing was touched."
+            !hasRun ? "Nothing was touched."
             : last != RotationStage.DropOld
                 ? $"Stopped after {last.RestartName}. For a current kubeconfig: ballast kubeconfig{machines.Flags}\n"
                     + $"To continue: ballast certs rotate-ca{machines.Flags}"
             : "The CAs are replaced, and the old ones are no longer accepted. Restart the pods that use the API, and take a new backup.\n"
                 + $"For a new kubeconfig: ballast kubeconfig{machines.Flags}"
         );
+        if (hasRun && last == RotationStage.DropOld)
+            await ListCommand.WriteSurvivorsAsync(
+                await CredentialHosts.OfAsync(machines, new ConsoleSteps(TimeProvider.System), cancel),
+                machines.Flags,
+                cancel
+            );
         return 0;
     }
 

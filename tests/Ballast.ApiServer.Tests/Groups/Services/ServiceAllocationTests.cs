@@ -254,7 +254,7 @@ public sealed class ServiceAllocationTests
     {
         var allocation = new ServiceAllocation(new(_catalog, new Random(1)), new(_raw, BuiltInOptions.Default.NodePorts, new Random(1)));
         var addresses = _catalog["ipaddresses", "networking.k8s.io"].Objects;
-        foreach (var change in await allocation.PrepareAsync(service, old, Cancel))
+        foreach (var change in await allocation.PrepareAsync(new(new("test", []), "", ""), service, old, Cancel))
         {
             await (
                 change.Key.Split('/') switch

@@ -13,7 +13,12 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
     private static readonly GroupKind Service = new("", "Service");
     private static readonly string[] AddressFields = ["clusterIPs", "ipFamilies", "ipFamilyPolicy"];
 
-    public async Task<IReadOnlyList<WriteCondition>> PrepareAsync(JsonObject? document, JsonObject? old, CancellationToken cancel)
+    public async Task<IReadOnlyList<WriteCondition>> PrepareAsync(
+        ResourceRequest request,
+        JsonObject? document,
+        JsonObject? old,
+        CancellationToken cancel
+    )
     {
         (document, old) = (document ?? [], old ?? []);
         List<WriteCondition?> changes = [];

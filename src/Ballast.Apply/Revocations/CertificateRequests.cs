@@ -1,0 +1,75 @@
+using Ballast.Admin;
+using Ballast.Admin.Certificates;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Setup;
+using Ballast.Apply.Agent;
+using Ballast.Client;
+using Ballast.ComponentBase.Revocations;
+using k8s.Models;
+
+namespace Ballast.Apply.Revocations;
+
+/// <summary>What a host's files say.</summary>
+/// <param name="Authorities">The root of the host that has the CA's key for it.</param>
+internal sealed record ListHeldCertificates(string Host, string Authorities) : Request<CertificateInventory>
+{
+    protected override async Task<CertificateInventory> RunAsync(HostAgent agent, CancellationToken cancel) =>
+        new(agent.Time.GetUtcNow(), await File.ReadAllTextAsync(new HostPaths(Authorities).Pki("ca.crt"), cancel))
+        {
+            Held = [.. HeldCertificate.On(Host, agent.Paths, new(Authorities))],
+            Revocations = AddRevocations.FolderOf(agent).Read().Entries,
+        };
+}
+
+/// <summary>What the API says, from its cache.</summary>
+internal sealed record ListRecordedCertificates : Request<CertificateInventory>
+{
+    /// <returns>Null if the server has no revocation.</returns>
+    public static Task<ClientCertificate[]?> FindAsync(ApiClient api, CancellationToken cancel) =>
+        api.FindAsync<ClientCertificate[]>(RevocationApi.Certificates[1..], cancel);
+
+    protected override async Task<CertificateInventory> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        using var api = agent.Api();
+        var recorded = await FindAsync(api, cancel);
+        var nodes = await api.Resources<V1Node>().ListCachedAsync(ListScope.All, cancel);
+        return new(default, "")
+        {
+            Recorded = recorded ?? throw new Admin.ClusterException("the API server is too old to revoke certificates, or is upstream's"),
+            Nodes = [.. nodes.Select(node => node.Name())],
+            ControlPlanes = [.. nodes.Where(node => node.IsControlPlane).Select(node => node.Name())],
+        };
+    }
+}
+
+internal sealed record RenewCertificates(string[] Names, string Authorities) : Request<IReadOnlyList<string>>
+{
+    protected override Task<IReadOnlyList<string>> RunAsync(HostAgent agent, CancellationToken cancel) =>
+        new CertificateRenewal(agent.Paths, new(Authorities), agent.Time).RenewAsync(
+            HostCertificate.All.Where(kind => Names.Contains(kind.Name)),
+            onlyDue: false,
+            cancel
+        );
+}
+
+/// <summary>Writes to the host's disk. Its API server passes that on, now or when it runs again.</summary>
+internal sealed record AddRevocations(IReadOnlyList<Revocation> Entries) : Request<bool>
+{
+    public static RevocationFolder FolderOf(HostAgent agent) => new(agent.Paths.Pki("ca.crt"), agent.Steps.Warn);
+
+    /// <summary>For a node that leaves. With an external CA it keeps them, because it may have to join again with the same one.</summary>
+    public static async Task OfNodeAsync(HostAgent agent, ApiClient api, string node, CancellationToken cancel)
+    {
+        if (!File.Exists(agent.Paths.Pki("ca.key")) || await ListRecordedCertificates.FindAsync(api, cancel) is not { } recorded)
+            return;
+        var (user, now) = (HostFiles.NodeUser(node).CommonName, agent.Time.GetUtcNow());
+        FolderOf(agent)
+            .Add([Revocation.OfOlder(user, now), .. recorded.Where(one => one.User == user).Select(one => Revocation.Of(one, now))]);
+    }
+
+    protected override Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        FolderOf(agent).Add(Entries);
+        return Task.FromResult(true);
+    }
+}

@@ -1,0 +1,51 @@
+using System.Text.Json;
+using Ballast.Client;
+using Ballast.ComponentBase.Revocations;
+using Ballast.ComponentBase.Waiting;
+using k8s.Autorest;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Kubelet.Certificates;
+
+/// <summary>Brings the cluster's revocations to this kubelet, and onto its host's disk.</summary>
+internal sealed class RevocationFollower(ApiClient api, RevocationList revocations, TimeProvider time, ILogger logger)
+{
+    private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2));
+
+    /// <summary>Upstream's API servers and older ones have no revocations.</summary>
+    private static readonly Backoff WhenRefused = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        for (var failures = 1; ; failures++)
+        {
+            var (began, backoff) = (time.GetTimestamp(), Retries);
+            try
+            {
+                await FollowAsync(stop);
+            }
+            catch (Exception e)
+                when (e is HttpOperationException or HttpRequestException or IOException or JsonException or OperationCanceledException)
+            {
+                logger.LogDebug("Cannot follow the revoked certificates, will retry: {Error}", e.ApiMessage);
+                backoff = e is HttpOperationException { Code: 401 or 403 or 404 } ? WhenRefused : Retries;
+            }
+            failures = time.GetElapsedTime(began) > TimeSpan.FromSeconds(10) ? 1 : failures;
+            await Task.Delay(backoff.After(failures, Random.Shared), time, stop);
+        }
+    }
+
+    private async Task FollowAsync(CancellationToken stop)
+    {
+        using var response = await api.GetRawAsync(
+            $"{RevocationApi.Revocations[1..]}?{RevocationApi.Follow}={revocations.Current.Digest}",
+            stop
+        );
+        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(stop));
+        while (await lines.ReadLineAsync(stop) is { } line)
+        {
+            revocations.Add(RevocationApi.ParseEntries(line));
+            revocations.Save();
+        }
+    }
+}

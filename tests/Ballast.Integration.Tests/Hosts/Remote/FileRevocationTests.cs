@@ -1,0 +1,38 @@
+using Ballast.Integration.Tests.Clusters;
+
+namespace Ballast.Integration.Tests.Hosts.Remote;
+
+[Trait("Category", "Long")]
+public sealed class FileRevocationTests
+{
+    [Fact]
+    public async Task Users_nodes_and_the_administrator_lose_their_certificates_and_a_host_that_was_off_catches_up()
+    {
+        await using var cluster = await FileCluster.CreateAsync();
+        var dev = (await cluster.BallastAsync("kubeconfig --user dev")).Split('\n')[0];
+        await cluster.Laptop.MustAsync($"kubectl --kubeconfig={dev} get --raw /api");
+        await cluster.BallastAsync($"certs revoke {dev} --yes");
+        Assert.Matches("logged in", (await cluster.Laptop.RunAsync($"kubectl --kubeconfig={dev} get --raw /api")).Error);
+
+        cluster.Print(await cluster.Worker.MustAsync("ballast reset --force 2>&1"));
+        Assert.Matches("system:node:w1 .* revoked", await cluster.BallastAsync("certs list"));
+        await cluster.BallastAsync("apply");
+
+        var absent = cluster.Planes[2];
+        await absent.SwitchOffAsync();
+        Assert.Matches("locked out", await cluster.BallastAsync("certs revoke --user system:kube-scheduler --yes", code: 1));
+        Assert.Matches(
+            "API server of cp3 does not answer",
+            await cluster.BallastAsync("certs revoke --user kubernetes-admin --yes", code: 1)
+        );
+        await absent.SwitchOnAsync();
+        await TestCluster.EventuallyAsync(
+            async () =>
+                (await absent.RunAsync("ballast certs renew all --due && ballast certs list | grep 'valid *admin.conf on cp3'")).Code == 0,
+            FileCluster.Timeout,
+            "a new admin.conf"
+        );
+        await cluster.NothingIsWrongAsync();
+        cluster.Pass();
+    }
+}
