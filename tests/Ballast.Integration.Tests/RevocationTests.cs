@@ -24,7 +24,7 @@ public sealed class RevocationTests
         var leaked = Copy(cluster, cluster.Kubeconfig);
         var heir = await HeirAsync(cluster, "heir");
         var dev = (await RunAsync(cluster, "kubeconfig --user dev --group shop --ttl 8h")).Split('\n')[0];
-        await RunAsync(cluster, "token create");
+        (await Shell.RunAsync(TestCluster.Program, ["token", "create", "--kubeconfig", cluster.Kubeconfig])).MustSucceed();
         await RunAsync(cluster, $"etcd snapshot save {cluster.DataDirectory}/before.db");
         Assert.Matches("(?s)dev +shop.*heir.*requested by kubernetes-admin", await RunAsync(cluster, "certs list"));
         await RunAsync(cluster, "certs revoke --user nobody --yes", code: 2);
@@ -91,7 +91,7 @@ public sealed class RevocationTests
         await exec.WaitAsync(Patience.Seconds(10), Cancel);
         await Assert.ThrowsAnyAsync<IOException>(() => log.CopyToAsync(Stream.Null, Cancel).WaitAsync(Patience.Seconds(10), Cancel));
 
-        await RunAsync(cluster, "token create");
+        (await Shell.RunAsync(TestCluster.Program, ["token", "create", "--kubeconfig", cluster.Kubeconfig])).MustSucceed();
         await RunAsync(cluster, "certs rotate-ca --until restart-reissued");
         await HeirAsync(cluster, "survivor");
         Assert.Matches("(?s)survivor.*bootstrap-token", await RunAsync(cluster, "certs rotate-ca"));

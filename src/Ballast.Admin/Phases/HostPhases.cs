@@ -42,6 +42,7 @@ public static class HostPhases
         new CertsPhase(),
         new KubeconfigPhase(),
         new CheckEtcdPhase(),
+        new CheckKeysPhase(),
         new LoadBalancerPhase(),
         new KubeletStartPhase(),
         new KubeProxyPhase(), // Before the node can get pods: only its manifest makes them wait for their network policies.

@@ -18,6 +18,8 @@ internal sealed class StageRunner(IHostSet hostSet, RotationRecord record)
     /// <summary>Whether a run goes on after its first stage.</summary>
     public bool AllStages { get; init; }
 
+    public RotationStage Last { get; init; } = RotationStage.DropOld;
+
     /// <summary>The step at which the work stops partway, if it does.</summary>
     public string? Until { get; init; }
 
@@ -35,7 +37,7 @@ internal sealed class StageRunner(IHostSet hostSet, RotationRecord record)
                     Hint = "start its kubelet, which registers it",
                 };
             var outcome = new RotationOutcome(nodes, done, progress);
-            if (outcome.Next is not { } stage || outcome.WaitedFor.Count > 0 || (done is not null && !AllStages))
+            if (outcome.Next is not { } stage || stage > Last || outcome.WaitedFor.Count > 0 || (done is not null && !AllStages))
                 return outcome;
             // Progress is not recorded for hosts that are not nodes. Repeating the stage is harmless.
             var due = hostSet.Hosts.Where(h => nodes.Find(node => node.Name == h.Host.Name) is not { } node || node.Next == stage).ToList();

@@ -39,7 +39,11 @@ public sealed class ClientCertificateAuthenticator(CertificateAuthorities author
         var remaining = verdict.NotAfter - time.GetUtcNow();
         if (verdict.Refusal is not null || remaining < TimeSpan.Zero)
             throw StatusException.Unauthorized();
-        if (verdict.User?.Certificate is { } known && authorities.Revocations.Refuses(known, context))
+        if (
+            verdict.User?.Certificate is { } known
+            && !OutlivesRevocation(known, context.Request)
+            && authorities.Revocations.Refuses(known, context)
+        )
         {
             log.LogInformation(
                 "Refused the revoked certificate {Serial} of {User}, from {Address}",
@@ -52,6 +56,11 @@ public sealed class ClientCertificateAuthenticator(CertificateAuthorities author
         Expiration.Observe(remaining.TotalSeconds);
         return new(verdict.User);
     }
+
+    /// <summary>Else the kubelet of a revoked node would never hear of the administrator who was revoked with it, and admit them.</summary>
+    internal static bool OutlivesRevocation(ClientCertificate certificate, HttpRequest request) =>
+        request is { Method: "GET", Path.Value: RevocationApi.Revocations }
+        && certificate.User.StartsWith("system:node:", StringComparison.Ordinal);
 
     private Verdict VerdictOf(HttpContext context, X509Certificate2 certificate)
     {

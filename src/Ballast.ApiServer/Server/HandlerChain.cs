@@ -104,8 +104,7 @@ public sealed class HandlerChain(
             await (audit?.BeginAsync() ?? Task.CompletedTask);
             if (unfit is not null)
                 throw unfit;
-            using var session =
-                request.Info.IsLongRunning && user.Certificate is { } used ? Certificates?.Revocations.AbortWhenRevoked(used, http) : null;
+            using var session = request.Info.IsLongRunning ? AbortWhenRevoked(user, http) : null;
 
             // Impersonation: everything after this, including the limits, applies to the impersonated user.
             request.User = await impersonation.ResolveAsync(http, request.User, request.Cancel);
@@ -190,6 +189,11 @@ public sealed class HandlerChain(
             ? StatusException.ServiceUnavailable("etcd is not available, nothing was written: this server is out of date")
             : null;
     }
+
+    private IDisposable? AbortWhenRevoked(UserInfo user, HttpContext http) =>
+        user.Certificate is { } used && !ClientCertificateAuthenticator.OutlivesRevocation(used, http.Request)
+            ? Certificates?.Revocations.AbortWhenRevoked(used, http)
+            : null;
 
     private async Task ServeAsync(ApiRequest request)
     {

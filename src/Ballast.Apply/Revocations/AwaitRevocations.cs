@@ -12,7 +12,7 @@ using k8s.Models;
 namespace Ballast.Apply.Revocations;
 
 /// <summary>Asks each API server and kubelet whether it has these. The answer has a sentence for each that has not.</summary>
-/// <param name="Users">Whose they are. A node that is cut off need not hear of its own.</param>
+/// <param name="Users">Whose they are. A node whose own are revoked may be lost or stolen, and is not asked.</param>
 internal sealed record AwaitRevocations(string[] Ids, string[] Users) : Request<string[]>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);

@@ -17,7 +17,7 @@ public sealed record ListedCertificate(
 );
 
 /// <summary>What is known of a cluster's client certificates.</summary>
-/// <param name="Now">By a control plane's clock.</param>
+/// <param name="Now">By the slowest clock at hand: one that is ahead would revoke a user's future certificates.</param>
 /// <param name="CaPem">The CAs that it trusts.</param>
 public sealed record CertificateInventory(DateTimeOffset Now, string CaPem)
 {
@@ -28,6 +28,9 @@ public sealed record CertificateInventory(DateTimeOffset Now, string CaPem)
 
     /// <summary>By all hosts but the workers.</summary>
     public IReadOnlyList<HeldCertificate> Held { get; init; } = [];
+
+    /// <summary>What hosts held until an interrupted revocation replaced it.</summary>
+    public IReadOnlyList<ClientCertificate> Replaced { get; init; } = [];
 
     public IReadOnlyList<Revocation> Revocations { get; init; } = [];
 
@@ -41,7 +44,8 @@ public sealed record CertificateInventory(DateTimeOffset Now, string CaPem)
     /// <summary>Why a host or the API could not be asked.</summary>
     public IReadOnlyList<string> Problems { get; init; } = [];
 
-    internal IReadOnlyList<ClientCertificate> Known => [.. (Recorded ?? []).UnionBy(Held.Select(held => held.Certificate), one => one.Id)];
+    internal IReadOnlyList<ClientCertificate> Known =>
+        [.. (Recorded ?? []).UnionBy(Held.Select(held => held.Certificate).Concat(Replaced), one => one.Id)];
 
     public IReadOnlyList<ListedCertificate> List() => List(Known);
 

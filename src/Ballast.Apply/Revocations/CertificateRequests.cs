@@ -1,9 +1,11 @@
+using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Setup;
 using Ballast.Apply.Agent;
 using Ballast.Client;
+using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Revocations;
 using k8s.Models;
 
@@ -17,6 +19,7 @@ internal sealed record ListHeldCertificates(string Host, string Authorities) : R
         new(agent.Time.GetUtcNow(), await File.ReadAllTextAsync(new HostPaths(Authorities).Pki("ca.crt"), cancel))
         {
             Held = [.. HeldCertificate.On(Host, agent.Paths, new(Authorities))],
+            Replaced = RenewCertificates.NotYetRevoked(agent),
             Revocations = AddRevocations.FolderOf(agent).Read().Entries,
         };
 }
@@ -42,14 +45,30 @@ internal sealed record ListRecordedCertificates : Request<CertificateInventory>
     }
 }
 
-internal sealed record RenewCertificates(string[] Names, string Authorities) : Request<IReadOnlyList<string>>
+/// <summary>Notes the old ones first. After an interruption, the file that the operator has named holds another certificate.</summary>
+internal sealed record RenewCertificates(HeldCertificate[] Old, string Authorities) : Request<IReadOnlyList<string>>
 {
-    protected override Task<IReadOnlyList<string>> RunAsync(HostAgent agent, CancellationToken cancel) =>
-        new CertificateRenewal(agent.Paths, new(Authorities), agent.Time).RenewAsync(
-            HostCertificate.All.Where(kind => Names.Contains(kind.Name)),
-            onlyDue: false,
-            cancel
+    public static IReadOnlyList<ClientCertificate> NotYetRevoked(HostAgent agent)
+    {
+        var revoked = AddRevocations.FolderOf(agent).Read();
+        var noted = File.Exists(NoteOf(agent))
+            ? JsonSerializer.Deserialize<ClientCertificate[]>(File.ReadAllText(NoteOf(agent)), RevocationApi.Json)
+            : null;
+        return [.. noted?.Where(certificate => !revoked.Covers(certificate)) ?? []];
+    }
+
+    protected override Task<IReadOnlyList<string>> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        AtomicFile.Write(
+            NoteOf(agent),
+            RevocationApi.Write(NotYetRevoked(agent).Concat(Old.Select(held => held.Certificate))),
+            AtomicFile.Public
         );
+        var kinds = HostCertificate.All.Where(kind => Old.Any(held => held.Name == kind.Name));
+        return new CertificateRenewal(agent.Paths, new(Authorities), agent.Time).RenewAsync(kinds, onlyDue: false, cancel);
+    }
+
+    private static string NoteOf(HostAgent agent) => Path.Combine(AddRevocations.FolderOf(agent).Path, "replaced");
 }
 
 /// <summary>Writes to the host's disk. Its API server passes that on, now or when it runs again.</summary>
@@ -63,8 +82,10 @@ internal sealed record AddRevocations(IReadOnlyList<Revocation> Entries) : Reque
         if (!File.Exists(agent.Paths.Pki("ca.key")) || await ListRecordedCertificates.FindAsync(api, cancel) is not { } recorded)
             return;
         var (user, now) = (HostFiles.NodeUser(node).CommonName, agent.Time.GetUtcNow());
-        FolderOf(agent)
-            .Add([Revocation.OfOlder(user, now), .. recorded.Where(one => one.User == user).Select(one => Revocation.Of(one, now))]);
+        // No later than the newest certificate, so that a clock that is ahead does not bar the name.
+        var older = Revocation.OfOlder(user, now);
+        older = older with { ValidBefore = new[] { older.ValidBefore, recorded.Max(one => (DateTimeOffset?)one.NotBefore) }.Min() };
+        FolderOf(agent).Add([older, .. recorded.Where(one => one.User == user).Select(one => Revocation.Of(one, now))]);
     }
 
     protected override Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)

@@ -34,6 +34,9 @@ public sealed class CertificateRevocation
             reached,
             first with
             {
+                Now = answers.Select(answer => answer.Value?.Now).Append(TimeProvider.System.GetUtcNow()).Min()!.Value,
+                Replaced = [.. answers.SelectMany(answer => answer.Value?.Replaced ?? [])],
+                ControlPlanes = api?.ControlPlanes ?? [],
                 Recorded = api?.Recorded,
                 Nodes = api?.Nodes ?? [],
                 Held = [.. answers.SelectMany(answer => answer.Value?.Held ?? [])],
@@ -103,11 +106,11 @@ public sealed class CertificateRevocation
 
         async Task<string> RenewAsync(CancellationToken token)
         {
-            var names = plan.Renewals.ToLookup(held => held.Host, held => held.Name);
+            var old = plan.Renewals.ToLookup(held => held.Host);
             await Task.WhenAll(
                 _reached
-                    .Where(host => names.Contains(host.Name))
-                    .Select(host => host.Agent.AskAsync(new RenewCertificates([.. names[host.Name]], host.Authorities), token))
+                    .Where(host => old.Contains(host.Name))
+                    .Select(host => host.Agent.AskAsync(new RenewCertificates([.. old[host.Name]], host.Authorities), token))
             );
             await Task.Delay(plan.RenewsComponents ? CertificateRenewal.UntilReloaded : TimeSpan.Zero, time, token);
             return "";
@@ -131,6 +134,10 @@ public sealed class CertificateRevocation
                 token
             );
             problems.AddRange(late ?? [silence!]);
+            var unlabelled = written.Where(host => host.IsControlPlane).Select(host => host.Name).Except(Inventory.ControlPlanes);
+            problems.AddRange(
+                unlabelled.Select(host => $"the API server of {host} was not asked, because no Node of that name is a control plane")
+            );
             return "";
         }
     }

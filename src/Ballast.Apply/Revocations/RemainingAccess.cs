@@ -25,7 +25,10 @@ internal sealed record ListAccess(string[] Users, string[] Groups) : Request<Rem
         foreach (var type in TokenTypes)
             tokens.AddRange(await api.MetadataOf(new("", "v1", "secrets")).ListCachedAsync(new(FieldSelector: $"type={type}"), cancel));
         return new(
-            [.. wide.Select(b => $"clusterrolebinding/{b.Name()}"), .. local.Select(b => $"rolebinding/{b.Name()} -n {b.Namespace()}")],
+            [
+                .. wide.Select(b => $"clusterrolebinding/{b.Name()}{Shared(b.Subjects)}"),
+                .. local.Select(b => $"rolebinding/{b.Name()} -n {b.Namespace()}{Shared(b.Subjects)}"),
+            ],
             [
                 .. tokens
                     .Where(t => wide.Count > 0 || namespaces.Contains(t.Namespace()))
@@ -33,6 +36,8 @@ internal sealed record ListAccess(string[] Users, string[] Groups) : Request<Rem
             ]
         );
     }
+
+    private static string Shared(IList<Rbacv1Subject> subjects) => subjects is [{ Kind: not "Group" }] ? "" : "  # others have it too";
 
     private bool Names(IList<Rbacv1Subject>? subjects) =>
         subjects?.Any(subject =>

@@ -40,24 +40,35 @@ public sealed record RevocationPlan(IReadOnlyList<ListedCertificate> Certificate
     {
         var named = target.FindIn(inventory);
         var set = RevocationSet
-            .Empty.With(named.Select(Entry))
+            .Empty.With(named.Concat(inventory.Replaced).Select(Entry))
             .With(target.User is { } user ? [Revocation.OfOlder(user, inventory.Now)] : []);
         var reached = set.Reaches([.. inventory.Known.UnionBy(named, one => one.Id)]);
         set = set.With(reached.Select(Entry));
         var renewals = inventory.Held.Where(held => set.Covers(held.Certificate)).ToList();
         // Of a certificate that a host in reach holds, the holder is known.
         var unplaced = named
-            .ExceptBy(renewals.Select(held => held.Certificate.Id), one => one.Id)
+            .ExceptBy(renewals.Select(held => held.Certificate).Concat(inventory.Replaced).Select(one => one.Id), one => one.Id)
             .Select(one => one.User)
             .Append(target.User)
             .ToHashSet();
 
         RefuseLockOut(renewals, unplaced, inventory);
         var listed = inventory.List(reached);
-        return new(listed, [.. WarningsOf(listed, renewals, unplaced, inventory)]) { Entries = set.Entries, Renewals = renewals };
+        return new(listed, [.. WarningsOf(listed, renewals, unplaced, inventory), .. Spared(named, set, inventory)])
+        {
+            Entries = set.Entries,
+            Renewals = renewals,
+        };
 
         Revocation Entry(ClientCertificate certificate) => Revocation.Of(certificate, inventory.Now);
     }
+
+    /// <summary>The named file may have been renewed since it leaked.</summary>
+    private static IEnumerable<string> Spared(IReadOnlyList<ClientCertificate> named, RevocationSet set, CertificateInventory inventory) =>
+        from other in inventory.List(inventory.Known.Where(one => !set.Covers(one) && named.Any(own => own.User == one.User)))
+        where other is { Status: CertificateInventory.Valid, HeldBy: [] }
+        group other.Serial by other.User into user
+        select $"{user.Key} keeps other certificates, which --user would revoke too: {string.Join(", ", user)}";
 
     private static void RefuseLockOut(List<HeldCertificate> renewals, HashSet<string?> unplaced, CertificateInventory inventory)
     {
@@ -96,6 +107,8 @@ public sealed record RevocationPlan(IReadOnlyList<ListedCertificate> Certificate
             yield return $"if the node {node} uses one of these, it becomes NotReady until it is reset and joins again: drain it first";
         if (losers.Contains(FrontCredentials.User.CommonName))
             yield return "load balancers outside the cluster may need a new kubeconfig: ballast lb kubeconfig";
+        if (renewals.Exists(held => held.Name == "prometheus-client"))
+            yield return "a Prometheus that has a copy of prometheus-client.crt needs the new one, and its key";
         if (unplaced.Overlaps(Administrators) && inventory.Unreached.Count > 0)
             yield return $"commands on {string.Join(", ", inventory.Unreached)} may be refused until you run there: ballast certs renew all --due";
         if (renewals.Count > 0)

@@ -16,11 +16,11 @@ public sealed record RevocationTarget(string? User = null, string? Serial = null
     internal IReadOnlyList<ClientCertificate> FindIn(CertificateInventory inventory)
     {
         if (File is not null)
-            return [Read(File, inventory.CaPem)];
+            return Read(File, inventory.CaPem);
         var found = inventory.Known.Where(one => Serial is null ? one.User == User : Digits(one.Serial) == Digits(Serial)).ToList();
         if (found.Count > 0 || inventory.Nodes.Any(node => User == NodePrefix + node))
             return found;
-        var what = Serial is null ? $"of the user \"{User}\"" : $"with the serial number \"{Serial}\"";
+        var what = Serial is null ? $"of the user \"{User}\"" : $"with the hexadecimal serial number \"{Serial}\"";
         throw new ClusterException(
             inventory.Recorded is null
                 ? $"no host has a certificate {what}, and {string.Join("; ", inventory.Problems)}; nothing was changed"
@@ -36,42 +36,40 @@ public sealed record RevocationTarget(string? User = null, string? Serial = null
     private static string Digits(string serial) =>
         serial.Split('=', 'x')[^1].Replace(":", "", StringComparison.Ordinal).Trim().TrimStart('0').ToUpperInvariant();
 
-    private static ClientCertificate Read(string path, string caPem)
+    private static List<ClientCertificate> Read(string path, string caPem)
     {
-        using var certificate = Load(path);
-        if (certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority))
-            throw OnlyRotation("is a CA");
-        if (!CertificateAuthority.HasSigned(caPem, certificate))
-            throw OnlyRotation($"was signed by {certificate.Issuer}, which is not this cluster's CA for API clients");
-        if (
-            certificate
-                .Extensions.OfType<X509EnhancedKeyUsageExtension>()
-                .Any(usage => usage.EnhancedKeyUsages["1.3.6.1.5.5.7.3.2"] is null)
-        )
-            throw OnlyRotation("is no client's");
-        return ClientCertificate.Of(certificate);
-
-        ClusterException OnlyRotation(string why) =>
-            new($"the certificate in {path} {why}; nothing was changed", 2)
+        var all = Load(path);
+        if (all.Count == 0)
+            throw new ClusterException($"{path} has no certificate, neither as PEM nor for a user of a kubeconfig", 2);
+        return all.Where(one => WhyNot(one, caPem) is null).Select(one => ClientCertificate.Of(one)).ToList() is [_, ..] revocable
+            ? revocable
+            : throw new ClusterException($"the certificate in {path} {WhyNot(all[0], caPem)}; nothing was changed", 2)
             {
                 Hint = "for a CA, a server, etcd or the front proxy, only this helps: ballast certs rotate-ca",
             };
     }
 
-    private static X509Certificate2 Load(string path)
+    private static string? WhyNot(X509Certificate2 certificate, string caPem) =>
+        certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority) ? "is a CA"
+        : !CertificateAuthority.HasSigned(caPem, certificate) ? "was not signed by this cluster's CA for API clients"
+        : certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().Any(usage => usage.EnhancedKeyUsages["1.3.6.1.5.5.7.3.2"] is null)
+            ? "is no client's"
+        : null;
+
+    private static X509Certificate2Collection Load(string path)
     {
         try
         {
             var text = ConfigurationFile.ReadText(path);
-            if (text.Contains("-----BEGIN", StringComparison.Ordinal))
-                return X509Certificate2.CreateFromPem(text);
-            var file = ConfigurationFile.Parse(text, path);
-            var kubeconfig = new KubeconfigDocument(file);
-            var pem = kubeconfig.Pem(kubeconfig.CurrentUser, "client-certificate");
-            file.Check(problems => new ClusterException(problems, 2));
-            return X509Certificate2.CreateFromPem(
-                pem ?? throw new ClusterException($"{path} is neither PEM, nor a kubeconfig whose current user has a certificate", 2)
-            );
+            if (!text.Contains("-----BEGIN", StringComparison.Ordinal))
+            {
+                var kubeconfig = new KubeconfigDocument(ConfigurationFile.Parse(text, path));
+                text = string.Join('\n', kubeconfig.Entries("user").Select(user => kubeconfig.Pem(user.Fields, "client-certificate")));
+                kubeconfig.Root.File.Check(problems => new ClusterException(problems, 2));
+            }
+            X509Certificate2Collection certificates = [];
+            certificates.ImportFromPem(text);
+            return certificates;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or CryptographicException)
         {

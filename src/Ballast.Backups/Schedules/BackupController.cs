@@ -21,8 +21,13 @@ internal sealed class BackupController(
     TimeProvider time
 )
 {
-    /// <summary>A reason for an extra backup that cannot wait: without it, the end of the change log cannot be read.</summary>
-    public const string NewKey = "the keys of Secrets have changed";
+    /// <summary>
+    /// A reason for an extra backup that cannot wait: without it, the end of the change log cannot be read, or a restore brings a leaked
+    /// key back.
+    /// </summary>
+    public const string NewKey = "the keys of Secrets or of service accounts have changed";
+
+    public static bool IsUrgent(string? reason) => reason is NewKey or ChangeLogKeeper.NewKey;
 
     /// <summary>How often the wall clock is checked, since it can jump.</summary>
     private static readonly TimeSpan Glance = TimeSpan.FromSeconds(30);
@@ -55,11 +60,7 @@ internal sealed class BackupController(
                 else
                     retry = new Backoff(FirstRetry, LastRetry).Next(retry);
             }
-            if (
-                whyUnscheduled(_stored) is { } reason
-                && retry == TimeSpan.Zero
-                && (reason is NewKey or ChangeLogKeeper.NewKey || MayTakeUnscheduled)
-            )
+            if (whyUnscheduled(_stored) is { } reason && retry == TimeSpan.Zero && (IsUrgent(reason) || MayTakeUnscheduled))
             {
                 reports.Unscheduled(reason);
                 // After a failure, the round of the due time is repeated, which proves what is unproven.

@@ -41,7 +41,11 @@ internal sealed class LoggedBackups(
         async Task TakeAsync(CancellationToken token)
         {
             await recorder.Started.WaitAsync(token);
-            await controller.RunAsync(stored => WhyOutdated(stored) ?? keeper.WhySnapshot(stored), token);
+            // A reason that may wait must not hide one that may not.
+            await controller.RunAsync(
+                stored => new[] { WhyOutdated(stored), keeper.WhySnapshot(stored) }.OfType<string>().MaxBy(BackupController.IsUrgent),
+                token
+            );
         }
     }
 
@@ -52,8 +56,8 @@ internal sealed class LoggedBackups(
         {
             var changed = stored is [.., var newest] ? PkiArchive.Changed(host, newest.Backup.Time, time.GetUtcNow()) : [];
             return changed.Count == 0 ? null
-                : changed.Contains(ClusterEtcd.EncryptionConfigOf(host)) ? BackupController.NewKey
-                : "the CAs or the service-account key have changed";
+                : changed.Contains(ClusterEtcd.EncryptionConfigOf(host)) || changed.Contains(host.Pki("sa.pub")) ? BackupController.NewKey
+                : "the CAs have changed";
         }
         catch (Exception unreadable) when (unreadable is ClusterException or IOException)
         {

@@ -7,10 +7,11 @@ namespace Ballast.ComponentBase.Revocations;
 /// A host's revocations: <c>ca.revoked/</c> beside <c>ca.crt</c>. Each writer adds a file and changes none, so the API server, the kubelet
 /// and commands need no lock. Not safe for concurrent use.
 /// </summary>
-/// <param name="unreadable">Hears of a file that is skipped. The cluster has its entries too.</param>
+/// <param name="unreadable">Hears once of each file that is skipped. Every later read tries it again.</param>
 public sealed class RevocationFolder(string caFile, Action<string> unreadable)
 {
     private readonly HashSet<string> _read = [];
+    private readonly HashSet<string> _reported = [];
     private RevocationSet _saved = RevocationSet.Empty;
     private DateTime _listed;
 
@@ -55,7 +56,10 @@ public sealed class RevocationFolder(string caFile, Action<string> unreadable)
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or JsonException)
         {
-            unreadable($"the revocations in {path} cannot be read: {failure.Message}");
+            _read.Remove(path);
+            _listed = default;
+            if (_reported.Add(path))
+                unreadable($"the revocations in {path} cannot be read: {failure.Message}");
         }
     }
 }

@@ -3,7 +3,6 @@ using Ballast.Client;
 using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
-using Microsoft.Extensions.Logging;
 
 namespace Ballast.Kubelet.Certificates;
 

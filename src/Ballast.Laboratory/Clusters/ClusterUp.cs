@@ -287,7 +287,8 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             };
         }
         var first = spec.ControlPlaneHosts.First();
-        var shared = spec.EncryptSecrets ? ControlPlanePki.SharedFiles.Append(EncryptionKeys.FileName) : ControlPlanePki.SharedFiles;
+        var encrypts = spec.EncryptSecrets || spec.ControlPlaneHosts.Any(h => File.Exists(directory.Paths(h).Pki(EncryptionKeys.FileName)));
+        var shared = encrypts ? ControlPlanePki.SharedFiles.Append(EncryptionKeys.FileName) : ControlPlanePki.SharedFiles;
         foreach (var file in shared.Where(f => !File.Exists(directory.Paths(first).Pki(f))))
         {
             if (spec.ControlPlaneHosts.FirstOrDefault(h => File.Exists(directory.Paths(h).Pki(file))) is not { } other)

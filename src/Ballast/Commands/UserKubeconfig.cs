@@ -43,8 +43,15 @@ internal sealed class UserKubeconfig
     public async Task<int> IssueAsync(CredentialHosts hosts, string folder, string flags, ParseResult result, CancellationToken cancel)
     {
         var (user, groups, ttl) = (result.GetValue(_user)!, result.GetValue(_groups) ?? [], result.GetValue(_ttl) ?? "24h");
-        if (groups.Append(user).Any(name => string.IsNullOrWhiteSpace(name) || name.Length > LongestName || name.Any(char.IsControl)))
-            throw new ClusterException($"--user and --group each take 1 to {LongestName} printable characters", 2);
+        if (
+            groups
+                .Append(user)
+                .Any(name => name.Length is 0 or > LongestName || name != name.Trim() || name.Any(c => c == ',' || char.IsControl(c)))
+        )
+            throw new ClusterException(
+                $"--user and --group each take one name of up to {LongestName} characters, without commas or outer spaces",
+                2
+            );
         if (
             !GoDuration.TryParse(ttl, out var lifetime)
             || lifetime < TimeSpan.FromSeconds(1)
@@ -62,7 +69,7 @@ internal sealed class UserKubeconfig
         AtomicFile.Write(path, issued.Text, AtomicFile.Secret);
         Console.WriteLine(path);
         await Console.Error.WriteLineAsync(
-            $"That file is valid until {issued.Certificate.NotAfter:u}, for what RoleBindings give its user and groups.\n"
+            $"That file is valid until {issued.Certificate.NotAfter:u}, for all that its user and groups may do.\n"
                 + $"To end it sooner: ballast certs revoke --serial {issued.Certificate.Serial}{flags}"
         );
         return 0;

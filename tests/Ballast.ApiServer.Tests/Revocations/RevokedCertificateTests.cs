@@ -115,6 +115,20 @@ public sealed class RevokedCertificateTests(ApiServerFixture fixture)
     }
 
     [Fact]
+    public async Task A_revoked_node_still_hears_whom_else_to_refuse()
+    {
+        var own = Server.Pki.Client("system:node:revoked", "system:nodes");
+        var node = Server.ClientWith(own);
+        await RevokeAsync(Server, own);
+        var id = await RevokeAsync(Server, Server.Pki.Client("boss", Masters));
+
+        using var follower = new StreamReader(await node.GetStreamAsync("/revocations?follow=", Cancel));
+
+        Assert.Contains(id, await follower.ReadLineAsync(Cancel), StringComparison.Ordinal);
+        Assert.False(await WorksAsync(node));
+    }
+
+    [Fact]
     public async Task No_administrator_changes_the_list_and_no_stranger_reads_it()
     {
         Assert.Equal(HttpStatusCode.Forbidden, (await Server.SendAsync(HttpMethod.Post, "/revocations", "[]")).Code);

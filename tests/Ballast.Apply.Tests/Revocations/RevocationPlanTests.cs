@@ -1,7 +1,6 @@
 using Ballast.Admin;
 using Ballast.Admin.Kubeconfigs;
 using Ballast.Admin.Pki;
-using Ballast.Admin.Tests;
 using Ballast.Apply.Revocations;
 using Ballast.ComponentBase.Revocations;
 
@@ -39,8 +38,29 @@ public sealed class RevocationPlanTests : IDisposable
     public void A_control_plane_out_of_reach_is_not_locked_out(string user) =>
         Assert.Matches("^cp2 .* locked out", Refusal(new(User: user), Cluster with { Unreached = ["cp2"] }).Message);
 
+    [Theory]
+    [InlineData("0A02")]
+    [InlineData("0D")]
+    public void After_an_interruption_the_replaced_certificate_goes_whichever_one_the_named_file_has(string serial)
+    {
+        var interrupted = Cluster with { Replaced = [Certificate("0D", Scheduler.User)], Unreached = ["cp2"] };
+
+        Assert.Contains(RevocationPlan.For(new(Serial: serial), interrupted).Entries, entry => entry.Id == "0D");
+    }
+
     [Fact]
-    public void Neither_is_one_with_an_external_CA() =>
+    public void The_users_other_certificates_are_named() =>
+        Assert.Matches(
+            "^dev keeps .*: 02$",
+            Assert.Single(
+                RevocationPlan
+                    .For(new(Serial: "01"), Cluster with { Recorded = [Certificate("01", "dev"), Certificate("02", "dev")] })
+                    .Warnings
+            )
+        );
+
+    [Fact]
+    public void A_control_plane_with_an_external_CA_is_not_locked_out() =>
         Assert.Matches(
             "^admin.conf on cp1 would",
             Refusal(new(Serial: "A01"), Cluster with { Held = [Cluster.Held[0] with { IsRenewable = false }] }).Message
@@ -76,6 +96,12 @@ public sealed class RevocationPlanTests : IDisposable
             var text in new[] { pair.KeyPem + pair.CertificatePem, new Kubeconfig("https://api:6443", "c", "u").Text(cluster.CaPem, pair) }
         )
             Assert.Equal("new", Assert.Single(RevocationPlan.For(Saved(text), cluster).Entries).User);
+        Assert.Equal(
+            2,
+            RevocationPlan
+                .For(Saved(ours.CertificatePem + pair.CertificatePem + Issue(ours, isClient: true).CertificatePem), cluster)
+                .Entries.Count
+        );
         foreach (
             var text in new[]
             {

@@ -73,6 +73,9 @@ public sealed class RevocationSetTests : IDisposable
 
         Assert.Equal(RevocationSet.Empty.With([new("b", "", default), new("a", "", default)]).Digest, Folder().Read().Digest);
         Assert.Matches(@"ca\.revoked/cut\.json cannot be read", Assert.Single(problems));
+        Assert.False(first.Read().Contains("c"));
+        File.WriteAllText(Path.Combine(first.Path, "cut.json"), first.FileFor([new("c", "dev", Now)]).Text);
+        Assert.True(first.Read().Contains("c"));
 
         RevocationFolder Folder() => new(Path.Combine(_pki.FullName, "ca.crt"), problems.Add);
     }

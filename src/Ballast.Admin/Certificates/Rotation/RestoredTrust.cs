@@ -58,6 +58,13 @@ public static class RestoredTrust
             );
             await record.EndAsync(cancel);
         }
+        // That rotation's last stage only waits for a backup, which so has its record.
+        var backups = new RotationRecord(api, RotationKind.Backups);
+        if (
+            await backups.FindIdAsync(cancel) is { } id
+            && (await backups.ProgressAsync(id, cancel)).Current is null or RotationStage.DropOld
+        )
+            await backups.DeleteAsync(cancel);
         return isOutdated;
     }
 }

@@ -27,6 +27,9 @@ public sealed class KeyRotation(RotationKind kind, IHostSet hostSet, AwaitKeyBac
     /// <summary>Drops the old service-account key although its tokens are in use.</summary>
     public bool Force { get; init; }
 
+    /// <summary>The stage to stop after.</summary>
+    public RotationStage Until { get; init; } = RotationStage.DropOld;
+
     private string Folder => kind.FolderOn(hostSet.First);
 
     private string KeyFile => Path.Combine(Folder, FileName);
@@ -82,7 +85,7 @@ public sealed class KeyRotation(RotationKind kind, IHostSet hostSet, AwaitKeyBac
             ? await BeginAsync(api, record, cancel)
             : await record.FindIdAsync(cancel)
                 ?? throw new ClusterException($"{kind.Subject} has been replaced in the meantime: nothing is left to do");
-        var outcome = await new StageRunner(hostSet, record) { AllStages = !OneStage }.RunAsync(
+        var outcome = await new StageRunner(hostSet, record) { AllStages = !OneStage, Last = Until }.RunAsync(
             id,
             (stage, hosts, token) => StageAsync(api, id, stage, hosts, token),
             cancel

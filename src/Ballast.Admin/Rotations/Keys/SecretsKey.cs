@@ -30,9 +30,12 @@ internal sealed class SecretsKey(IHostSet hostSet, ApiClient api, AwaitKeyBackup
             EncryptionFile.EncryptsSecrets(hostSet.First)
                 ? null
                 : "Secrets are not encrypted yet. From now on, they are lost if their key is.",
+            ClusterEtcd.EncryptionConfigOf(hostSet.First) is { } own && own != hostSet.First.Pki(EncryptionKeys.FileName)
+                ? $"The key goes into {own}. Update whatever writes that file: an older copy makes every Secret unreadable."
+                : null,
             Reloads(hostSet.First) ? "Every API server loads a new key." : "The API servers restart in turn, and load a new key.",
             BackupSettings.Find(hostSet.First)?.ChangeLog is null ? null : "A backup with that key is taken and proven.",
-            "All Secrets are rewritten with it. Earlier keys are kept only to read backups.",
+            "All Secrets are rewritten with it, so etcd needs room for them twice. Earlier keys are kept only to read backups.",
             "etcd is compacted, and its members are defragmented in turn. An API server that has no other member restarts for that.",
         ];
         return Task.FromResult<IReadOnlyList<string>>([.. plan.OfType<string>()]);

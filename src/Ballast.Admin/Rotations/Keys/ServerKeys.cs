@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Status;
@@ -8,13 +9,6 @@ using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Admin.Rotations.Keys;
-
-/// <summary>The hashes of the key that a server encrypts or signs with, and of all that it accepts.</summary>
-internal sealed record LoadedKeys(string? Writes, IReadOnlyList<string> Reads);
-
-/// <summary>An API server's answer at <c>/debug/keys</c>.</summary>
-/// <param name="OldTokenUsers">Who has shown a token of another than the signing key in the last minute.</param>
-internal sealed record KeysReport(LoadedKeys Secrets, LoadedKeys ServiceAccounts, IReadOnlyList<string> OldTokenUsers);
 
 /// <summary>Asks every API server what it has loaded.</summary>
 internal sealed class ServerKeys(IHostSet hostSet, ApiClient api, TimeProvider time)
@@ -58,7 +52,7 @@ internal sealed class ServerKeys(IHostSet hostSet, ApiClient api, TimeProvider t
         {
             try
             {
-                var report = await Probe.RunAsync(token => server.FindAsync<KeysReport>("debug/keys", token), time, cancel)
+                var report = await Probe.RunAsync(token => server.FindAsync<KeysReport>(KeysReport.Path, token), time, cancel)
                     ?? throw new ClusterException($"the API server of {host} is too old for this, or is not Ballast's")
                     {
                         Hint = "upgrade or adopt that host first",

@@ -6,6 +6,7 @@ using Ballast.Admin.Pki;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Status;
 using Ballast.Client;
+using Ballast.Client.Access;
 using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Admin.Rotations.Keys;
@@ -37,6 +38,7 @@ internal sealed class ServiceAccountKey(IHostSet hostSet, ApiClient api, ISteps 
             "The controller managers restart once. Pods get an annotation, and with it new tokens; none restarts.",
             .. await _holders.DescribeAsync(cancel),
             Force ? "The old key is dropped even if its tokens are in use." : "The old key is dropped once it is unused for a minute.",
+            "Network plugins such as Calico keep a token on each host: use --until reissue and restart them, or no pod can start.",
             "Tokens of kubectl create token end then. Whoever verifies tokens outside of the cluster needs the new /openid/v1/jwks.",
         ];
     }
@@ -69,7 +71,22 @@ internal sealed class ServiceAccountKey(IHostSet hostSet, ApiClient api, ISteps 
         ServiceAccountKeyFiles.Distribute(host.Paths, CaRotationKeys.PublicPem(key), () => work.Key, work.Stage, replacesTokens: true);
         string[] readers = work.Stage == RotationStage.Reissue ? ["kube-apiserver", "kube-controller-manager"] : ["kube-apiserver"];
         await HostRotation.RestartAsync(new HostRollout(host, work.Scope, time) { Only = readers }, work.RestartName, cancel);
+        if (work.Stage == RotationStage.DropOld)
+            await RequireDroppedAsync(host, cancel);
         return "";
+    }
+
+    private Task<KeysReport[]> RequireDroppedAsync(Host host, CancellationToken cancel)
+    {
+        var replaced = TokenKey.ReplacedBy(File.ReadAllText(host.Paths.Pki("sa.key"))).ToHashSet();
+        var kept = new ClusterException($"the API server of {host.Name} still accepts an old key")
+        {
+            Hint = "take it out of its other --service-account-key-file, and run the same command again",
+        };
+        return new ServerKeys(hostSet, api, time).AwaitAsync(
+            (name, report) => name == host.Name && replaced.Overlaps(report.ServiceAccounts.Reads) ? throw kept : true,
+            cancel
+        );
     }
 
     private async Task<string> RefreshAsync(string id, CancellationToken cancel)

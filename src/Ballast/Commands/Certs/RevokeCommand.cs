@@ -22,7 +22,7 @@ internal static class RevokeCommand
         );
         var file = new Argument<string?>("CERTIFICATE")
         {
-            Description = "A certificate in PEM, or a kubeconfig whose current user has one.",
+            Description = "A PEM file or a kubeconfig. All its client certificates of this cluster are meant.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var user = new Option<string?>("--user") { Description = "All certificates that this user has so far.", HelpName = "NAME" };
@@ -79,7 +79,7 @@ internal static class RevokeCommand
         Section("These bindings stay:", plan.Remaining?.Bindings);
         Section("These tokens stay valid, and the owner may know them:", plan.Remaining?.Tokens);
         Console.WriteLine();
-        Output.WriteLines(plan.Warnings.Select(warning => $"! {warning}"));
+        Output.WriteLines(plan.Warnings.Select(warning => $"! {ListCommand.Printable(warning)}"));
 
         static void Section(string title, IReadOnlyList<string>? items)
         {

@@ -19,6 +19,11 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
         Description = "Give up an unfinished rotation, and begin with another key.",
     };
     private readonly Option<bool> _force = new("--force") { Description = "Drop the old key although its tokens may be in use." };
+    private readonly Option<string?> _until = new Option<string?>("--until")
+    {
+        Description = "Stop after this stage.",
+        HelpName = "STAGE",
+    }.AcceptOnlyFromAmong(RotationStage.AcceptBoth.Name, RotationStage.Reissue.Name);
 
     // What -f asks of a control plane.
     private readonly Option<bool> _progress = new("--progress") { Hidden = true };
@@ -27,14 +32,15 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
     public static Command Secrets() =>
         new RotateKeyCommand(
             RotationKind.Secrets,
-            "Every Secret has the new key, and a new snapshot has no earlier value. Take a new backup.\n"
+            "Every Secret has the new key, and a new snapshot has no earlier value.\n"
                 + "Earlier values are still in older backups, the change log, etcd's write-ahead log, and data that was set aside."
         ).Create("Encrypt all Secrets in etcd with a new key, or for the first time.");
 
     public static Command ServiceAccounts() =>
         new RotateKeyCommand(
             RotationKind.ServiceAccounts,
-            "The key is replaced, and the old one's tokens are refused. Take a new backup."
+            "The key is replaced, and the old one's tokens are refused.\n"
+                + "Until the next backup, a restore on new machines brings the old key back."
         ).Create("Replace the key that signs the tokens of service accounts, and the tokens of pods and Secrets.");
 
     public Command Create(string description)
@@ -44,6 +50,7 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
             _dryRun,
             _yes,
             _restart,
+            _until,
             _progress,
             _oneStage,
         };
@@ -62,6 +69,7 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
         {
             OneStage = result.GetValue(_oneStage),
             Force = result.GetValue(_force),
+            Until = Until(result),
         };
         if (result.GetValue(_progress))
             Output.WriteJson(await rotation.PlanAsync(cancel));
@@ -74,7 +82,7 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
             var isWanted = IsWanted(state, begins, result);
             if (isWanted)
                 await rotation.RunAsync(begins, cancel);
-            Report(isWanted);
+            Report(isWanted, result);
         }
         return 0;
     }
@@ -86,13 +94,21 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
             Kind = kind,
             Options = result.GetValue(_force) ? [_force.Name] : [],
             Restart = result.GetValue(_restart),
+            Until = Until(result),
             Planned = (state, begins) => IsWanted(state, begins, result),
         };
-        Report(await rotation.RunAsync(cancel));
+        Report(await rotation.RunAsync(cancel), result);
         return 0;
     }
 
-    private void Report(bool hasRun) => Console.WriteLine(hasRun ? done : "Nothing was touched.");
+    private RotationStage Until(ParseResult result) => RotationStages.Find(result.GetValue(_until) ?? "") ?? RotationStage.DropOld;
+
+    private void Report(bool hasRun, ParseResult result) =>
+        Console.WriteLine(
+            !hasRun ? "Nothing was touched."
+            : result.GetValue(_until) is { } stage ? $"The stage {stage} is done. To continue, run the command without --until."
+            : done
+        );
 
     private bool IsWanted(RotationState state, bool begins, ParseResult result)
     {

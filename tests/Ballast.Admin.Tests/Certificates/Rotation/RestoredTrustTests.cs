@@ -42,6 +42,34 @@ public sealed class RestoredTrustTests
         Assert.Equal(warnings, steps.Warnings.Count);
     }
 
+    [Theory]
+    [InlineData(RotationStage.AcceptBoth, "1")]
+    [InlineData(RotationStage.Reissue, null)]
+    public async Task A_rotation_of_the_backups_key_that_only_waited_for_this_backup_is_over(RotationStage done, string? left)
+    {
+        using var folder = new TemporaryFolder();
+        using var server = new InMemoryApiServer();
+        using var api = server.CreateClient();
+        var (host, record) = (new HostPaths(folder.Path), new RotationRecord(api, RotationKind.Backups));
+        AtomicFile.Write(host.Pki("ca.crt"), New, AtomicFile.Public);
+        await JoinAccess.EnsureAsync(api, new("https://192.0.2.1:6443", New), Cancel);
+        var labels = new Dictionary<string, string> { ["node-role.kubernetes.io/control-plane"] = "" };
+        await api.Resources<V1Node>()
+            .CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = "cp1", Labels = labels },
+                },
+                Cancel
+            );
+        await record.BeginAsync("1", Cancel);
+        await record.RecordAsync("1", "cp1", done, Cancel);
+
+        await RestoredTrust.MendAsync(api, host, new NoSteps(), Cancel);
+
+        Assert.Equal(left, await record.FindIdAsync(Cancel));
+    }
+
     private static string Bundle(string names) => string.Concat(names.Split(' ').Select(name => name == "old" ? Old : New));
 
     private static string Authority()

@@ -92,6 +92,10 @@ public sealed class ClusterLifeTests
         await laptop.KubectlAsync("wait pod/web --for condition=Ready --timeout 2m");
         var before = (await laptop.KubectlAsync(Container), await worker.MustAsync("pgrep -xf 'sleep 31536000'"));
         var moment = await UndoAMistakeAsync(laptop);
+        // The change log has it within 20 s.
+        await laptop.MustAsync(
+            "cp $(ballast kubeconfig --user dev -f cluster.yaml) dev.conf && ballast certs revoke dev.conf -y -f cluster.yaml && sleep 20"
+        );
         await FetchBackupsAsync(laptop, [plane, plane]);
         await LoseAsync(plane);
         var successor = (await laptop.MachinesAsync("cp2"))[0];
@@ -101,6 +105,7 @@ public sealed class ClusterLifeTests
 
         Assert.Equal("configmap/kept\nconfigmap/kube-root-ca.crt", await laptop.KubectlAsync("get configmaps -o name"));
         Assert.Equal("cp2 w1", await laptop.NodesAsync());
+        Assert.Matches("logged in", (await laptop.RunAsync("kubectl --kubeconfig=dev.conf get --raw /api")).Error);
         Assert.Contains("v1.36.", await laptop.KubectlAsync("get --raw /version"), StringComparison.Ordinal);
         Assert.Equal(before, (await laptop.KubectlAsync(Container), await worker.MustAsync("pgrep -xf 'sleep 31536000'")));
         await IsAnotherClusterToTheBackupsAsync(laptop, successor);

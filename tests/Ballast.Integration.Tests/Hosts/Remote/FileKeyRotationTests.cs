@@ -14,14 +14,18 @@ public sealed class FileKeyRotationTests
         Assert.Matches("on cp1, cp2, cp3:", await cluster.BallastAsync("keys rotate secrets", code: 2));
 
         await cluster.KillAfterAsync("keys rotate secrets --yes", "Load the new key");
-        await cluster.Laptop.MustAsync(@"printf '\nencryptSecrets: true\nbackups: {enabled: false}\n' >>cluster.yaml");
+        await cluster.Laptop.MustAsync(
+            @"sed -i /^name:/d cluster.yaml; printf '\nencryptSecrets: true\nbackups: {enabled: false}\n' >>cluster.yaml"
+        );
         await RunAsync("apply");
         foreach (var plane in cluster.Planes)
             await plane.MustAsync("cd /var/lib/etcd/member/snap && grep -q k8s:enc db && ! grep -q aHVudGVyMmh1bnRl db");
         Assert.DoesNotMatch("Encrypt Secrets|Upgrade:", await cluster.BallastAsync("apply --dry-run"));
         var before = await cluster.Planes[0].MustAsync(Keys);
 
-        await RunAsync("keys rotate service-accounts --force --yes");
+        await RunAsync("keys rotate service-accounts --until accept-both --yes");
+        Assert.Equal("2", await cluster.Planes[2].MustAsync("grep -c BEGIN /etc/kubernetes/pki/sa.pub"));
+        await RunAsync("keys rotate service-accounts --force");
 
         Assert.NotEqual(before, Assert.Single((await Task.WhenAll(cluster.Planes.Select(plane => plane.MustAsync(Keys)))).Distinct()));
         await cluster.KubectlAsync("get secret kept");

@@ -14,9 +14,10 @@ public sealed class FileRevocationTests
         await cluster.BallastAsync($"certs revoke {dev} --yes");
         Assert.Matches("logged in", (await cluster.Laptop.RunAsync($"kubectl --kubeconfig={dev} get --raw /api")).Error);
 
-        cluster.Print(await cluster.Worker.MustAsync("ballast reset --force 2>&1"));
+        cluster.Print(await cluster.Worker.MustAsync("ballast reset --yes 2>&1"));
         Assert.Matches("system:node:w1 .* revoked", await cluster.BallastAsync("certs list"));
-        await cluster.BallastAsync("apply");
+        await cluster.KubectlAsync("delete node w1");
+        await cluster.Worker.MustAsync(await cluster.Planes[0].MustAsync("ballast token create --print-join-command"));
 
         var absent = cluster.Planes[2];
         await absent.SwitchOffAsync();
