@@ -39,6 +39,8 @@ internal sealed record ListRecordedCertificates : Request<CertificateInventory>
         return new(default, "")
         {
             Recorded = recorded ?? throw new Admin.ClusterException("the API server is too old to revoke certificates, or is upstream's"),
+            // A host that has just come back lacks the newest.
+            Revocations = await api.FindAsync<Revocation[]>(RevocationApi.Revocations[1..], cancel) ?? [],
             Nodes = [.. nodes.Select(node => node.Name())],
             ControlPlanes = [.. nodes.Where(node => node.IsControlPlane).Select(node => node.Name())],
         };

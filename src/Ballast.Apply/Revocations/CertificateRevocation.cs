@@ -40,7 +40,7 @@ public sealed class CertificateRevocation
                 Recorded = api?.Recorded,
                 Nodes = api?.Nodes ?? [],
                 Held = [.. answers.SelectMany(answer => answer.Value?.Held ?? [])],
-                Revocations = [.. answers.SelectMany(answer => answer.Value?.Revocations ?? [])],
+                Revocations = [.. answers.SelectMany(answer => answer.Value?.Revocations ?? []), .. api?.Revocations ?? []],
                 Unreached = [.. expected.Except(reached.Select(host => host.Name))],
                 Problems = silence is null ? problems : [.. problems, silence],
             }

@@ -79,7 +79,13 @@ public sealed record RevocationPlan(IReadOnlyList<ListedCertificate> Certificate
             {
                 Hint = "put new certificates from your CA there, then revoke the old ones by --serial",
             };
-        var endangered = inventory.Unreached.Where(host => unplaced.Overlaps([.. Components, RevocationTarget.NodePrefix + host])).ToList();
+        // A machine that is off may go by its address.
+        var absent = inventory.Unreached is []
+            ? []
+            : inventory.ControlPlanes.Except(inventory.Held.Select(held => held.Host)).Union(inventory.Unreached);
+        var endangered = unplaced.Overlaps(Components)
+            ? inventory.Unreached
+            : [.. absent.Where(host => unplaced.Contains(RevocationTarget.NodePrefix + host))];
         if (endangered.Count > 0)
             throw new ClusterException(
                 $"{string.Join(", ", endangered)} cannot be given a new certificate first, and may be locked out; nothing was changed"
@@ -110,7 +116,7 @@ public sealed record RevocationPlan(IReadOnlyList<ListedCertificate> Certificate
         if (renewals.Exists(held => held.Name == "prometheus-client"))
             yield return "a Prometheus that has a copy of prometheus-client.crt needs the new one, and its key";
         if (unplaced.Overlaps(Administrators) && inventory.Unreached.Count > 0)
-            yield return $"commands on {string.Join(", ", inventory.Unreached)} may be refused until you run there: ballast certs renew all --due";
+            yield return $"commands on {string.Join(", ", inventory.Unreached)} may be refused until you run there: ballast certs renew all";
         if (renewals.Count > 0)
             yield return "whoever had root on a control plane also has the CAs' keys, and then only this helps: ballast certs rotate-ca";
         if (inventory.Recorded is null)

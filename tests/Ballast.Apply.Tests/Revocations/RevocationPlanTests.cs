@@ -33,10 +33,14 @@ public sealed class RevocationPlanTests : IDisposable
     }
 
     [Theory]
-    [InlineData("system:kube-scheduler")]
-    [InlineData("system:node:cp2")]
-    public void A_control_plane_out_of_reach_is_not_locked_out(string user) =>
-        Assert.Matches("^cp2 .* locked out", Refusal(new(User: user), Cluster with { Unreached = ["cp2"] }).Message);
+    [InlineData("system:kube-scheduler", "cp2")]
+    [InlineData("system:node:cp2", "cp2")]
+    [InlineData("system:node:cp2", "10.0.0.2")]
+    public void A_control_plane_out_of_reach_is_not_locked_out(string user, string host) =>
+        Assert.Matches(
+            "^cp2 .* locked out",
+            Refusal(new(User: user), Cluster with { Unreached = [host], ControlPlanes = ["cp1", "cp2"] }).Message
+        );
 
     [Theory]
     [InlineData("0A02")]

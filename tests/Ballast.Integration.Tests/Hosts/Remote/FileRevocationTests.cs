@@ -28,11 +28,11 @@ public sealed class FileRevocationTests
         );
         await absent.SwitchOnAsync();
         await TestCluster.EventuallyAsync(
-            async () =>
-                (await absent.RunAsync("ballast certs renew all --due && ballast certs list | grep 'valid *admin.conf on cp3'")).Code == 0,
+            async () => (await absent.RunAsync("grep -r kubernetes-admin /etc/kubernetes/pki/ca.revoked")).Code == 0,
             FileCluster.Timeout,
-            "a new admin.conf"
+            "the revocation on its disk"
         );
+        await absent.MustAsync("ballast certs renew all --due");
         await cluster.NothingIsWrongAsync();
         cluster.Pass();
     }
