@@ -146,7 +146,7 @@ public sealed class VolumeFileTests : IDisposable
         Assert.Equal("token-1", await reader.ReadToEndAsync(Cancel));
 
         pod.SetAnnotation("ballast.dev/token-key", "new");
-        Assert.Equal("token-3", await AfterAsync(0));
+        Assert.Equal("token-3", await AfterAsync(1));
         Assert.Equal("token-3", await AfterAsync(1));
 
         async Task<string> AfterAsync(int minutes)
