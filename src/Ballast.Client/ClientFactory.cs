@@ -23,8 +23,11 @@ public static class ClientFactory
         AnswerWithin: TimeSpan.FromSeconds(15)
     );
 
-    /// <summary>With TLS, and as long as an API server waits. A handshake that is given up costs a busy server another.</summary>
-    internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(32);
+    /// <summary>
+    /// With TLS. A handshake that is given up costs a busy server another. But it must end before the request's own limit, or a write that
+    /// was never sent would not be sent again.
+    /// </summary>
+    internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(5);
 
     /// <summary>A client for the current context of a kubeconfig file.</summary>

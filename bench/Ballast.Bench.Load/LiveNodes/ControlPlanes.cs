@@ -122,7 +122,7 @@ internal sealed class ControlPlanes : IAsyncDisposable
                 balancer is null ? DialAsync(connected, cancel) : balancer.DialAsync(connected, cancel);
             handler.KeepAlivePingDelay = pingAfter ?? Timeout.InfiniteTimeSpan;
             // As our clients, for both sides.
-            handler.ConnectTimeout = TimeSpan.FromSeconds(32);
+            handler.ConnectTimeout = TimeSpan.FromSeconds(25);
             // As client-go.
             handler.KeepAlivePingTimeout = TimeSpan.FromSeconds(15);
             handler.SslOptions.AllowTlsResume = false;
