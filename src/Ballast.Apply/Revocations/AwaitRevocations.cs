@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Ballast.Admin;
+using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
 using Ballast.Apply.Agent;
 using Ballast.Client;
@@ -32,9 +33,13 @@ internal sealed record AwaitRevocations(string[] Ids, string[] Users) : Request<
         var path = $"{RevocationApi.Revocations[1..]}?{RevocationApi.Since}={since.ToUnixTimeSeconds()}";
         ConcurrentBag<string> problems = [];
         var options = new ParallelOptions { MaxDegreeOfParallelism = 32, CancellationToken = cancel };
-        await Parallel.ForEachAsync(nodes.OrderByDescending(node => node.IsControlPlane), options, async (node, _) =>
-            await Task.WhenAll(OfServerAsync(node), OfKubeletAsync(node))
-        );
+        var serving = await api.Resources<V1EndpointSlice>().ListCachedAsync(ListScope.One("default", "kubernetes"), cancel);
+        await Task.WhenAll([
+            .. ApiServerAddresses
+                .Of(nodes, serving.FirstOrDefault(), problems.Add)
+                .Select(server => OfServerAsync(server.Key, server.Value)),
+            Parallel.ForEachAsync(nodes, options, async (node, _) => await OfKubeletAsync(node)),
+        ]);
         return [.. problems.Order(StringComparer.Ordinal)];
 
         Task OfKubeletAsync(V1Node node) =>
@@ -42,15 +47,10 @@ internal sealed record AwaitRevocations(string[] Ids, string[] Users) : Request<
                 ? Task.CompletedTask
                 : AskAsync($"the kubelet of {node.Name()}", api, $"api/v1/nodes/{node.Name()}/proxy/{path}");
 
-        async Task OfServerAsync(V1Node node)
+        async Task OfServerAsync(IPAddress address, string host)
         {
-            if (
-                !node.IsControlPlane
-                || !IPAddress.TryParse(node.Status?.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address, out var address)
-            )
-                return;
             using var server = ClientFactory.CreateDirect(agent.AdminKubeconfig, new(address, ApiServerPort.On(agent.Paths)), "ballast");
-            await AskAsync($"the API server of {node.Name()}", server, path);
+            await AskAsync($"the API server of {host}", server, path);
         }
 
         async Task AskAsync(string who, ApiClient client, string url)

@@ -56,7 +56,7 @@ public static class LatestRevocations
             {
                 await read();
             }
-            catch (ClusterException unreadable)
+            catch (Exception unreadable) when (unreadable is ClusterException or IOException)
             {
                 warn(
                     $"certificates that were revoked after {point.Time:u} may be valid again, so revoke them once more: {unreadable.Message}"

@@ -16,21 +16,12 @@ internal sealed class ServerKeys(IHostSet hostSet, ApiClient api, TimeProvider t
     /// <summary>Long enough for the restart that a killed run has begun.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(45);
 
-    /// <summary>The control planes' and any other that shares their etcd, with the names of their hosts.</summary>
-    private async Task<Dictionary<IPAddress, string>> ListAsync(CancellationToken cancel)
-    {
-        Dictionary<IPAddress, string> servers = [];
-        foreach (var node in (await api.Resources<V1Node>().ListAsync(new(LabelSelector: NodeRoles.ControlPlaneLabel), cancel)).Items)
-        {
-            var address = node.Status?.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address
-                ?? throw new ClusterException($"the control plane {node.Name()} has reported no address");
-            servers[IPAddress.Parse(address)] = node.Name();
-        }
-        var serving = await api.Resources<V1EndpointSlice>().FindAsync("default", "kubernetes", cancel);
-        foreach (var address in serving?.Endpoints?.SelectMany(endpoint => endpoint.Addresses) ?? [])
-            servers.TryAdd(IPAddress.Parse(address), address);
-        return servers;
-    }
+    private async Task<Dictionary<IPAddress, string>> ListAsync(CancellationToken cancel) =>
+        ApiServerAddresses.Of(
+            (await api.Resources<V1Node>().ListAsync(new(LabelSelector: NodeRoles.ControlPlaneLabel), cancel)).Items,
+            await api.Resources<V1EndpointSlice>().FindAsync("default", "kubernetes", cancel),
+            unknown => throw new ClusterException(unknown)
+        );
 
     /// <summary>Waits until all answer, and all have what they should.</summary>
     /// <param name="isLoaded">Gets a host's name, and its server's answer.</param>
