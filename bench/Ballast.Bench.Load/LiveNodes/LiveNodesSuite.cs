@@ -44,13 +44,16 @@ internal sealed class LiveNodesSuite : SerialSuite
         {
             await Console.Error.WriteLineAsync($"  {options.Nodes} nodes join");
             await AddAsync(LiveWorks.Join, await TimeAsync(_ => fleet.JoinAsync(options.Clients, cancel)));
+            await Console.Error.WriteLineAsync("  they renew their Leases, and get pods");
             await MeasureHeartbeatsAsync();
             await fleet.FillAsync(cancel);
             fleet.StartCreatingPods();
             await Task.Delay(options.Phase / 2, cancel);
             await MeasureSteadyAsync();
+            await Console.Error.WriteLineAsync("  a control plane dies, and returns");
             await WithoutCollectionsAsync(MeasureDeathAsync);
             await pass.MeasureAsync(LiveWorks.Balance, MeasureReturnAsync, cancel);
+            await Console.Error.WriteLineAsync("  all API servers restart");
             await WithoutCollectionsAsync(MeasureRestartAsync);
         }
 
