@@ -100,7 +100,11 @@ internal sealed class ControllerManager(ControllerManagerFlags flags, ComponentC
         var address = flags.BindAddress;
         var certificate = SecureServing.CertificateFrom(flags.TlsCertificate.Value, flags.TlsKey.Value, Component, address, context);
         return new ComponentServer(
-            new SecureServing(address, flags.SecurePort.Value, certificate) { RequestClientCertificate = access.AcceptsCertificates },
+            new SecureServing(address, flags.SecurePort.Value, certificate)
+            {
+                RequestClientCertificate = access.AcceptsCertificates,
+                Tls = flags.Tls(),
+            },
             [health],
             access.AuthorizeMetricsAsync
         );

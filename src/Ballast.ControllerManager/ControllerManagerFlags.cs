@@ -4,6 +4,7 @@ using Ballast.Client.LeaderElection;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
+using Ballast.ComponentBase.Serving;
 using Ballast.ControllerManager.CertificateSigning;
 using Ballast.ControllerManager.DeadNodes;
 using Ballast.ControllerManager.HorizontalPodAutoscalers;
@@ -86,6 +87,7 @@ internal sealed class ControllerManagerFlags
             "File containing the default x509 Certificate for HTTPS. If not given, a self-signed one is generated in memory."
         );
         TlsKey = flags.String("tls-private-key-file", "", "File containing the default x509 private key matching --tls-cert-file.");
+        Tls = TlsPolicy.DeclareFlags(flags);
         LeaderElection = new LeaderElectionFlags(flags, "kube-controller-manager");
         EarlyTakeover = new EarlyTakeoverFlag(flags);
         Controllers = flags.StringSlice(
@@ -302,6 +304,8 @@ internal sealed class ControllerManagerFlags
     public Flag<string> TlsCertificate { get; }
 
     public Flag<string> TlsKey { get; }
+
+    public Func<TlsPolicy> Tls { get; }
 
     public LeaderElectionFlags LeaderElection { get; }
 

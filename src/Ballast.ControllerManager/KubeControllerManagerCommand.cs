@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.ControllerManager;
 
@@ -21,4 +23,15 @@ public static class KubeControllerManagerCommand
                 };
             }
         );
+
+    /// <summary>The result reads the parsed flags, and throws <see cref="UsageException"/> for a wrong one.</summary>
+    public static Action DeclareFlags(FlagSet flags)
+    {
+        var declared = new ControllerManagerFlags(flags);
+        return () =>
+        {
+            KnownControllers.Select(declared.Controllers.Value, declared.ToOptions(NullLogger.Instance).Gates);
+            _ = (declared.BindAddress, declared.LeaderElection.Configuration, declared.Tls());
+        };
+    }
 }

@@ -11,74 +11,58 @@ using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
 using Ballast.Scheduler.Configuration;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Scheduler;
 
 /// <summary><c>ballast kube-scheduler</c>.</summary>
 public static class KubeSchedulerCommand
 {
-    private const string Component = "kube-scheduler";
+    internal const string Component = "kube-scheduler";
 
-    public static Command Create() => ComponentCommand.Create(Component, "Assigns pods to nodes.", flags =>
+    public static Command Create() => ComponentCommand.Create(Component, "Assigns pods to nodes.", set =>
         {
-            var kubeconfig = flags.String("kubeconfig", "", "Path to kubeconfig file with authorization and master location information.");
-            var config = flags.String("config", "", "The path to the configuration file.");
-            var bindAddress = flags.String("bind-address", "0.0.0.0", "The IP address on which to listen for the --secure-port port.");
-            var securePort = flags.Int("secure-port", 10259, "The port on which to serve HTTPS with authentication and authorization.");
-            var certificate = flags.String(
-                "tls-cert-file",
-                "",
-                "File containing the x509 certificate for HTTPS; a self-signed one is generated if not given."
-            );
-            var key = flags.String("tls-private-key-file", "", "File containing the x509 private key matching --tls-cert-file.");
-            var access = new DelegatedAccessFlags(flags);
-            var gates = flags.StringSlice(
-                "feature-gates",
-                [],
-                "Features to switch on or off. Only DRADeviceTaintRules, StorageCapacityScoring and VolumeLimitScaling have an effect; "
-                    + "they are on by default in 1.37."
-            );
-            var version = new EmulatedVersionFlag(flags);
-            var election = new LeaderElectionFlags(flags, Component);
-            var earlyTakeover = new EarlyTakeoverFlag(flags);
-            flags.Accepted("profiling", "no profiling endpoint is served.");
+            var flags = new SchedulerFlags(set);
             return async (context, cancel) =>
             {
                 CpuPolicy.UseBatch();
-                BuildInfoMetric.Version = version.Version;
-                var configuration = config.Value.Length > 0 ? SchedulerFile.Load(config.Value, context) : new SchedulerConfiguration();
+                BuildInfoMetric.Version = flags.Version.Version;
+                var configuration =
+                    flags.Config.Value.Length > 0 ? SchedulerFile.Load(flags.Config.Value, context) : new SchedulerConfiguration();
                 var path =
-                    kubeconfig.Value.Length > 0 ? kubeconfig.Value
+                    flags.Kubeconfig.Value.Length > 0 ? flags.Kubeconfig.Value
                     : configuration.ClientConnection.Kubeconfig.Length > 0 ? configuration.ClientConnection.Kubeconfig
                     : throw new UsageException("--kubeconfig is required: it says where the API server is");
-                if (!IPAddress.TryParse(bindAddress.Value, out var address))
-                    throw new UsageException($"--bind-address: \"{bindAddress.Value}\" is not an IP address");
-                var serving = new SecureServing(
-                    address,
-                    securePort.Value,
-                    SecureServing.CertificateFrom(certificate.Value, key.Value, Component, address, context)
+                var certificate = SecureServing.CertificateFrom(
+                    flags.TlsCertificate.Value,
+                    flags.TlsKey.Value,
+                    Component,
+                    flags.BindAddress,
+                    context
                 );
-                var features = FeatureGates.Parse(
-                    gates.Value,
-                    [FeatureGates.DeviceTaintRules, FeatureGates.StorageCapacityScoring, FeatureGates.VolumeLimitScaling],
-                    [],
-                    version.Version,
-                    context.Logs.CreateLogger(Component)
-                );
+                var serving = new SecureServing(flags.BindAddress, flags.SecurePort.Value, certificate) { Tls = flags.Tls() };
+                var features = flags.Gates(context.Logs.CreateLogger(Component));
                 configuration.RequireGates(features);
                 return await RunAsync(
                     configuration,
                     features,
                     path,
-                    configuration.LeaderElection?.ToConfiguration() ?? election.Configuration,
-                    EarlyTakeoverAt(configuration, earlyTakeover, serving.Address, serving.Port),
+                    configuration.LeaderElection?.ToConfiguration() ?? flags.Election.Configuration,
+                    EarlyTakeoverAt(configuration, flags.EarlyTakeover, serving.Address, serving.Port),
                     serving,
-                    access,
+                    flags.Access,
                     context,
                     cancel
                 );
             };
         });
+
+    /// <summary>The result reads the parsed flags, and throws <see cref="UsageException"/> for a wrong one.</summary>
+    public static Action DeclareFlags(FlagSet set)
+    {
+        var flags = new SchedulerFlags(set);
+        return () => _ = (flags.BindAddress, flags.Tls(), flags.Gates(NullLogger.Instance), flags.Election.Configuration);
+    }
 
     /// <summary>Null if this scheduler does not agree to an early takeover. No fence stops what an extender does.</summary>
     internal static IPEndPoint? EarlyTakeoverAt(

@@ -57,6 +57,7 @@ internal static class CommandTree
         {
             ["status"] = () => StatusCommand.Create(),
             ["doctor"] = () => DoctorCommand.Create(),
+            ["support"] = () => SupportCommand.Create(),
             ["dashboard"] = () => DashboardCommand.Create(),
             ["monitoring"] = () => MonitoringCommand.Create(),
             ["remediation"] = () => RemediationCommand.Create(),

@@ -27,7 +27,7 @@ public sealed partial class PortabilityTests : ClusterTest
         "ContainerDefaults.Apply: /dev/termination-log", // a default in an object
         "VolumeDefaults.ApplyToNetworkVolumes: /etc/ceph/keyring", // the same
         "KubeletOptions..ctor: /etc/resolv.conf", // read only for real containers
-        "SecureServing.TlsOptions: CipherSuitesPolicy", // only if a flag names cipher suites
+        "TlsPolicy.get_Suites: CipherSuitesPolicy", // only if a flag names cipher suites
         "PodFolders.Delete: MountTable", // only if the folder exists, and a hollow pod has none
         ": FolderSync.After", // asks which system it is on
         ": AtomicFile.Write", // the same

@@ -1,6 +1,6 @@
 namespace Ballast.Admin.Adoption;
 
-internal static class CommandFlags
+public static class CommandFlags
 {
     /// <summary>The values by name, however they are written: <c>--v=2</c>, <c>-v 2</c>, <c>--profiling</c>.</summary>
     /// <param name="command">The program and its flags.</param>

@@ -118,7 +118,9 @@ internal sealed class HostSwitch(HostPaths paths, AdoptionRecord record, TimeSpa
             AtomicFile.Write(
                 file.Path,
                 file.Text,
-                file.Path.StartsWith(paths.Kubernetes, StringComparison.Ordinal) ? AtomicFile.Secret : AtomicFile.Public
+                file.Path == paths.KubeletConfig || file.Path.StartsWith(paths.Kubernetes, StringComparison.Ordinal)
+                    ? AtomicFile.Secret
+                    : AtomicFile.Public
             );
         AtomicFile.Folder(Path.GetDirectoryName(paths.LoadBalancerState)!);
         var kubelet = new Daemon("kubelet", record.Kubelet);

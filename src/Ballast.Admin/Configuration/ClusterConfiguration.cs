@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Client.Fencing;
@@ -56,6 +57,12 @@ public sealed record ClusterConfiguration
 
     /// <summary>Null if not said: etcd's members then repair and defragment themselves. kubeadm has no such field.</summary>
     public bool? EtcdSelfRepair { get; init; }
+
+    /// <summary>Like the flags of components, it is what the last file said. kubeadm has no such field.</summary>
+    public bool HasCisProfile { get; init; }
+
+    /// <summary>Whether the API servers verify kubelets' serving certificates.</summary>
+    public bool VerifiesKubelets => KubeletAuthorityOn(new("/")) is not null;
 
     public string DnsDomain { get; init; } = "cluster.local";
 
@@ -133,6 +140,17 @@ public sealed record ClusterConfiguration
             "etcd" => EtcdArguments,
             _ => throw new ArgumentOutOfRangeException(nameof(component), component, "no component"),
         };
+
+    /// <summary>The file that a host's API server verifies kubelets with; null if it does not.</summary>
+    public string? KubeletAuthorityOn(HostPaths paths) =>
+        CisProfile
+            .FlagsOf("kube-apiserver", this, paths)
+            .Concat(ApiServerArguments)
+            .LastOrDefault(flag => flag.Key == CisProfile.KubeletAuthorityFlag)
+            .Value
+            is { Length: > 0 } file
+            ? ExtraVolume.OnHost(file, Volumes.Where(volume => volume.Component == "kube-apiserver"))
+            : null;
 
     /// <summary>Returns a copy with one component's flags replaced.</summary>
     public ClusterConfiguration With(string component, IReadOnlyList<KeyValuePair<string, string>> arguments) =>
@@ -250,6 +268,7 @@ public sealed record ClusterConfiguration
             EvictDeadNodes = null,
             Fencing = null,
             EtcdSelfRepair = null,
+            HasCisProfile = false,
             ForwardRules = null,
             Dns = DnsSettings.None,
         };

@@ -42,6 +42,7 @@ internal static partial class ClusterDocument
             EvictDeadNodes = document[DeadNodeSetting.Field].Flag(),
             Fencing = FencingSettings.Read(document[FencingSettings.Field]),
             EtcdSelfRepair = document[EtcdSelfRepair].Flag(),
+            HasCisProfile = document[CisProfile.Field].OneOf(CisProfile.Name) is not null,
             KeyAlgorithm = document["encryptionAlgorithm"].KeyAlgorithm() ?? defaults.KeyAlgorithm,
             DnsDomain = networking["dnsDomain"].Text() ?? defaults.DnsDomain,
             ServiceSubnet = networking["serviceSubnet"].Parsed(ClusterConfiguration.Ranges) ?? defaults.ServiceSubnet,
@@ -85,6 +86,7 @@ internal static partial class ClusterDocument
             [DeadNodeSetting.Field] = cluster.EvictDeadNodes,
             [FencingSettings.Field] = cluster.Fencing?.ToJson(),
             [EtcdSelfRepair] = cluster.EtcdSelfRepair,
+            [CisProfile.Field] = cluster.HasCisProfile ? CisProfile.Name : null,
             ["encryptionAlgorithm"] = cluster.KeyAlgorithm.Name(),
             ["kubernetesVersion"] = cluster.KubernetesVersion?.GitVersion,
             ["networking"] = Map(

@@ -82,6 +82,10 @@ public sealed record ClusterFile
     /// <summary>Those of <c>init</c>.</summary>
     public IReadOnlyList<string> SkipPhases => ControlPlaneDefaults.SkipPhases;
 
+    /// <summary>The <c>kubeletExtraArgs</c> of control planes, and those of other hosts.</summary>
+    public IEnumerable<IReadOnlyList<KeyValuePair<string, string>>> KubeletArguments =>
+        [ControlPlaneDefaults.Settings.KubeletArguments, OtherDefaults.Settings.KubeletArguments];
+
     public IEnumerable<ClusterFileHost> ControlPlanes => Hosts.Where(host => host.Role == ClusterFileRole.ControlPlane);
 
     /// <summary>The hosts that have an etcd member.</summary>

@@ -40,6 +40,9 @@ public sealed record ClusterFileHost
     /// <summary>Null if the file names none: a control plane then has the usual one.</summary>
     public IReadOnlyList<V1Taint>? Taints { get; init; }
 
+    /// <summary>Further names and addresses that its kubelet's serving certificate may have.</summary>
+    public IReadOnlyList<string> CertSans { get; init; } = [];
+
     /// <summary>With the file's defaults filled in.</summary>
     public required SshSettings Ssh { get; init; }
 
@@ -63,6 +66,8 @@ public sealed record ClusterFileHost
         var address = entry["address"].HostAddress() ?? IPAddress.None;
         entry["name"].Check(name => NameRules.DnsSubdomain(HostConfiguration.NodeName(name)));
         entry["zone"].Check(NameRules.LabelValue);
+        foreach (var other in entry["certSANs"].Items())
+            other.Check(text => IPAddress.TryParse(text, out _) ? [] : NameRules.DnsSubdomain(text));
         var host = new ClusterFileHost
         {
             Name = entry["name"].Text() is { } name ? HostConfiguration.NodeName(name) : null,
@@ -71,10 +76,13 @@ public sealed record ClusterFileHost
             Zone = entry["zone"].Text(),
             Labels = entry["labels"].Entries().ToDictionary(label => label.Key, label => Label(label.Key, label.Value)),
             Taints = entry["taints"].IsSet ? TaintsIn(entry["taints"]) : null,
+            CertSans = entry["certSANs"].Texts(),
             Ssh = SshSettings.From(entry["ssh"], defaults, folder) with { Host = SshSettings.Word(entry["ssh"]["host"]) ?? $"{address}" },
         };
         foreach (var field in new[] { entry["labels"], entry["taints"] }.Where(field => !host.IsNode && !field.IsDefault()))
             field.Refuse($"a host of the role {host.RoleName} has no Node, so it has no labels or taints");
+        if (!host.IsNode)
+            entry["certSANs"].Ignore("only the kubelets of nodes request certificates");
         return host;
     }
 

@@ -123,6 +123,7 @@ internal sealed class ClusterFileReader
             ClusterName = Either(_root["name"], _shared["clusterName"]).Text() ?? cluster.ClusterName,
             KeyAlgorithm = Either(_root["keyAlgorithm"], _shared["encryptionAlgorithm"]).KeyAlgorithm() ?? cluster.KeyAlgorithm,
             EtcdSelfRepair = _root[ClusterDocument.EtcdSelfRepair].Flag(),
+            HasCisProfile = _root[CisProfile.Field].Choice(CisProfile.Name) is not null,
             ControlPlaneEndpoint = Endpoint(read, places.Endpoint, cluster.ApiPort),
             PodSubnet = places.Pods.Parsed(ClusterConfiguration.Ranges) ?? cluster.PodSubnet,
             ServiceSubnet = places.Services.Parsed(ClusterConfiguration.Ranges) ?? cluster.ServiceSubnet,
@@ -158,6 +159,7 @@ internal sealed class ClusterFileReader
             DeadNodeSetting.Field,
             FencingSettings.Field,
             ClusterDocument.EtcdSelfRepair,
+            CisProfile.Field,
         ];
         foreach (var key in own.Where(key => _shared[key].IsSet))
             _shared[key].Refuse("belongs in the first document of this file, beside hosts");

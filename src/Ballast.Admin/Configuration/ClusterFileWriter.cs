@@ -26,6 +26,7 @@ internal static class ClusterFileWriter
             ("evictDeadNodes", Take("evictDeadNodes")),
             ("fencing", Take("fencing")),
             ("backups", Backups(file.Backups)),
+            (CisProfile.Field, Take(CisProfile.Field)),
             ("keyAlgorithm", Take("encryptionAlgorithm")),
             ("encryptSecrets", file.EncryptSecrets ? true : null),
             (ClusterDocument.EtcdSelfRepair, Take(ClusterDocument.EtcdSelfRepair)),

@@ -18,6 +18,14 @@ public sealed record HostConfiguration
     /// <summary>Flags of the kubelet; each wins over the one of the same name.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> KubeletArguments { get; init; } = [];
 
+    /// <summary>Those that its <c>node-ip</c> names, if it has that flag.</summary>
+    public IEnumerable<string> NodeIPs =>
+        (KubeletArguments.LastOrDefault(flag => flag.Key == "node-ip").Value?.Split(',', StringSplitOptions.TrimEntries) ?? []).Except([
+            "",
+            "::",
+            "0.0.0.0",
+        ]);
+
     /// <summary>The zone that its kubelet registers; null for none.</summary>
     public string? Zone =>
         KubeletArguments

@@ -24,6 +24,7 @@ hosts:
 #     name: gpu-1
 #     labels: {disk: ssd}
 #     taints: ["gpu=true:NoSchedule"]
+#     certSANs: [203.0.113.5]
 #     ssh: {host: 203.0.113.5, user: root}
 
 ## The endpoint of the API: a free address of the control planes' subnet, which they hold themselves.
@@ -109,6 +110,9 @@ virtualAddress: 10.0.0.10
 #   enabled: true
 #   image: registry.example.com/traefik:v3.7.9
 #   address: 10.0.0.200
+
+## An audit log, verified kubelets and short-lived tokens, as the CIS benchmark asks. "ballast doctor --cis" checks it.
+# profile: cis
 
 # encryptSecrets: true
 # keyAlgorithm: ECDSA-P256

@@ -38,15 +38,10 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
     /// <summary>It runs on a host that Ballast has not set up, which gets nothing else of Ballast's.</summary>
     public bool IsGuest { get; init; }
 
-    /// <summary>
-    /// The command as it is started. The kubelet is started through the link of that name beside the program, if the build has one:
-    /// Longhorn and others look for a process whose first word is <c>kubelet</c>. <see cref="HostProcess.Command"/> undoes that.
-    /// </summary>
+    /// <summary>The kubelet of an older build, as after a rollback, does not take its name by itself.</summary>
     internal IReadOnlyList<string> Started =>
-        Command is [var program, "kubelet", ..]
-        && new FileInfo(Path.Join(Path.GetDirectoryName(program), "kubelet")) is { LinkTarget: "ballast" } link
-        && Path.GetFileName(program) == "ballast"
-            ? [link.FullName, .. Command.Skip(1)]
+        Command is [var program, "kubelet", ..] && ComponentLink.Find(program, ["kubelet"]) is { } link
+            ? [link, .. Command.Skip(1)]
             : Command;
 
     private string[] UnderHostName =>
@@ -65,7 +60,7 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
             return new SystemdUnit(this).EnsureRunning();
         var script = paths.Supervisor(Name);
         AtomicFile.Folder(paths.Logs);
-        AtomicFile.Write(script, Script(paths), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        AtomicFile.Write(script, Script(paths), AtomicFile.Secret);
         if (new HostProcesses(paths).List().Any(p => p.Supervises(Name)))
             return false;
         string[] command = ["setsid", "--fork", "sh", script];

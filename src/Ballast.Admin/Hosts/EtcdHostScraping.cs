@@ -53,7 +53,7 @@ public sealed class EtcdHostScraping(HostPaths paths)
         AtomicFile.Delete(Applied);
         if (certificate is not null)
             AtomicFile.Write(Bundle, BundleWith(certificate), AtomicFile.Public);
-        AtomicFile.Write(paths.KubeletConfig, configuration, AtomicFile.Public);
+        AtomicFile.Write(paths.KubeletConfig, configuration, AtomicFile.Secret);
     }
 
     private string BundleWith(string certificate) => $"{File.ReadAllText(Authority).TrimEnd()}\n{certificate}";

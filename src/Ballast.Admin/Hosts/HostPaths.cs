@@ -17,6 +17,11 @@ public sealed record HostPaths(string Root)
     /// <summary>The API server's <c>--admission-control-config-file</c>, where there is one.</summary>
     public string AdmissionConfiguration => Path.Combine(Kubernetes, "admission/config.yaml");
 
+    /// <summary>That of <c>profile: cis</c>, as is <see cref="AuditLog"/>.</summary>
+    public string AuditPolicy => Path.Combine(Kubernetes, "audit/policy.yaml");
+
+    public string AuditLog => Path.Combine(Logs, "kubernetes/audit/audit.log");
+
     /// <summary>What the host keeps of the file that it was set up with, for later commands.</summary>
     public string Settings => Path.Combine(Kubernetes, "ballast");
 

@@ -1,3 +1,5 @@
+using Ballast.ComponentBase.Processes;
+
 namespace Ballast.Admin.Hosts;
 
 /// <summary>A running process of a host.</summary>
@@ -48,11 +50,7 @@ public sealed record HostProcess(int Id, string Component, long StartTicks, bool
     {
         try
         {
-            var words = File.ReadAllText($"/proc/{Id}/cmdline").Split('\0', StringSplitOptions.RemoveEmptyEntries);
-            // See Daemon.Started.
-            if (words is [var link, "kubelet", ..] && Path.GetFileName(link) == "kubelet")
-                words[0] = Path.Join(Path.GetDirectoryName(link), "ballast");
-            return words;
+            return ComponentLink.Resolve(File.ReadAllText($"/proc/{Id}/cmdline").Split('\0', StringSplitOptions.RemoveEmptyEntries));
         }
         catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
         {

@@ -85,7 +85,7 @@ public sealed class SystemdUnit(Daemon daemon)
             SystemdShutdown.Write(daemon.Command[0]);
             SystemdRenewal.Write(daemon.Command[0]);
         }
-        AtomicFile.Write(File, Render(), AtomicFile.Public);
+        AtomicFile.Write(File, Render(), Name == "kubelet" ? AtomicFile.Secret : AtomicFile.Public);
         Systemctl.MustRun("daemon-reload");
         if (!daemon.IsGuest)
             SystemdRenewal.Enable();

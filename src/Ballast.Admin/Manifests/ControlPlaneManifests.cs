@@ -91,6 +91,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 $"--kubelet-client-certificate={paths.Pki("apiserver-kubelet-client.crt")}",
                 $"--kubelet-client-key={paths.Pki("apiserver-kubelet-client.key")}",
                 "--kubelet-preferred-address-types=InternalIP,ExternalIP,Hostname",
+                "--profiling=false",
                 $"--proxy-client-cert-file={paths.Pki("front-proxy-client.crt")}",
                 $"--proxy-client-key-file={paths.Pki("front-proxy-client.key")}",
                 "--requestheader-allowed-names=front-proxy-client",
@@ -147,6 +148,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 "--controllers=*,bootstrapsigner,tokencleaner",
                 $"--kubeconfig={paths.Kubeconfig("controller-manager.conf")}",
                 "--leader-elect=true",
+                "--profiling=false",
                 $"--requestheader-client-ca-file={paths.Pki("front-proxy-ca.crt")}",
                 $"--root-ca-file={paths.Pki("ca.crt")}",
                 $"--service-account-private-key-file={paths.Pki("sa.key")}",
@@ -177,6 +179,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 $"--client-ca-file={paths.Pki("ca.crt")}",
                 $"--kubeconfig={paths.Kubeconfig("scheduler.conf")}",
                 "--leader-elect=true",
+                "--profiling=false",
             ],
             "100m"
         )

@@ -34,6 +34,10 @@ public sealed class KubeletStartPhase : IPhase
             context.Files.KubeletConfiguration(
                 context.Discovered is null ? SharedKubeletConfiguration.Default(context.Cluster) : await SharedAsync(context, cancel)
             );
+        if (context is { IsNode: true, Neighbours: null, Cluster.VerifiesKubelets: true })
+            context.Steps.Print(
+                "This cluster verifies kubelets. If kubectl logs fails for this node, approve its request: kubectl get csr"
+            );
         var kubelet = Daemon(context);
         var hasNewVariables = SystemdUnit.IsUsedOn(context.Paths) && DaemonEnvironment.Keep(context.Paths);
         // Its supervisor would go on with the flags that it has, although they may be why the last run failed.

@@ -251,6 +251,10 @@ public sealed class CaRotation(IHostSet hostSet, ISteps steps, TimeProvider time
                         steps.Warn(
                             $"{left.Name} was signed by the old CA, and only a control plane can recreate it: ballast lb kubeconfig"
                         );
+                    if (stage != RotationStage.AcceptBoth && !await host.KubeletServing.RunAsync(token))
+                        steps.Warn(
+                            "the kubelet has no serving certificate of the new CA yet: see kubectl get csr, and approve its request"
+                        );
                 }
                 return hosts.Count == 1 ? "" : $"{hosts.Count} hosts";
             },

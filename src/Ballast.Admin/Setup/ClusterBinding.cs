@@ -51,6 +51,13 @@ internal sealed record ClusterBinding(string Name, string Role, Rbacv1Subject Su
 
     public static ClusterBinding Provisioner { get; } = OfAccount("ballast:local-path-provisioner", "local-path-provisioner");
 
+    /// <summary>Only a cluster with a <see cref="NodeAddressRecord"/> has it.</summary>
+    public static ClusterBinding ServingApprover { get; } =
+        OfAccount("system:certificates.k8s.io:kubelet-serving-approver", "certificate-controller") with
+        {
+            Name = "ballast:kubelet-serving-approver",
+        };
+
     public static IReadOnlyList<ClusterBinding> All { get; } =
     [
         Admins,

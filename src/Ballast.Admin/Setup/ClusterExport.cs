@@ -85,7 +85,8 @@ public sealed class ClusterExport(ApiClient api)
     private async Task<string?> KubeletAsync(ClusterConfiguration cluster, CancellationToken cancel) =>
         await SharedKubeletConfiguration.FindAsync(api, cancel) is { } text
         && !JsonNode.DeepEquals(
-            YamlDocument.ParseAll(text) is [var first, ..] ? first.Value : null,
+            // An older build has stored fewer defaults.
+            YamlDocument.ParseAll(SharedKubeletConfiguration.Default(cluster with { KubeletConfiguration = text }))[0].Value,
             YamlDocument.ParseAll(SharedKubeletConfiguration.Default(cluster))[0].Value
         )
             ? text

@@ -27,6 +27,7 @@ public static class ClusterObjects
 
     private const string EtcdSelfRepairKey = nameof(ClusterConfiguration.EtcdSelfRepair);
     private const string AdditionalEndpointsKey = nameof(ClusterConfiguration.AdditionalEndpoints);
+    private const string ProfileKey = "Profile";
     private const string ForwardRulesKey = nameof(ClusterConfiguration.ForwardRules);
 
     /// <summary>Its key with kube-proxy's configuration, if the cluster has one. Every joining host may read this ConfigMap.</summary>
@@ -75,6 +76,8 @@ public static class ClusterObjects
             data[DeadNodeSetting.Key] = evicts ? "true" : "false";
         if (cluster.EtcdSelfRepair is { } repairs)
             data[EtcdSelfRepairKey] = repairs ? "true" : "false";
+        if (cluster.HasCisProfile)
+            data[ProfileKey] = CisProfile.Name;
         if (cluster.ForwardRules is { } rules)
             data[ForwardRulesKey] = rules;
         if (cluster.Fencing is { } fencing)
@@ -182,6 +185,7 @@ public static class ClusterObjects
                 EvictDeadNodes = DeadNodeSetting.In(map),
                 Dns = DnsSettings.In(map.Data),
                 AdditionalEndpoints = map.Data.TryGetValue(AdditionalEndpointsKey, out var endpoints) ? ParseEndpoints(endpoints) : [],
+                HasCisProfile = map.Data.TryGetValue(ProfileKey, out var profile) && profile == CisProfile.Name,
                 ForwardRules = map.Data.TryGetValue(ForwardRulesKey, out var rules) ? rules : null,
                 EtcdSelfRepair = map.Data.TryGetValue(EtcdSelfRepairKey, out var repairs) ? repairs == "true" : null,
                 Fencing = FencingSettings.In(map, problems => new ClusterException(problems)),
@@ -215,7 +219,8 @@ public static class ClusterObjects
         var hasLostDns = cluster.Dns == DnsSettings.None && map.Data.Remove(DnsSettings.Key);
         var hasLostEndpoints = cluster.AdditionalEndpoints.Count == 0 && map.Data.Remove(AdditionalEndpointsKey);
         var hasLostBgp = cluster.Bgp is null && map.Data.Remove(BgpSettings.Key);
-        if (changed.Count == 0 && !hasLostDns && !hasLostEndpoints && !hasLostBgp)
+        var hasLostProfile = !cluster.HasCisProfile && map.Data.Remove(ProfileKey);
+        if (changed.Count == 0 && !hasLostProfile && !hasLostDns && !hasLostEndpoints && !hasLostBgp)
             return;
         changed.ForEach(entry => map.Data[entry.Key] = entry.Value);
         await maps.UpdateAsync(map, cancel);

@@ -195,13 +195,16 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     /// <param name="etcdUrls">The client URL of every member.</param>
     /// <param name="s3">Is the target a bucket, with credentials on this host?</param>
     public StaticPod BackupControllerPod(BackupSettings settings, IReadOnlyList<string> etcdUrls, bool s3) =>
-        Manifests.BackupController(
-            settings,
-            etcdUrls,
-            s3,
-            cluster.ExternalEtcd?.On(_paths),
-            cluster.ApiServerArguments.LastOrDefault(a => a.Key == "etcd-prefix").Value ?? ControlPlaneManifests.DefaultEtcdPrefix
-        );
+        Manifests
+            .BackupController(
+                settings,
+                etcdUrls,
+                s3,
+                cluster.ExternalEtcd?.On(_paths),
+                cluster.ApiServerArguments.LastOrDefault(a => a.Key == "etcd-prefix").Value ?? ControlPlaneManifests.DefaultEtcdPrefix
+            )
+            .With(CisProfile.FlagsOf(BackupSettings.Component, cluster, _paths))
+            .With([.. cluster.ApiServerArguments.Where(flag => flag.Key is "tls-min-version" or "tls-cipher-suites")]);
 
     /// <param name="shared">What all hosts of the cluster have in common, where there is an API server to register with.</param>
     public void KubeletConfiguration(string shared)
@@ -211,7 +214,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
             return;
         var text = SharedKubeletConfiguration.On(host, shared, Patches);
         NewPatches?.KeepOn(_paths);
-        AtomicFile.Write(_paths.KubeletConfig, text, AtomicFile.Public);
+        AtomicFile.Write(_paths.KubeletConfig, text, AtomicFile.Secret);
     }
 
     /// <summary>For a kubelet that only runs its manifests, and relays their metrics.</summary>
@@ -227,13 +230,17 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
                 kind: KubeletConfiguration
                 address: {host.Address}
                 authentication:
+                  anonymous:
+                    enabled: false
                   x509:
                     clientCAFile: {_paths.Pki(_paths.IsExternalEtcd ? "etcd/ca.crt" : "ca.crt")}
+                authorization:
+                  mode: Webhook
                 port: 10250
                 staticPodPath: {_paths.Manifests}
 
                 """,
-                AtomicFile.Public
+                AtomicFile.Secret
             );
         }
     }
@@ -243,12 +250,17 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     {
         foreach (var component in ClusterConfiguration.Components.Append(HostProxy.Component).Where(c => File.Exists(_paths.Manifest(c))))
             Prepare(component);
+        // Builds up to 0.10.0 let everybody read it.
+        if (File.Exists(_paths.KubeletConfig))
+            File.SetUnixFileMode(_paths.KubeletConfig, AtomicFile.Secret);
     }
 
     private void Prepare(string component)
     {
         foreach (var volume in cluster.Volumes.Where(volume => volume.Component == component))
             volume.Prepare();
+        if (cluster.HasCisProfile)
+            CisFiles.Prepare(component, _paths);
         if (component == HostProxy.Component && cluster.ProxyConfiguration is { } proxy)
             Keep(_paths.ProxyConfig, proxy);
     }
@@ -263,6 +275,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
             }
         )
             .With(ManifestVersion.FlagsOf(pod.Component, cluster.ServedVersion))
+            .With(CisProfile.FlagsOf(pod.Component, cluster, _paths))
             .With(cluster.ArgumentsOf(pod.Component));
 
     private void Keep(string setting, string text)

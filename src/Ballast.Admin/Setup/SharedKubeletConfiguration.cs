@@ -26,6 +26,9 @@ public static class SharedKubeletConfiguration
             ? YamlWriter.Write(MergePatch.Apply(Fields(Defaults(cluster)), Fields(given)))
             : Defaults(cluster);
 
+    public static bool RequestsServingCertificates(ClusterConfiguration cluster) =>
+        Fields(Default(cluster))["serverTLSBootstrap"]?.ToString() == "true";
+
     private static string Defaults(ClusterConfiguration cluster) =>
         $"""
             apiVersion: kubelet.config.k8s.io/v1beta1
@@ -35,13 +38,15 @@ public static class SharedKubeletConfiguration
                 enabled: false
               x509:
                 clientCAFile: /etc/kubernetes/pki/ca.crt
+            authorization:
+              mode: Webhook
             clusterDNS:
             - {cluster.DnsAddress}
             clusterDomain: {cluster.DnsDomain}
             port: 10250
             rotateCertificates: true
             staticPodPath: /etc/kubernetes/manifests
-
+            {(cluster.HasCisProfile ? CisProfile.KubeletFields : "")}
             """;
 
     internal static V1ConfigMap NewMap(ClusterConfiguration cluster) =>

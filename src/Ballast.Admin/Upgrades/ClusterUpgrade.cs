@@ -1,3 +1,4 @@
+using Ballast.Admin.Certificates;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
@@ -69,6 +70,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
                     var current = await ClusterObjects.ConfigurationAsync(api, token);
                     var wanted = change.On(current);
                     await RefuseLossAsync(api, current, wanted, change.Force, token);
+                    await RefuseUnverifiedKubeletsAsync(api, current, wanted, token);
                     var objects = new ClusterObjectsUpgrade(hostSet, program, steps, time);
                     if (DnsChecks.WhyUnused(wanted) is { } unused)
                         steps.Warn($"dns {unused}");
@@ -126,6 +128,29 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
             {
                 Hint = "change or delete them; or add --force, and they stay stored but may stop working",
             };
+    }
+
+    private async Task RefuseUnverifiedKubeletsAsync(
+        ApiClient api,
+        ClusterConfiguration current,
+        ClusterConfiguration wanted,
+        CancellationToken cancel
+    )
+    {
+        if (
+            KubeletVerification.Of(wanted, hostSet.First, api, time) is not { } kubelets
+            || current.KubeletAuthorityOn(hostSet.First) == wanted.KubeletAuthorityOn(hostSet.First)
+        )
+            return;
+        await steps.RunAsync(
+            "Verify the kubelets' certificates",
+            async token =>
+            {
+                await kubelets.RequireAsync("kubectl logs and exec would fail: the API servers were not changed", token);
+                return "";
+            },
+            cancel
+        );
     }
 
     /// <param name="api">The API, fenced by the change lock if one is held.</param>

@@ -31,6 +31,7 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                 Volumes = File.Volumes,
                 Variables = File.Variables,
                 Dns = File.Dns,
+                HasCisProfile = File.HasCisProfile,
                 ForwardRules = File.ForwardRules ?? current.ForwardRules,
                 LoadBalancerServices = File.LoadBalancerServices ?? current.LoadBalancerServices,
                 EvictDeadNodes = File.EvictDeadNodes ?? current.EvictDeadNodes,

@@ -12,11 +12,12 @@ using k8s.Models;
 namespace Ballast.Admin.Upgrades;
 
 /// <summary>Gives a machine's kubelet the flags and the configuration that it would get if it joined now. Its pods go on running.</summary>
+/// <param name="settings">Null to keep its flags.</param>
 /// <param name="program">Full path of the ballast executable.</param>
 public sealed class KubeletChange(
     HostPaths paths,
     ClusterConfiguration cluster,
-    HostConfiguration settings,
+    HostConfiguration? settings,
     string program,
     ISteps steps,
     TimeProvider time
@@ -31,6 +32,9 @@ public sealed class KubeletChange(
     private static readonly string[] AtRegistration = ["--node-labels=", "--register-with-taints="];
 
     private readonly Host _host = HostIdentity.Read(paths);
+
+    /// <summary>An administrator's kubeconfig to use in place of the host's own, for a host of <c>up</c>.</summary>
+    public string? Kubeconfig { get; init; }
 
     /// <summary>Takes the networks from the running cluster, since a file may leave them out.</summary>
     /// <exception cref="ClusterException">The API does not answer, or the file asks for what a cluster cannot change.</exception>
@@ -99,7 +103,7 @@ public sealed class KubeletChange(
         // First, so that a run that is killed here still finds this host's files to differ.
         if (HostIdentity.IsControlPlane(paths))
         {
-            using var admin = ClientFactory.Create(paths.Kubeconfig("admin.conf"), "ballast");
+            using var admin = ClientFactory.Create(Kubeconfig ?? paths.Kubeconfig("admin.conf"), "ballast");
             await StoreAsync(admin, cancel);
         }
         try
@@ -115,15 +119,17 @@ public sealed class KubeletChange(
 
     private async Task RestartAsync(Daemon kubelet, string configuration, CancellationToken cancel)
     {
-        AtomicFile.Write(paths.KubeletConfig, configuration, AtomicFile.Public);
+        AtomicFile.Write(paths.KubeletConfig, configuration, AtomicFile.Secret);
         KubeletDaemon.KeepFlags(kubelet, paths);
         await kubelet.RestartAsync(paths, time, cancel);
-        using var api = ClientFactory.Create(paths.Kubeconfig("kubelet.conf"), "ballast");
+        using var api = ClientFactory.Create(Kubeconfig ?? paths.Kubeconfig("kubelet.conf"), "ballast");
         await new KubeletHealth(_host, api, time).WaitAsync(Timeout, cluster.PodNetworkDisabled ? TimeSpan.Zero : Timeout / 3, cancel);
     }
 
     private Daemon Wanted()
     {
+        if (settings is null)
+            return KubeletDaemon.Kept(paths, program);
         using var context = new PhaseContext(
             cluster,
             _host,

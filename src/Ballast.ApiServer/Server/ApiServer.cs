@@ -238,6 +238,7 @@ public sealed class ApiServer : IAsyncDisposable
         _web = new SecureServing(options.BindAddress, options.SecurePort, certificate)
         {
             RequestClientCertificate = true,
+            Tls = options.Tls,
             LargeBuffers = true,
             Handshakes = _handshakes,
             BeforeTls = _tracing is null

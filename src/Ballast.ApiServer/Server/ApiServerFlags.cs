@@ -7,6 +7,7 @@ using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Serving;
 
 namespace Ballast.ApiServer.Server;
 
@@ -27,6 +28,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<string> _tlsCertFile;
     private readonly Flag<string> _tlsPrivateKeyFile;
     private readonly Flag<string> _certDirectory;
+    private readonly Func<TlsPolicy> _tls;
     private readonly Flag<string> _clientCaFile;
     private readonly Flag<string> _requestHeaderCaFile;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderAllowedNames;
@@ -41,6 +43,9 @@ internal sealed class ApiServerFlags
     private readonly Flag<IReadOnlyList<string>> _issuers;
     private readonly Flag<IReadOnlyList<string>> _serviceAccountKeys;
     private readonly Flag<string> _signingKey;
+    private readonly Flag<bool> _tokenLookup;
+    private readonly Flag<TimeSpan> _maxTokenExpiration;
+    private readonly Flag<bool> _extendTokenExpiration;
     private readonly Flag<IReadOnlyList<string>> _audiences;
     private readonly Flag<IReadOnlyList<string>> _serviceRange;
     private readonly Flag<string> _nodePortRange;
@@ -101,6 +106,7 @@ internal sealed class ApiServerFlags
             "",
             "File containing the default x509 private key matching --tls-cert-file."
         );
+        _tls = TlsPolicy.DeclareFlags(flags);
         _certDirectory = flags.String(
             "cert-dir",
             "",
@@ -152,6 +158,21 @@ internal sealed class ApiServerFlags
             "service-account-signing-key-file",
             "",
             "Path to the file that contains the current private key of the service account token issuer."
+        );
+        _tokenLookup = flags.Bool(
+            "service-account-lookup",
+            true,
+            "Accept the token of a Secret only while that Secret and its account exist."
+        );
+        _maxTokenExpiration = flags.Duration(
+            "service-account-max-token-expiration",
+            TimeSpan.Zero,
+            "Shorten requests for tokens to this lifetime, which is at least 1h; 0 for no limit."
+        );
+        _extendTokenExpiration = flags.Bool(
+            "service-account-extend-token-expiration",
+            true,
+            "Let pods' default tokens last a year, whatever the maximum, for programs that never read theirs again."
         );
         _audiences = flags.StringSlice(
             "api-audiences",
@@ -308,6 +329,7 @@ internal sealed class ApiServerFlags
             SecurePort = Port(_securePort),
             TlsCertFile = _tlsCertFile.Value,
             TlsPrivateKeyFile = _tlsPrivateKeyFile.Value,
+            Tls = _tls(),
             CertDirectory = _certDirectory.Value,
             ClientCaFile = _clientCaFile.Value,
             RequestHeaderClientCaFile = _requestHeaderCaFile.Value,
@@ -323,6 +345,9 @@ internal sealed class ApiServerFlags
             ServiceAccountIssuers = _issuers.Value,
             ServiceAccountKeyFiles = _serviceAccountKeys.Value,
             ServiceAccountSigningKeyFile = _signingKey.Value,
+            ServiceAccountLookup = _tokenLookup.Value,
+            ServiceAccountMaxTokenExpiration = TokenLifetime(_maxTokenExpiration),
+            ServiceAccountExtendTokenExpiration = _extendTokenExpiration.Value,
             ApiAudiences = _audiences.Value,
             ServiceClusterIpRanges = Ranges(_serviceRange),
             ServiceNodePortRange = _nodePortRange.Value,
@@ -376,6 +401,14 @@ internal sealed class ApiServerFlags
 
     private static TimeSpan Positive(Flag<TimeSpan> flag) =>
         flag.Value > TimeSpan.Zero ? flag.Value : throw new UsageException($"--{flag.Name} must be greater than 0");
+
+    private static TimeSpan? TokenLifetime(Flag<TimeSpan> flag) =>
+        flag.Value.TotalSeconds switch
+        {
+            0 => null,
+            >= 3600 and <= 1L << 32 => flag.Value,
+            _ => throw new UsageException($"--{flag.Name} must be between 1 hour and 2^32 seconds"),
+        };
 
     private static IReadOnlyList<string> Ranges(Flag<IReadOnlyList<string>> flag)
     {

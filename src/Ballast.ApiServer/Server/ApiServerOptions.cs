@@ -3,6 +3,7 @@ using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
 using Ballast.ComponentBase;
+using Ballast.ComponentBase.Serving;
 
 namespace Ballast.ApiServer.Server;
 
@@ -36,6 +37,8 @@ public sealed record ApiServerOptions
 
     public string TlsPrivateKeyFile { get; init; } = "";
 
+    public TlsPolicy Tls { get; init; } = TlsPolicy.Default;
+
     public string CertDirectory { get; init; } = "";
 
     public string ClientCaFile { get; init; } = "";
@@ -66,6 +69,13 @@ public sealed record ApiServerOptions
     public IReadOnlyList<string> ServiceAccountKeyFiles { get; init; } = [];
 
     public string ServiceAccountSigningKeyFile { get; init; } = "";
+
+    public bool ServiceAccountLookup { get; init; } = true;
+
+    /// <summary>Null for no limit.</summary>
+    public TimeSpan? ServiceAccountMaxTokenExpiration { get; init; }
+
+    public bool ServiceAccountExtendTokenExpiration { get; init; } = true;
 
     public IReadOnlyList<string> ApiAudiences { get; init; } = [];
 

@@ -41,7 +41,12 @@ internal static class SecurityOptions
                 options.ApiAudiences.Count > 0 ? options.ApiAudiences : options.ServiceAccountIssuers,
                 TokenKeys.Public(keys),
                 TokenKeys.Signing(signing)
-            );
+            )
+            {
+                LooksUpSecrets = options.ServiceAccountLookup,
+                MaxExpiration = options.ServiceAccountMaxTokenExpiration,
+                ExtendExpiration = options.ServiceAccountExtendTokenExpiration,
+            };
         }
     }
 

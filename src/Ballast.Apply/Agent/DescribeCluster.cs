@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.Admin;
+using Ballast.Admin.Certificates;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
@@ -45,6 +46,11 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
                 Hosts = [.. hosts, .. alone.Select(member => new KnownHost(member.Called, AddressOf(member), role, null, FactsOf(member)))],
                 ExternalEtcd = current.ExternalEtcd?.Endpoints,
                 OverridesEtcdServers = current.ApiServerArguments.Any(flag => flag.Key == ControlPlaneEtcd.Flag),
+                NodeAddresses = await new NodeAddressRecord(api).ReadAsync(cancel),
+                VerifiesKubelets = current.VerifiesKubelets,
+                RefusesKubelets =
+                    KubeletVerification.Of(current, agent.Paths, api, agent.Time) is { } kubelets
+                    && await kubelets.RefusedAsync(cancel) is not [],
                 IsRotatingCas = await CaRotation.IsUnderWayAsync(api, cancel),
                 AreSecretsEncrypted = await KeyRotation.AreSecretsEncryptedAsync(agent.Paths, api, cancel),
                 Backups = await BackupSettingsMap.FindAsync(api, cancel),

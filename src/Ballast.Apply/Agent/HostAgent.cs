@@ -123,6 +123,8 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(ReadEtcdKey), nameof(ReadEtcdKey))]
 [JsonDerivedType(typeof(WriteEtcdKey), nameof(WriteEtcdKey))]
 [JsonDerivedType(typeof(LabelNodes), nameof(LabelNodes))]
+[JsonDerivedType(typeof(RecordNodeAddresses), nameof(RecordNodeAddresses))]
+[JsonDerivedType(typeof(VerifyKubelets), nameof(VerifyKubelets))]
 [JsonDerivedType(typeof(StoreEndpoints), nameof(StoreEndpoints))]
 [JsonDerivedType(typeof(UpdateEndpoint), nameof(UpdateEndpoint))]
 [JsonDerivedType(typeof(ConfigureBgp), nameof(ConfigureBgp))]

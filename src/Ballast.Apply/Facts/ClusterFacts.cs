@@ -29,6 +29,14 @@ internal sealed record ClusterFacts
     /// <summary>An extra flag names the API servers' members.</summary>
     public bool OverridesEtcdServers { get; init; }
 
+    /// <summary>What is on record for the approval of kubelets' serving certificates.</summary>
+    public IReadOnlyDictionary<string, string> NodeAddresses { get; init; } = new Dictionary<string, string>();
+
+    public bool VerifiesKubelets { get; init; }
+
+    /// <summary>Whether the API servers refuse the certificate of any kubelet.</summary>
+    public bool RefusesKubelets { get; init; }
+
     public bool IsRotatingCas { get; init; }
 
     /// <summary>False also while a rotation of their key is in progress.</summary>

@@ -74,6 +74,9 @@ internal sealed record SurveyedHost(string Name, string Address, ClusterFileRole
 
     public string? Zone { get; init; }
 
+    /// <summary>What its kubelet's serving certificate may name, beside its name and its address.</summary>
+    public IReadOnlyList<string> CertSans { get; init; } = [];
+
     /// <summary>Why there are no facts.</summary>
     public string Error { get; init; } = "";
 

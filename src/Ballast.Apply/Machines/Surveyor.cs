@@ -122,6 +122,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
         {
             Metadata = NodeMetadata.Of(entry),
             Zone = _file.SettingsOf(entry).Zone,
+            CertSans = [.. _file.SettingsOf(entry).NodeIPs, .. entry.CertSans],
         };
         if (host.Error is { } error)
             return Failed(error);

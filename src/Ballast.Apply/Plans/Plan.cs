@@ -99,4 +99,6 @@ public enum StepAction
     ConfigureBgp,
     StoreBgp,
     EncryptSecrets,
+    RecordNodeAddresses,
+    VerifyKubelets,
 }

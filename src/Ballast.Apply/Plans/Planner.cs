@@ -26,6 +26,7 @@ internal sealed class Planner
     private readonly List<string> _problems = [];
     private readonly List<string> _warnings = [];
     private readonly List<string> _kept = [];
+    private readonly HashSet<ClusterFileRole> _configured = [];
 
     private Planner(Survey survey)
     {
@@ -52,10 +53,12 @@ internal sealed class Planner
         var etcd = new EtcdPlanner(_survey, _roster);
         var addOns = new AddOnPlanner(_survey);
         var bgp = new BgpPlanner(_survey, [.. Running]);
+        var kubelets = new KubeletCertificatePlanner(_survey, _roster);
         _problems.AddRange(new HostChecks(_survey, _roster).Problems());
         _problems.AddRange(etcd.Problems());
         _problems.AddRange(_endpoint.Problems());
         _problems.AddRange(monitoring.Problems());
+        _problems.AddRange(kubelets.Problems(Running));
         _warnings.AddRange(Reached.SelectMany(h => h.Facts!.Warnings.Select(warning => $"{h.Name}: {warning}")));
         _warnings.AddRange(_survey.Cluster?.Warnings ?? []);
         _warnings.AddRange(_endpoint.Warnings());
@@ -68,6 +71,7 @@ internal sealed class Planner
         ForgetReplaced();
         Remove(_roster.Unlisted.Where(k => !k.IsAlive));
         Create();
+        _steps.AddRange(kubelets.Record());
         _steps.AddRange(bgp.Steps());
         _steps.AddRange(_endpoint.Steps());
         Join(ClusterFileRole.Etcd, StepAction.JoinEtcd);
@@ -75,6 +79,8 @@ internal sealed class Planner
         Join(ClusterFileRole.ControlPlane, StepAction.JoinControlPlane);
         _steps.AddRange(etcd.Keys());
         Join(ClusterFileRole.Witness, StepAction.JoinWitness);
+        if (kubelets.BeginsToVerify)
+            ConfigureKubelets(ClusterFileRole.ControlPlane, ClusterFileRole.Worker);
         UpgradeControlPlanes();
         ConfigureKubelets(ClusterFileRole.ControlPlane);
         Join(ClusterFileRole.Worker, StepAction.JoinWorker);
@@ -89,6 +95,7 @@ internal sealed class Planner
         var areHostsChanging = _survey.Cluster is not null && _steps.Count > 0;
         _problems.AddRange(addOns.Problems(areHostsChanging));
         _steps.AddRange(addOns.Steps());
+        _steps.AddRange(kubelets.Verification(_steps));
         _warnings.AddRange(_steps.SelectMany(step => LocalVolumesOf(step.Known)));
         CheckQuorum();
         CheckRotation();
@@ -143,8 +150,10 @@ internal sealed class Planner
             gone.Node is null ? "etcd member"
             : gone.Member is null ? "node"
             : "etcd member and node";
-        _steps.Add(new(gone.Name, StepAction.Forget, $"Remove its {what}: {why}") { Known = gone });
+        _steps.Add(new(gone.Name, StepAction.Forget, $"Remove its {what}{Revocation(gone)}: {why}") { Known = gone });
     }
+
+    private static string Revocation(KnownHost gone) => gone.Node is null ? "" : ", and revoke its kubelet's certificates";
 
     private void Remove(IEnumerable<KnownHost> unlisted)
     {
@@ -158,7 +167,11 @@ internal sealed class Planner
                 _problems.Add($"{known.Name} cannot be removed: its address is the cluster's endpoint; change that in a run of its own");
             else if (machine?.Facts is { } facts && facts.Setup?.Name == known.Name && IsOwn(facts))
                 _steps.Add(
-                    new(known.Name, StepAction.Remove, known is { IsAlive: true, Node: not null } ? "Drain and reset" : "Reset")
+                    new(
+                        known.Name,
+                        StepAction.Remove,
+                        (known is { IsAlive: true, Node: not null } ? "Drain and reset" : "Reset") + Revocation(known)
+                    )
                     {
                         Known = known,
                     }
@@ -285,14 +298,17 @@ internal sealed class Planner
         }
     }
 
-    /// <summary>A control plane also stores the settings, for the hosts that join after it.</summary>
-    private void ConfigureKubelets(ClusterFileRole role)
+    /// <summary>Once for each role. A control plane also stores the settings, for the hosts that join after it.</summary>
+    private void ConfigureKubelets(params ClusterFileRole[] roles)
     {
-        var differing = Running.Where(h => h.Role == role && h.Facts!.KubeletChanges.Count > 0).ToList();
-        foreach (var host in differing)
-            Add(host, StepAction.ConfigureKubelet, $"Restart the kubelet: {string.Join(", ", host.Facts!.KubeletChanges)}");
-        foreach (var host in _joining.Where(h => h.Role == role && role == ClusterFileRole.ControlPlane && differing.Count > 0))
-            Add(host, StepAction.ConfigureKubelet, "Give the kubelet the file's settings");
+        foreach (var role in roles.Where(_configured.Add))
+        {
+            var differing = Running.Where(h => h.Role == role && h.Facts!.KubeletChanges.Count > 0).ToList();
+            foreach (var host in differing)
+                Add(host, StepAction.ConfigureKubelet, $"Restart the kubelet: {string.Join(", ", host.Facts!.KubeletChanges)}");
+            foreach (var host in _joining.Where(h => h.Role == role && role == ClusterFileRole.ControlPlane && differing.Count > 0))
+                Add(host, StepAction.ConfigureKubelet, "Give the kubelet the file's settings");
+        }
     }
 
     /// <summary>A Node is in the API, so a host that is down gets its labels too.</summary>

@@ -56,6 +56,10 @@ internal sealed class PlanRunner(
             StepAction.StoreBgp => EachAsync(stage, 1, _ =>
                 hosts.ControlPlane.AskAsync(new StoreBgp(ClusterDocuments.Of(survey.Configuration)), cancel)
             ),
+            StepAction.RecordNodeAddresses => EachAsync(stage, 1, _ =>
+                hosts.ControlPlane.AskAsync(new RecordNodeAddresses(new KubeletCertificatePlanner(survey, new(survey)).Changes()), cancel)
+            ),
+            StepAction.VerifyKubelets => EachAsync(stage, 1, _ => hosts.ControlPlane.AskAsync(new VerifyKubelets(), cancel)),
             StepAction.Label => LabelAsync(stage, cancel),
             StepAction.Backups => ScheduleBackupsAsync(stage, cancel),
             StepAction.LoadImages => AddOnsAsync(options.Parallel),

@@ -151,6 +151,7 @@ public static class BackupControllerCommand
             new SecureServing(address, flags.SecurePort.Value, SecureServing.CertificateFrom("", "", Component, address, context))
             {
                 RequestClientCertificate = authority is not null,
+                Tls = flags.Tls(),
             },
             [check],
             new DelegatedAccess(authority, authentication: null, authorization: null, context).AuthorizeMetricsAsync
@@ -210,6 +211,8 @@ public static class BackupControllerCommand
         public Flag<string> Schedule { get; } = flags.String("schedule", "", "When a backup is due: cron's five fields, in UTC.");
 
         public Flag<int> SecurePort { get; } = flags.Int("secure-port", 10261, "The port on which to serve HTTPS.");
+
+        public Func<TlsPolicy> Tls { get; } = TlsPolicy.DeclareFlags(flags);
 
         public Flag<string> Target { get; } =
             flags.String(

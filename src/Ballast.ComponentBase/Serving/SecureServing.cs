@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.ComponentBase.Commands;
 using Microsoft.AspNetCore.Builder;
@@ -28,24 +27,13 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
     // Upstream's. With Kestrel's 10 s, a busy server drops handshakes that their clients have already finished.
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(32);
 
-    private static readonly TlsCipherSuite[] Tls13Suites =
-    [
-        TlsCipherSuite.TLS_AES_128_GCM_SHA256,
-        TlsCipherSuite.TLS_AES_256_GCM_SHA384,
-        TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256,
-    ];
-
     /// <summary>
     /// Asks clients for a certificate, and lets the connection through without one. A certificate that comes is not judged here: the
     /// authenticator does that, against the client CA as it is at that moment.
     /// </summary>
     public bool RequestClientCertificate { get; init; }
 
-    /// <summary>Refuses TLS 1.2 too.</summary>
-    public bool RequiresTls13 { get; init; }
-
-    /// <summary>The cipher suites of TLS 1.2; empty for the machine's default. As in Go, those of TLS 1.3 cannot be chosen.</summary>
-    public IReadOnlyList<TlsCipherSuite> CipherSuites { get; init; } = [];
+    public TlsPolicy Tls { get; init; } = TlsPolicy.Default;
 
     /// <summary>For a server of large answers: buffers as large as a TLS record.</summary>
     public bool LargeBuffers { get; init; }
@@ -161,8 +149,8 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
     private SslServerAuthenticationOptions TlsOptions() =>
         new()
         {
-            EnabledSslProtocols = RequiresTls13 ? SslProtocols.Tls13 : SslProtocols.Tls12 | SslProtocols.Tls13,
-            CipherSuitesPolicy = CipherSuites.Count == 0 ? null : new(CipherSuites.Union(Tls13Suites)),
+            EnabledSslProtocols = Tls.Protocols,
+            CipherSuitesPolicy = Tls.Suites,
             ServerCertificateContext = Chains.GetValue(Certificate(), own =>
                 SslStreamCertificateContext.Create(own, Intermediates.Of(own), offline: true)
             ),

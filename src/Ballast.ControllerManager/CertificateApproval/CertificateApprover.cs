@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using Ballast.Client;
 using Ballast.Client.Controllers;
+using Ballast.Client.Events;
 using Ballast.Client.Informers;
+using Ballast.Client.Nodes;
 using Ballast.ControllerManager.Certificates;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -10,8 +12,8 @@ namespace Ballast.ControllerManager.CertificateApproval;
 
 /// <summary>
 /// Approves kubelets' requests for client certificates, if the requester may create <c>certificatesigningrequests/selfnodeclient</c>
-/// (the node that the certificate is for) or <c>/nodeclient</c> (anyone else, like the holder of a bootstrap token). All other requests
-/// wait for manual approval.
+/// (the node that the certificate is for) or <c>/nodeclient</c> (anyone else, like the holder of a bootstrap token). It also approves
+/// their serving certificates, for the names in <see cref="NodeAddresses"/>. All other requests wait for manual approval.
 /// </summary>
 public sealed class CertificateApprover : IController
 {
@@ -20,6 +22,7 @@ public sealed class CertificateApprover : IController
     private readonly ControllerContext _context;
     private readonly ResourceClient<V1CertificateSigningRequest> _client;
     private readonly Informer<V1CertificateSigningRequest> _requests;
+    private readonly Informer<V1ConfigMap> _addresses;
     private readonly ControllerLoop<string> _loop;
     private readonly ILogger _logger;
 
@@ -31,22 +34,49 @@ public sealed class CertificateApprover : IController
         _requests = context.Informers.For<V1CertificateSigningRequest>();
         _loop = context.Loop<string>("certificate_approver", SyncAsync);
         _requests.AddHandler(r => _loop.Queue.Add(r.Metadata.Name), (_, r) => _loop.Queue.Add(r.Metadata.Name));
+        _addresses = context.Informers.For<V1ConfigMap>(ListScope.One(NodeAddresses.Namespace, NodeAddresses.Name));
+        _addresses.AddHandler(_ => QueueAll(), (_, _) => QueueAll());
     }
 
     public Task RunAsync(CancellationToken cancel) => _loop.RunAsync(Workers, cancel);
+
+    private void QueueAll()
+    {
+        foreach (var request in _requests.Store.List())
+            _loop.Queue.Add(request.Metadata.Name);
+    }
 
     private async Task SyncAsync(string name, CancellationToken cancel)
     {
         if (_requests.Store.Get("", name) is not { } csr || csr.IsIssued || csr.IsApproved || csr.IsDenied)
             return;
-        if (!TryRead(csr, out var asked) || !SignerRules.IsKubeletClient(csr, asked))
+        if (!TryRead(csr, out var asked))
             return;
+        if (SignerRules.IsKubeletClient(csr, asked))
+            await ApproveClientAsync(csr, asked, cancel);
+        else if (csr.Spec.SignerName == SignerNames.KubeletServing)
+            await ApproveServingAsync(csr, asked, cancel);
+    }
+
+    /// <summary>It denies nothing: an administrator or another approver may know more.</summary>
+    private async Task ApproveServingAsync(V1CertificateSigningRequest csr, RequestedCertificate asked, CancellationToken cancel)
+    {
+        if (_addresses.Store.Get(NodeAddresses.Namespace, NodeAddresses.Name) is not { } addresses)
+            return;
+        if (ServingRequests.Objection(csr, asked, addresses) is { } objection)
+            _context.Events.Event(csr, EventType.Warning, "NotApproved", objection);
+        else
+            await ApproveAsync(csr, $"Auto approving kubelet serving certificate for the names in {NodeAddresses.Name}.", cancel);
+    }
+
+    private async Task ApproveClientAsync(V1CertificateSigningRequest csr, RequestedCertificate asked, CancellationToken cancel)
+    {
         if (csr.Spec.Username == asked.Subject.CommonName && await MayAsync(csr, "selfnodeclient", cancel))
             await ApproveAsync(csr, "Auto approving self kubelet client certificate after SubjectAccessReview.", cancel);
         else if (await MayAsync(csr, "nodeclient", cancel))
             await ApproveAsync(csr, "Auto approving kubelet client certificate after SubjectAccessReview.", cancel);
         else
-            throw new NotPermittedYetException(name); // the role may be granted later, so retry with backoff
+            throw new NotPermittedYetException(csr.Metadata.Name); // the role may be granted later, so retry with backoff
     }
 
     private bool TryRead(V1CertificateSigningRequest csr, out RequestedCertificate asked)

@@ -5,8 +5,8 @@ namespace Ballast.ControllerManager.Certificates;
 /// <summary>What each of Kubernetes' signers accepts. Each rule gives null if the request is acceptable, else the reason why not.</summary>
 internal static class SignerRules
 {
-    private const string NodesGroup = "system:nodes";
-    private const string NodeUserPrefix = "system:node:";
+    public const string NodesGroup = "system:nodes";
+    public const string NodeUserPrefix = "system:node:";
 
     public static string? KubeletClient(V1CertificateSigningRequest csr, RequestedCertificate asked) =>
         Node(asked)

@@ -5,7 +5,7 @@ using Ballast.Client;
 
 namespace Ballast.Kubelet.Certificates;
 
-/// <summary><c>serverTLSBootstrap</c>. Somebody must approve the requests: the cluster cannot tell which addresses are a node's.</summary>
+/// <summary><c>serverTLSBootstrap</c>. Keeps a serving certificate that the cluster has signed.</summary>
 /// <param name="names">The node's names and addresses, which a cloud may add to.</param>
 internal sealed class ServingCertificateRotation(
     ApiClient api,
@@ -16,12 +16,13 @@ internal sealed class ServingCertificateRotation(
     ILogger logger
 ) : CertificateRotation("server", api, time, Random.Shared, logger)
 {
-    protected override TimeSpan LookEvery => TimeSpan.FromMinutes(1);
+    /// <summary>A rotation of the CAs waits this long for components to read their files.</summary>
+    protected override TimeSpan LookEvery => TimeSpan.FromSeconds(10);
 
     protected override bool IsNeeded => true;
 
     protected override X509Certificate2? Current() =>
-        store.Active is { } active && names().All(name => active.MatchesHostname(name))
+        store.Load() is { } active && names().All(name => active.MatchesHostname(name))
             ? X509CertificateLoader.LoadCertificate(active.RawData)
             : null;
 

@@ -7,22 +7,37 @@ namespace Ballast.Kubelet.Certificates;
 internal sealed class ServingCertificateStore
 {
     private readonly string _file;
+    private readonly ILogger _logger;
+    private string? _loaded;
 
     public ServingCertificateStore(string rootFolder, ILogger logger)
     {
-        _file = Path.Combine(rootFolder, "pki", "kubelet-server-current.pem");
+        (_file, _logger) = (Path.Combine(rootFolder, "pki", "kubelet-server-current.pem"), logger);
+        Load();
+    }
+
+    /// <summary>Null until one is signed. It outlasts its file, until there is another.</summary>
+    public X509Certificate2? Active { get; private set; }
+
+    /// <summary>Follows the file, which a rotation of the CAs replaces or deletes. Null if it is missing or damaged.</summary>
+    public X509Certificate2? Load()
+    {
         try
         {
-            Active = File.Exists(_file) ? X509Certificate2.CreateFromPemFile(_file) : null;
+            if (File.ReadAllText(_file) is var text && text != _loaded)
+                (Active, _loaded) = (X509Certificate2.CreateFromPem(text, text), text);
+            return Active;
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
-            logger.LogWarning("Requesting another serving certificate, because {File} is damaged: {Error}", _file, e.Message);
+            _logger.LogWarning("Requesting another serving certificate, because {File} is damaged: {Error}", _file, e.Message);
+            return null;
         }
     }
-
-    /// <summary>Null until one is signed.</summary>
-    public X509Certificate2? Active { get; private set; }
 
     public void Save(string certificatePem, string keyPem)
     {

@@ -1,5 +1,5 @@
 using System.Net;
-using System.Net.Security;
+using Ballast.ComponentBase.Serving;
 
 namespace Ballast.Kubelet.Configuration;
 
@@ -15,10 +15,7 @@ internal sealed record ServerOptions
     /// <summary>Have the cluster sign the serving certificate.</summary>
     public bool RequestsCertificate { get; init; }
 
-    public bool RequiresTls13 { get; init; }
-
-    /// <summary>Empty for the machine's default.</summary>
-    public IReadOnlyList<TlsCipherSuite> CipherSuites { get; init; } = [];
+    public TlsPolicy Tls { get; init; } = TlsPolicy.Default;
 }
 
 /// <summary>Upstream's flags and fields for <see cref="ServerOptions"/>.</summary>
@@ -41,18 +38,13 @@ internal sealed class ServerFlags(Settings settings)
         "rotate-server-certificates",
         "serverTLSBootstrap",
         false,
-        "Request the serving certificate from the cluster. Somebody must approve each request."
+        "Request the serving certificate from the cluster."
     );
-    private readonly Setting<string> _tlsVersion = settings.String(
-        "tls-min-version",
-        "tlsMinVersion",
-        "",
-        "VersionTLS12 or VersionTLS13. Older versions are never served."
-    );
+    private readonly Setting<string> _tlsVersion = settings.String("tls-min-version", "tlsMinVersion", "", TlsPolicy.VersionHelp);
     private readonly Setting<IReadOnlyList<string>> _ciphers = settings.List(
         "tls-cipher-suites",
         "tlsCipherSuites",
-        "The cipher suites of TLS 1.2, by their IANA names."
+        TlsPolicy.CipherSuitesHelp
     );
 
     public ServerOptions Read(IPAddress node)
@@ -67,19 +59,11 @@ internal sealed class ServerFlags(Settings settings)
             Healthz = address is not null && port is > 0 and <= ushort.MaxValue ? new(address, port) : null,
             RequestsCertificate = _request.Value,
             HasDebuggingHandlers = _debugging.Value,
-            RequiresTls13 =
-                _tlsVersion.Demand(
-                    name => name is "" or "VersionTLS10" or "VersionTLS11" or "VersionTLS12" or "VersionTLS13",
-                    "must be VersionTLS12 or VersionTLS13"
-                ) == "VersionTLS13",
-            CipherSuites = _ciphers.Parse(names => names.Select(CipherSuite).ToList()) ?? [],
+            Tls = new()
+            {
+                MinVersion = _tlsVersion.Demand(TlsPolicy.IsVersion, TlsPolicy.VersionRule),
+                CipherSuites = _ciphers.Parse(names => names.Select(TlsPolicy.ParseCipherSuite).ToList()) ?? [],
+            },
         };
     }
-
-    /// <summary>Go also knows the suites of ChaCha20 without their hash.</summary>
-    private static TlsCipherSuite CipherSuite(string name) =>
-        name.StartsWith("TLS_", StringComparison.Ordinal)
-        && Enum.TryParse<TlsCipherSuite>(name.EndsWith("POLY1305", StringComparison.Ordinal) ? name + "_SHA256" : name, out var suite)
-            ? suite
-            : throw new FormatException($"\"{name}\" is not a cipher suite like TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");
 }

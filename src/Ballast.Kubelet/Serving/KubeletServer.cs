@@ -57,8 +57,7 @@ internal sealed class KubeletServer(
         var serving = new SecureServing(options.Address, options.Port, certificate)
         {
             RequestClientCertificate = true,
-            RequiresTls13 = options.Server.RequiresTls13,
-            CipherSuites = options.Server.CipherSuites,
+            Tls = options.Server.Tls,
         };
         await using var app = serving.Build(context.Logs, http => HandleAsync(http, access, peers, cancel));
         await SecureServing.StartAsync(app, serving.Address, serving.Port, cancel);

@@ -89,7 +89,7 @@ public sealed class LabApply(
     }
 
     private LabDriver DriverOf(ClusterConfiguration? wanted, CancellationToken cancel) =>
-        new(directory, program, () => UpgradeAsync(wanted!, cancel), steps, time) { Components = options.Components };
+        new(directory, program, () => UpgradeAsync(wanted!, cancel), steps, time) { Components = options.Components, Wanted = wanted };
 
     private AddOnSet? AddOnsOf(ClusterSpec spec)
     {
@@ -193,11 +193,16 @@ public sealed class LabApply(
             var wanted = hasFlags ? ClusterTracing.Kept(spec with { ExtraArguments = null }, directory) : spec;
             return wanted.Configuration.WithEndpoint(new FileEndpoint(described.File).In(spec));
         }
-        // A file that has lost its key dns may have only flags of up left, and then describes no cluster.
-        if (file is null || spec.FromFile is not { } old || old.Configuration.Dns == DnsSettings.None)
+        // A file that has lost its key dns or profile may have only flags of up left, and then describes no cluster.
+        if (file is null || spec.FromFile is not { } old || (old.Configuration.Dns == DnsSettings.None && !old.Configuration.HasCisProfile))
             return null;
         using var api = ClientFactory.Create(directory.OperatorKubeconfig(spec), "ballast");
-        return await ClusterObjects.ConfigurationAsync(api, cancel) with { Dns = DnsSettings.None };
+        return await ClusterObjects.ConfigurationAsync(api, cancel) with
+        {
+            Dns = DnsSettings.None,
+            HasCisProfile = false,
+            KubeletConfiguration = old.Kubelet,
+        };
     }
 
     private async Task UpgradeAsync(ClusterConfiguration wanted, CancellationToken cancel)
@@ -209,7 +214,12 @@ public sealed class LabApply(
             directory.Save(
                 spec with
                 {
-                    FromFile = new((old.Configuration with { Dns = wanted.Dns }).Render(), old.Kubelet, old.Proxy, old.Kubelets),
+                    FromFile = new(
+                        (old.Configuration with { Dns = wanted.Dns, HasCisProfile = wanted.HasCisProfile }).Render(),
+                        old.Kubelet,
+                        old.Proxy,
+                        old.Kubelets
+                    ),
                 }
             );
         File.Delete(UnfinishedUpgrade);

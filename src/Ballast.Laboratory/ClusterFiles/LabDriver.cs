@@ -1,9 +1,11 @@
 using Ballast.Admin;
 using Ballast.Admin.Certificates.Rotation;
+using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Rotations.Keys;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Upgrades;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Plans;
@@ -30,6 +32,9 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
 
     public required IComponents Components { get; init; }
 
+    /// <summary>Null if the configuration stays as it is.</summary>
+    public ClusterConfiguration? Wanted { get; init; }
+
     private string Kubeconfig => directory.OperatorKubeconfig(directory.Load().Settled);
 
     public IAgent this[string host] => AgentOf(Named(host));
@@ -50,6 +55,7 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
                 cancel
             ),
             StepAction.UpgradeControlPlane or StepAction.UpgradeEtcd => each(_ => upgrade()),
+            StepAction.ConfigureKubelet => each(step => ConfigureKubeletAsync(Named(step.Host), cancel)),
             StepAction.EncryptSecrets => each(_ => EncryptSecretsAsync(cancel)),
             StepAction.StoreEtcdMembers => each(_ =>
                 SaveAsync(directory.Load() with { Topology = directory.Load().WantedTopology }, cancel)
@@ -92,6 +98,12 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
         if (Directory.Exists(root))
             Directory.Delete(root, recursive: true);
     }
+
+    private Task ConfigureKubeletAsync(ClusterHost host, CancellationToken cancel) =>
+        new KubeletChange(directory.Paths(host), Wanted ?? directory.Load().Configuration, settings: null, program, steps, time)
+        {
+            Kubeconfig = Kubeconfig,
+        }.RunAsync(cancel);
 
     private async Task EncryptSecretsAsync(CancellationToken cancel)
     {

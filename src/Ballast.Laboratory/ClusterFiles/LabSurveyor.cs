@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Ballast.Admin;
 using Ballast.Admin.ApiEndpoints;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Upgrades;
 using Ballast.Apply;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
@@ -73,13 +74,24 @@ internal sealed class LabSurveyor(
             Etcd = EtcdFacts.On(paths),
             Unfinished = isJoining ? Unfinished.Join : Unfinished.Nothing,
             Backups = ManagesBackups ? InspectHost.BackupsOf(paths) : null,
+            KubeletChanges = host.IsNode && !isJoining ? ChangesOfProfile(host) : [],
         };
         return new(host.Name, host.Address, host.FileRole, isJoining && !File.Exists(paths.KubeletConfig) ? new() : facts)
         {
             Metadata = described is null ? NodeMetadata.None : NodeMetadata.Of(described.EntryOf(host)),
             Zone = spec.SettingsOf(host).Zone,
+            CertSans = [.. spec.SettingsOf(host).NodeIPs],
             IsInstalled = true,
         };
+    }
+
+    /// <summary>The kubelets of <c>up</c> keep their settings, unless the profile is turned on or off.</summary>
+    private IReadOnlyList<string> ChangesOfProfile(ClusterHost host)
+    {
+        if (spec.FromFile is null || !directory.Processes(host).List().Any(process => process is { Component: "kubelet", Paused: false }))
+            return [];
+        var changes = new KubeletChange(directory.Paths(host), Wanted, settings: null, program, steps, time).Plan();
+        return Wanted.HasCisProfile || changes.Contains("serverTLSBootstrap") ? changes : [];
     }
 
     /// <summary>Only where a file can have changed the endpoint or BGP. A host that cannot be asked stays as it is.</summary>

@@ -148,7 +148,8 @@ internal sealed class ApplyCommand
         var (path, options, isJson) = (result.GetValue(_file)!, OptionsOf(result), _output.IsJson(result));
         var file = ClusterFile.Read(path, ClusterFileUse.Machines, InitCommand.Components);
         var console = new ApplyConsole(isJson ? Console.Error : Console.Out, TimeProvider.System) { ShowsDiffs = options.DryRun };
-        foreach (var warning in file.Warnings.Concat(new ComponentChecks().UnknownFlags(file)))
+        // Only warnings: a patch may have the hosts run upstream's program.
+        foreach (var warning in file.Warnings.Concat(await new ComponentChecks().ProblemsAsync(file)))
             console.Warn("", warning);
         var done = await new ClusterApply(file, options, console, TimeProvider.System).RunAsync(cancel);
         var kubeconfig = done.Cluster is null ? null : Keep(done.Cluster.Kubeconfig, result.GetValue(_kubeconfig), done.Name);

@@ -1,11 +1,16 @@
 using System.CommandLine;
+using System.Net;
 using Ballast.Admin.Adoption;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Setup;
 using Ballast.ApiServer;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
+using Ballast.ControllerManager;
 using Ballast.Kubelet;
+using Ballast.Scheduler;
 
 namespace Ballast.Commands;
 
@@ -17,11 +22,18 @@ internal sealed class ComponentChecks : IComponentChecks
     public string? HelpOf(string component, string flag) =>
         CommandOf(component).Options.FirstOrDefault(option => option.Name == $"--{flag}")?.Description;
 
-    /// <summary>Only warnings: the hosts may run another build, or upstream's program.</summary>
-    public IEnumerable<string> UnknownFlags(ClusterFile file) =>
-        ((string[])["kube-apiserver", "kube-controller-manager", "kube-scheduler"])
-            .SelectMany(component => UnknownFlags(component, file.Cluster.ArgumentsOf(component)))
-            .Concat(UnknownFlags("kubelet", file.Hosts.SelectMany(host => file.SettingsOf(host).KubeletArguments)));
+    /// <summary>
+    /// Why components would not start with the file's flags. The files that flags name are on the hosts, and are not read.
+    /// </summary>
+    public async Task<IReadOnlyList<string>> ProblemsAsync(ClusterFile file)
+    {
+        var (host, problems) = (new Host("host", IPAddress.Loopback, new("/nonexistent")), new List<string>());
+        foreach (var pod in new HostFiles(file.Cluster, host, TimeProvider.System).ControlPlanePods(["https://localhost:2379"]))
+            problems.AddRange(await ProblemsAsync(pod.Component, [.. pod.Command.Skip(1)]));
+        foreach (var arguments in file.KubeletArguments)
+            problems.AddRange(await ProblemsAsync("kubelet", [.. arguments.Select(flag => $"--{flag.Key}={flag.Value}")]));
+        return [.. problems.Distinct()];
+    }
 
     public async Task<(string? Problem, IReadOnlyList<string> Warnings)> CheckAsync(IReadOnlyList<string> command, string? configuration)
     {
@@ -30,30 +42,47 @@ internal sealed class ComponentChecks : IComponentChecks
             return (string.Join("; ", errors.Select(error => error.Message)), []);
         return component switch
         {
-            "kubelet" => await ReadAsync(flags, set =>
-                KubeletCommand.DeclareFlags(set, ConfigurationFile.Parse(configuration!, "config.yaml"))
+            "kubelet" when configuration is not null => await ReadAsync(flags, set =>
+                KubeletCommand.DeclareFlags(set, ConfigurationFile.Parse(configuration, "config.yaml"))
             ),
-            "kube-apiserver" => await ReadAsync(flags, DeclareApiServer),
+            "kube-apiserver" => await ReadAsync(flags, set => WithoutWarnings(DeclareApiServer(set))),
+            "kube-controller-manager" => await ReadAsync(flags.FindAll(NamesNoFile), set =>
+                WithoutWarnings(KubeControllerManagerCommand.DeclareFlags(set))
+            ),
+            "kube-scheduler" => await ReadAsync(flags, set => WithoutWarnings(KubeSchedulerCommand.DeclareFlags(set))),
             _ => (null, []),
         };
     }
 
-    private IEnumerable<string> UnknownFlags(string component, IEnumerable<KeyValuePair<string, string>> arguments) =>
-        from flag in arguments.Select(argument => $"--{argument.Key}").Distinct()
+    private async Task<IEnumerable<string>> ProblemsAsync(string component, string[] flags)
+    {
+        var problems = UnknownFlags(component, flags).ToList();
+        if (problems is [] && await CheckAsync([component, .. flags], configuration: null) is { Problem: { } wrong })
+            problems.Add(wrong);
+        return problems.Select(problem => $"{component} would not start: {problem}");
+    }
+
+    private IEnumerable<string> UnknownFlags(string component, string[] flags) =>
+        from flag in flags.Select(flag => flag.Split('=')[0]).Distinct()
         let known = CommandOf(component).Options.SelectMany(option => option.Aliases.Prepend(option.Name))
         where !known.Contains(flag)
         let nearest = CommandLine.Nearest(flag, known)
-        select $"{component} would not start: unknown flag \"{flag}\"" + (nearest is null ? "" : $", did you mean \"{nearest}\"?");
+        select $"unknown flag \"{flag}\"" + (nearest is null ? "" : $", did you mean \"{nearest}\"?");
 
-    private static Func<IReadOnlyList<string>> DeclareApiServer(FlagSet flags)
+    private static bool NamesNoFile(string flag) => !flag.Split('=')[0].EndsWith("-file", StringComparison.Ordinal);
+
+    private static Action DeclareApiServer(FlagSet flags)
     {
         var read = KubeApiServerCommand.DeclareFlags(flags);
-        return () =>
+        return () => read();
+    }
+
+    private static Func<IReadOnlyList<string>> WithoutWarnings(Action read) =>
+        () =>
         {
             read();
             return [];
         };
-    }
 
     private static async Task<(string?, IReadOnlyList<string>)> ReadAsync(
         List<string> flags,

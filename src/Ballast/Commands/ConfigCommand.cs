@@ -48,7 +48,7 @@ internal static class ConfigCommand
         command.Options.Add(flag);
         var output = new Output(command);
         command.OnRun(
-            (result, _) =>
+            async (result, _) =>
             {
                 if (new[] { result.GetValue(path), result.GetValue(flag) }.OfType<string>().ToList() is not [var given])
                     throw new ClusterException("name one file: ballast config validate cluster.yaml", 2);
@@ -58,9 +58,10 @@ internal static class ConfigCommand
                     BgpPassword.Read(password.Source);
                 if (file.Monitoring is { } monitoring)
                     AlertmanagerConfiguration.Render(monitoring);
-                var unknown = new ComponentChecks().UnknownFlags(file);
-                foreach (var warning in file.Warnings.Concat(unknown).Concat(new AddOnFiles(file).Warnings))
+                foreach (var warning in file.Warnings.Concat(new AddOnFiles(file).Warnings))
                     new ConsoleSteps(TimeProvider.System).Warn(warning);
+                if (await new ComponentChecks().ProblemsAsync(file) is [_, ..] problems)
+                    throw new ClusterException(string.Join("\n  ", problems), 2);
                 output.Write(
                     result,
                     [.. file.Hosts.Select(host => new HostRow($"{host.Address}", host.Name ?? "", host.RoleName, host.Zone ?? ""))],
@@ -69,7 +70,7 @@ internal static class ConfigCommand
                     ("ROLE", host => host.Role),
                     ("ZONE", host => host.Zone)
                 );
-                return Task.FromResult(0);
+                return 0;
             }
         );
         return command;

@@ -19,6 +19,7 @@ internal static class DoctorCommand
         ).WithExamples(
             "ballast doctor",
             "ballast doctor -f cluster.yaml",
+            "ballast doctor --cis -f cluster.yaml",
             "ballast doctor --kubeconfig /etc/rancher/k3s/k3s.yaml",
             "ballast doctor -o json | jq .budget.mayFail"
         );
@@ -29,6 +30,11 @@ internal static class DoctorCommand
             HelpName = "FILE",
         };
         command.Options.Add(kubeconfig);
+        var cis = new Option<bool>("--cis")
+        {
+            Description = "Instead, run the automated checks of the CIS Kubernetes Benchmark on each host.",
+        };
+        command.Options.Add(cis);
         // What doctor -f tells a control plane.
         var etcdHosts = new Option<string>("--etcd-hosts") { Hidden = true, DefaultValueFactory = _ => "[]" };
         command.Options.Add(etcdHosts);
@@ -39,6 +45,10 @@ internal static class DoctorCommand
                 var file = result.GetValue(kubeconfig);
                 if (file is not null && scope.IsGiven(result))
                     throw new ClusterException("--kubeconfig cannot be combined with --name, --data-dir or --root-dir", 2);
+                if (result.GetValue(cis))
+                    return file is null
+                        ? CisAudit.Show(CisAudit.Here(scope, result), output.IsJson(result))
+                        : throw new ClusterException("--cis reads the hosts' processes and files: use -f instead of --kubeconfig", 2);
                 var etcd = JsonSerializer.Deserialize<EtcdHostFacts[]>(result.GetValue(etcdHosts)!)!;
                 var diagnosis =
                     file is null && HostSetOf(scope, result) is { } hostSet
@@ -47,7 +57,12 @@ internal static class DoctorCommand
                 return Show(result, diagnosis);
             }
         );
-        return command.WithFile(async (machines, result, cancel) => Show(result, await new MachineStatus(machines).DiagnoseAsync(cancel)));
+        return command.WithFile(
+            async (machines, result, cancel) =>
+                result.GetValue(cis)
+                    ? CisAudit.Show(await CisAudit.OfAsync(machines, cancel), output.IsJson(result))
+                    : Show(result, await new MachineStatus(machines).DiagnoseAsync(cancel))
+        );
 
         int Show(ParseResult result, Diagnosis diagnosis)
         {

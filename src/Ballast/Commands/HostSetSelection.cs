@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
@@ -31,6 +32,12 @@ internal sealed class HostSetSelection
         Machine(result) is { } machine
             ? new MachineHostSet(machine, Environment.ProcessPath!, TimeProvider.System)
             : new LabHostSet(_cluster.Directory(result), Environment.ProcessPath!, TimeProvider.System);
+
+    /// <summary>The selected hosts' names and files, also of a machine whose setup has failed.</summary>
+    public IReadOnlyList<(string Name, HostPaths Paths)> HostsHere(ParseResult result) =>
+        Machine(result) is { } machine
+            ? [(HostIdentity.Name(machine) ?? Dns.GetHostName(), machine)]
+            : [.. Of(result).CertificateHosts.Select(host => (host.Name, host.Paths))];
 
     /// <summary>Did the user say which cluster or host?</summary>
     public bool IsGiven(ParseResult result) => _cluster.IsGiven(result) || result.GetValue(_root) is not null;

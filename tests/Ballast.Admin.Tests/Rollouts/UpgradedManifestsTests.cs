@@ -92,12 +92,12 @@ public sealed class UpgradedManifestsTests : IDisposable
         var current = Upgraded(
                 Cluster.With(
                     "kube-apiserver",
-                    [KeyValuePair.Create("allow-privileged", "false"), KeyValuePair.Create("profiling", "false")]
+                    [KeyValuePair.Create("allow-privileged", "false"), KeyValuePair.Create("anonymous-auth", "false")]
                 )
             )
             .Of("kube-apiserver", Written("kube-apiserver"));
         Assert.Equal(
-            ["--allow-privileged=false → true", "--profiling removed"],
+            ["--allow-privileged=false → true", "--anonymous-auth removed"],
             ManifestDifference.Of(current, Upgraded(Cluster).Of("kube-apiserver", current), null)
         );
     }

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text;
+using Ballast.Client.Nodes;
 using Ballast.ControllerManager.CertificateApproval;
+using Ballast.ControllerManager.Certificates;
 using k8s;
 using k8s.Models;
 
@@ -60,7 +62,63 @@ public sealed class CertificateApproverTests : IAsyncDisposable
         Assert.Equal(["x nodeclient"], Reviewed());
     }
 
+    [Fact]
+    public async Task A_serving_request_waits_until_its_address_is_on_record()
+    {
+        _allowed = "nodeclient";
+        await CreateAsync(Serving("a", "a", "system:node:a"), Requests.KubeletClient("z", "x"));
+        await ApprovedAsync("z-client", "Auto approving kubelet client certificate after SubjectAccessReview.");
+        Assert.Null((await _cluster.GetAsync<V1CertificateSigningRequest>("serving", null)).Status?.Conditions);
+
+        await _cluster.Client.Resources<V1ConfigMap>().CreateAsync(Addresses, Cluster.Cancel);
+
+        await ApprovedAsync("serving", "Auto approving kubelet serving certificate for the names in ballast-node-addresses.");
+    }
+
+    [Theory]
+    [InlineData("a", "a A.example.com", "system:node:a", null)]
+    [InlineData("a", "a", "system:node:b", "the node itself did not ask")]
+    [InlineData("a", "a", "system:bootstrap:abcdef", "the node itself did not ask")]
+    [InlineData("a", "a b *.example.com", "system:node:a", "not known to be a's: b, *.example.com")]
+    [InlineData("b", "b", "system:node:b", "not known to be b's: 10.0.0.7")]
+    [InlineData("c", "c", "system:node:c", "not known to be c's: c, 10.0.0.7")]
+    [InlineData("kubernetes", "kubernetes", "system:node:kubernetes", "not known to be kubernetes's: kubernetes")]
+    public void A_node_gets_only_its_own_names(string node, string names, string requester, string? objection)
+    {
+        var csr = Serving(node, names, requester);
+
+        Assert.Equal(objection, ServingRequests.Objection(csr, RequestedCertificate.Of(csr), Addresses));
+    }
+
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    private static V1ConfigMap Addresses =>
+        new()
+        {
+            Metadata = new() { Name = NodeAddresses.Name, NamespaceProperty = NodeAddresses.Namespace },
+            Data = new Dictionary<string, string>
+            {
+                ["a"] = "10.0.0.7, a.example.com",
+                ["b"] = "10.0.0.8",
+                ["kubernetes"] = "10.0.0.7",
+            },
+        };
+
+    /// <summary>For these names, and 10.0.0.7.</summary>
+    private static V1CertificateSigningRequest Serving(string node, string names, string requester)
+    {
+        var csr = Requests.Of(
+            "serving",
+            SignerNames.KubeletServing,
+            $"system:node:{node}",
+            "system:nodes",
+            requester,
+            ["digital signature", "server auth"],
+            names.Split(' ')
+        );
+        csr.Spec.Groups = ["system:nodes"];
+        return csr;
+    }
 
     private async Task CreateAsync(params V1CertificateSigningRequest[] requests)
     {

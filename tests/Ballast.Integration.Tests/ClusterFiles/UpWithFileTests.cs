@@ -44,8 +44,9 @@ public sealed class UpWithFileTests : IDisposable
         Write("apps/map.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: from-the-file}\n");
         var file = Write("cluster.yaml", Cluster.Replace("{name: v,", "{name: leader-elct, value: x}, {name: v,") + Kubelet);
 
-        var checkedFile = (await Shell.RunAsync(TestCluster.Program, ["config", "validate", file])).MustSucceed();
+        var checkedFile = await Shell.RunAsync(TestCluster.Program, ["config", "validate", file]);
 
+        Assert.Equal(2, checkedFile.Code);
         Assert.Equal(
             [
                 "kube-scheduler would not start: unknown flag \"--leader-elct\", did you mean \"--leader-elect\"?",
@@ -53,6 +54,33 @@ public sealed class UpWithFileTests : IDisposable
             ],
             Regex.Matches(checkedFile.Error, "kube.* would not start.*").Select(line => line.Value)
         );
+    }
+
+    [Theory]
+    [InlineData("controllerManager", "dead-node-grace-period", "soon", 2)]
+    [InlineData("controllerManager", "dead-node-grace-period", "1s", 2)]
+    [InlineData("controllerManager", "root-ca-file", "/only/on/hosts", 0)]
+    [InlineData("scheduler", "tls-min-version", "1.3", 2)]
+    [InlineData("apiServer", "tls-cipher-suites", "AES", 2)]
+    [InlineData("apiServer", "service-account-max-token-expiration", "59m", 2)]
+    [InlineData("apiServer", "authentication-config", "/only/on/hosts", 0)]
+    public async Task The_values_of_flags_are_checked_but_not_the_files_that_they_name(string section, string flag, string value, int code)
+    {
+        var file = Write(
+            "cluster.yaml",
+            $$"""
+            profile: cis
+            ---
+            apiVersion: kubeadm.k8s.io/v1beta4
+            kind: ClusterConfiguration
+            {{section}}: {extraArgs: [{name: {{flag}}, value: "{{value}}"}]}
+            """
+        );
+
+        var result = await Shell.RunAsync(TestCluster.Program, ["config", "validate", file]);
+
+        Assert.Matches(code == 0 ? "^$" : $"would not start: --{flag}", result.Error);
+        Assert.Equal(code, result.Code);
     }
 
     [Fact]

@@ -63,7 +63,7 @@ public sealed class SystemdTests
         (await machine.RunAsync(TestCluster.Program, "reset", "--yes")).MustSucceed();
         Assert.Equal("inactive", (await machine.RunAsync("systemctl", "is-active", "kubelet")).Output.Trim());
         Assert.NotEqual(0, (await machine.RunAsync("systemctl", "cat", "kubelet", "ballast-certs-renew.timer")).Code);
-        Assert.NotEqual(0, (await machine.RunAsync("pgrep", "-f", TestCluster.Program)).Code);
+        Assert.NotEqual(0, (await machine.RunAsync("pgrep", "-f", Path.GetDirectoryName(TestCluster.Program)!)).Code);
     }
 
     /// <summary>The unit of Debian's package would take the member's port when the machine starts the next time: <c>init</c> says so, and

@@ -125,7 +125,7 @@ public sealed class KubeletConfigurationTests
             (options.Node.MaxPods, options.Node.ProviderID, options.Node.HasExternalCloud, options.Node.IsIPGiven)
         );
         Assert.Equal(("", -999, IPEndPoint.Parse("127.0.0.7:10248")), (options.ResolverFile, options.OomScoreAdj, options.Server.Healthz));
-        Assert.Equal([TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256], options.Server.CipherSuites);
+        Assert.Equal([TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256], options.Server.Tls.CipherSuites);
     }
 
     [Fact]

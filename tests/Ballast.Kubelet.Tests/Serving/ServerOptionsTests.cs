@@ -72,7 +72,10 @@ public sealed class ServerOptionsTests : WholeKubelet
             o with
             {
                 Port = port,
-                Server = new() { RequiresTls13 = requiresTls13, CipherSuites = [Chosen] },
+                Server = new()
+                {
+                    Tls = new() { MinVersion = requiresTls13 ? "VersionTLS13" : "", CipherSuites = [Chosen] },
+                },
             }
         );
         await UntilListeningAsync(port);

@@ -89,9 +89,9 @@ internal sealed class CaRotationKeys(string folder)
         new(File.ReadAllText(PathOf(ServiceAccount) + ".pub"), File.ReadAllText(PathOf(ServiceAccount) + ".key"));
 
     /// <summary>Reissues a certificate from another CA, with a new key.</summary>
-    public KeyPair Reissue(HostCertificate certificate, X509Certificate2 current, TimeProvider time)
+    public KeyPair Reissue(string authority, X509Certificate2 current, TimeProvider time)
     {
-        using var ca = CertificateAuthority.Load(PathOf(certificate.Authority));
+        using var ca = CertificateAuthority.Load(PathOf(authority));
         return ca.Reissue(current, time);
     }
 

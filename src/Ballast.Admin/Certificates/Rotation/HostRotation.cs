@@ -32,9 +32,11 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
             };
     }
 
+    public KubeletServingRotation KubeletServing => new(paths, next, keys, time);
+
     /// <summary>Gets a certificate reissued; null if nobody can for this host. By default, with the new CA's key.</summary>
     public Func<HostCertificate, X509Certificate2, CancellationToken, Task<KeyPair?>> ReissueAsync { get; init; } =
-        (certificate, current, _) => Task.FromResult<KeyPair?>(keys.Reissue(certificate, current, time));
+        (certificate, current, _) => Task.FromResult<KeyPair?>(keys.Reissue(certificate.Authority, current, time));
 
     /// <summary>Changes the files.</summary>
     /// <returns>The certificates that should be signed by the new CAs, but cannot be reissued for this host.</returns>

@@ -45,7 +45,8 @@ internal sealed class SecretTokenAuthenticator(ServiceAccountOptions options, IR
         var identity = new ServiceAccountIdentity(Claim(jwt, "namespace"), account);
         if (jwt.Subject != identity.Subject)
             throw StatusException.Unauthorized("sub claim is invalid");
-        await CheckAsync(identity, Claim(jwt, "secret.name"), token, cancel);
+        if (options.LooksUpSecrets)
+            await CheckAsync(identity, Claim(jwt, "secret.name"), token, cancel);
         OldKeyUses?.Note(jwt.Kid, identity);
         return new TokenIdentity(identity.ToUser(""), meant);
     }

@@ -14,6 +14,9 @@ public sealed record ServiceAccountOptions(
     SigningCredentials Signing
 )
 {
+    /// <summary><c>--service-account-lookup</c>.</summary>
+    public bool LooksUpSecrets { get; init; } = true;
+
     /// <summary><c>--service-account-max-token-expiration</c>; null for no limit.</summary>
     public TimeSpan? MaxExpiration { get; init; }
 

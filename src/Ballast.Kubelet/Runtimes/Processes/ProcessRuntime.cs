@@ -188,7 +188,8 @@ internal sealed class ProcessRuntime : IRuntime
             environment.Remove(SocketActivation.CountVariable);
             if (sockets.Count > 0)
                 environment[SocketActivation.CountVariable] = $"{sockets.Count}";
-            process = HostProcess.Start(executable, arguments, environment, container.Config.WorkingDirectory, log, sockets);
+            var program = ComponentLink.Find(executable, arguments) ?? executable;
+            process = HostProcess.Start(program, arguments, environment, container.Config.WorkingDirectory, log, sockets);
         }
         catch (RuntimeException e)
         {

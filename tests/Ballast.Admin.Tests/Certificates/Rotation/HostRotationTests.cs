@@ -71,7 +71,7 @@ public sealed class HostRotationTests : IDisposable
                 ReissueAsync = (certificate, current, _) =>
                     ++signed > killedAfter
                         ? throw new KilledException()
-                        : Task.FromResult<KeyPair?>(keys.Reissue(certificate, current, _time)),
+                        : Task.FromResult<KeyPair?>(keys.Reissue(certificate.Authority, current, _time)),
             };
         }
     }

@@ -40,7 +40,7 @@ public sealed class EtcdHostRestoreTests
 
         Assert.Contains("continuing the restore", await BallastAsync(laptop, restore), StringComparison.Ordinal);
 
-        Assert.DoesNotMatch("ballast kube-(apiserver|controller-manager|scheduler)", left);
+        Assert.DoesNotMatch(" kube-(apiserver|controller-manager|scheduler) --", left);
         Assert.Equal("secret/kept", await laptop.KubectlAsync("get secrets -o name"));
         Assert.True(await WriteAsync(laptop, "restored") > before + 900_000_000);
     }

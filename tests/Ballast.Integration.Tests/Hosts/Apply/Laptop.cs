@@ -39,6 +39,18 @@ internal static class Laptop
             );
         }
 
+        /// <summary>Runs <c>ballast ARGUMENTS -f cluster.yaml</c>, which must end with that code.</summary>
+        /// <returns>Its output, and then its errors.</returns>
+        public async Task<string> BallastAsync(string arguments, int code = 0)
+        {
+            var result = await laptop.RunAsync($"ballast {arguments} -f cluster.yaml", limit: TimeSpan.FromMinutes(15));
+            laptop.Site.Print(
+                $"ballast {arguments}\n{result.Error}{(result.Output.Length > 2500 ? result.Output[^2500..] : result.Output)}"
+            );
+            Assert.True(result.Code == code, $"ballast {arguments} ended with {result.Code}:\n{result.Error}{result.Output}");
+            return result.Output + result.Error;
+        }
+
         /// <summary>Kills a run as soon as it has begun a step.</summary>
         public async Task KillApplyAtAsync(string step, string flags = "", string command = "apply")
         {

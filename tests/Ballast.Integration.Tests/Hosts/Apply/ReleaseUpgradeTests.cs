@@ -45,6 +45,10 @@ public sealed class ReleaseUpgradeTests
             await last.MustAsync("cat /proc/$(pgrep -x etcd)/cgroup"),
             StringComparison.Ordinal
         );
+        // As kube-bench looks for them.
+        foreach (var name in new[] { "kube-apiserver", "kube-controller", "kube-scheduler", "kubelet", "kube-proxy", "load-balancer" })
+            Assert.Matches($@"^(\S*/)*{name}", await last.MustAsync($"ps -C {name} -o cmd --no-headers"));
+        Assert.Matches("56 pass, 2 exception, 7 fail", await laptop.BallastAsync("doctor --cis", code: 3));
         Assert.Equal("", await laptop.ApplyAsync("--dry-run"));
 
         await last.MustAsync($"{old} upgrade node");
@@ -52,6 +56,24 @@ public sealed class ReleaseUpgradeTests
         Assert.Equal(old, await last.MustAsync($"readlink {ApiServer}/exe"));
         await writer.HasLostNothingAsync();
         await application.HasFailedNobodyAsync();
+
+        await last.MustAsync($"ln -sfn {old} /usr/bin/ballast");
+        var dev = (await laptop.BallastAsync("kubeconfig --user dev")).Split('\n')[0];
+        foreach (
+            var command in new[]
+            {
+                $"certs revoke {dev} --yes",
+                "keys rotate secrets --yes",
+                "keys rotate service-accounts --yes",
+                "doctor --cis",
+            }
+        )
+        {
+            var result = await laptop.RunAsync($"ballast {command} -f cluster.yaml");
+            laptop.Site.Print($"{command}\n{result.Output}{result.Error}");
+            Assert.Matches("cp3.* too old", result.Output + result.Error);
+            Assert.NotEqual(0, result.Code);
+        }
         laptop.Site.HasPassed = true;
     }
 }

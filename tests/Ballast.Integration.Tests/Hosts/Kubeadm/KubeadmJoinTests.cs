@@ -69,7 +69,11 @@ public sealed class KubeadmJoinTests(ITestOutputHelper output)
             await RunAsync(TestCluster.Program, "network", "uninstall");
             Assert.DoesNotMatch(
                 "kube-proxy|ballast",
-                await RunAsync("sh", "-c", "nft list tables; ip link; ls /etc/cni/net.d; find /etc/systemd/system; pgrep -a ballast || :")
+                await RunAsync(
+                    "sh",
+                    "-c",
+                    "nft list tables; ip link; ls /etc/cni/net.d; find /etc/systemd/system; pgrep -a 'ballast|kube-proxy|load-balancer' || :"
+                )
             );
         }
         catch

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Hosts.Apply;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
 namespace Ballast.Integration.Tests.Hosts.Remote;
@@ -38,15 +39,7 @@ internal sealed class FileCluster(SshDatacenter laptop, DebianMachine[] machines
         }
     }
 
-    /// <summary>Runs <c>ballast ARGUMENTS -f cluster.yaml</c>, which must end with that code.</summary>
-    /// <returns>Its output, and then its errors.</returns>
-    public async Task<string> BallastAsync(string arguments, int code = 0)
-    {
-        var result = await laptop.RunAsync($"ballast {arguments} -f cluster.yaml");
-        Print($"ballast {arguments}\n{result.Error}{(result.Output.Length > 2500 ? result.Output[^2500..] : result.Output)}");
-        Assert.True(result.Code == code, $"ballast {arguments} ended with {result.Code}:\n{result.Error}{result.Output}");
-        return result.Output + result.Error;
-    }
+    public Task<string> BallastAsync(string arguments, int code = 0) => laptop.BallastAsync(arguments, code);
 
     public async Task<JsonNode> JsonAsync(string arguments) =>
         await laptop.RunAsync($"ballast {arguments} -f cluster.yaml -o json") is var result && result.Output.Length > 0

@@ -105,7 +105,8 @@ public sealed class FileCommandTests
 
     private static async Task ResetAsync(FileCluster cluster)
     {
-        const string Remains = "find /etc/kubernetes/pki /var/lib/etcd/member -type f 2>/dev/null; pgrep -l 'etcd|ballast' || true";
+        const string Remains =
+            "find /etc/kubernetes/pki /var/lib/etcd/member -type f 2>/dev/null; pgrep -l 'etcd|ballast|kube|load-bal' || true";
         Assert.Contains("from cp2, cp3, w1.", await cluster.BallastAsync("reset", code: 2), StringComparison.Ordinal);
 
         Assert.Contains("left out: cp1 does not answer", await cluster.BallastAsync("reset --yes", code: 1), StringComparison.Ordinal);

@@ -2,7 +2,7 @@
 #   swap.sh NODE ADDRESS API_SERVER
 node=$1 address=$2 server=$3
 rm /etc/kubernetes/manifests/*
-while pgrep -f 'ballast (kube-proxy|load-balancer)' >/dev/null; do sleep 1; done
+while pgrep -f '/(kube-proxy|load-balancer) \1' >/dev/null; do sleep 1; done
 systemctl disable --now kubelet
 for table in $(nft list tables | grep -o 'ip6\? kube-proxy.*' | tr ' ' :); do nft delete table $(echo $table | tr : ' '); done
 

@@ -1,0 +1,62 @@
+using Ballast.Admin.Hosts;
+using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Processes;
+
+namespace Ballast.Admin.Setup;
+
+/// <summary>What <c>profile: cis</c> needs on a host before a component starts.</summary>
+internal static class CisFiles
+{
+    private const string AuditPolicy = """
+        apiVersion: audit.k8s.io/v1
+        kind: Policy
+        omitStages: [RequestReceived]
+        omitManagedFields: true
+        rules:
+        # Health checks and the components' heartbeats would push all else out of the log.
+        - level: None
+          nonResourceURLs: [/healthz*, /livez*, /readyz*, /version]
+        - level: None
+          userGroups: [system:nodes]
+          resources: [{group: coordination.k8s.io, resources: [leases]}]
+        - level: None
+          users: [system:kube-controller-manager, system:kube-scheduler]
+          resources: [{group: coordination.k8s.io, resources: [leases]}]
+        - level: Request
+          verbs: [create, update, patch, delete, deletecollection]
+          resources: [{group: rbac.authorization.k8s.io}]
+        # Never the content: it may be a Secret or a token.
+        - level: Metadata
+
+        """;
+
+    private const string AddUser = """
+        getent group etcd >/dev/null || groupadd --system etcd
+        getent passwd etcd >/dev/null || useradd --system --gid etcd --no-create-home --home-dir /nonexistent --shell /bin/false etcd
+        """;
+
+    private const string HandOver = """
+        chmod 700 "$0"; if [ "$(id -u)" = 0 ] && getent passwd etcd >/dev/null; then chown etcd:etcd "$0"; fi
+        """;
+
+    /// <exception cref="ClusterException">etcd's folder cannot be given to its user.</exception>
+    public static void Prepare(string component, HostPaths paths)
+    {
+        if (component == "kube-apiserver")
+        {
+            AtomicFile.Folder(Path.GetDirectoryName(paths.AuditLog)!);
+            if (!File.Exists(paths.AuditPolicy))
+                AtomicFile.Write(paths.AuditPolicy, AuditPolicy, AtomicFile.Secret);
+        }
+        else if (component == "etcd")
+        {
+            AtomicFile.Folder(paths.EtcdData);
+            // Hosts that share a machine add no user to it.
+            if (
+                new ProcessSpec("sh", "-ec", paths.Root == "/" ? $"{AddUser}\n{HandOver}" : HandOver, paths.EtcdData).Run().Failure is
+                { } failure
+            )
+                throw new ClusterException($"{paths.EtcdData} cannot be given to the user etcd: {failure}");
+        }
+    }
+}
