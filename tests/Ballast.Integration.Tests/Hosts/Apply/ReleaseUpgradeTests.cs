@@ -48,7 +48,7 @@ public sealed class ReleaseUpgradeTests
         // As kube-bench looks for them.
         foreach (var name in new[] { "kube-apiserver", "kube-controller", "kube-scheduler", "kubelet", "kube-proxy", "load-balancer" })
             Assert.Matches($@"^(\S*/)*{name}", await last.MustAsync($"ps -C {name} -o cmd --no-headers"));
-        Assert.Matches("56 pass, 2 exception, 7 fail", await laptop.BallastAsync("doctor --cis", code: 3));
+        Assert.Matches("57 pass, 2 exception, 6 fail", await laptop.BallastAsync("doctor --cis", code: 3));
         Assert.Equal("", await laptop.ApplyAsync("--dry-run"));
 
         await last.MustAsync($"{old} upgrade node");

@@ -18,7 +18,7 @@ public sealed class SecurityReviewTests
         var settings = await application.WriteFilesAsync();
         await laptop.DescribeAsync(machines[..4], settings);
         await laptop.ApplyAsync();
-        Assert.Matches("56 pass, 2 exception, 7 fail", await laptop.BallastAsync("doctor --cis", code: 3));
+        Assert.Matches("57 pass, 2 exception, 6 fail", await laptop.BallastAsync("doctor --cis", code: 3));
         await application.StartVisitsAsync();
 
         await laptop.DescribeAsync(machines, settings + "profile: cis");
