@@ -291,6 +291,7 @@ internal sealed class ControllerManagerFlags
         flags.Accepted("namespace-sync-period", "namespaces are synced when they change.");
         flags.Accepted("pvclaimbinder-sync-period", "claims and volumes are synced when they change.");
         flags.Accepted("attach-detach-reconcile-sync-period", "attachments are synced when they change.");
+        flags.Accepted("cloud-provider", "a cloud's controllers always run in its own controller manager.");
         flags.Accepted("configure-cloud-routes", "there is no cloud provider.");
         flags.Accepted("flex-volume-plugin-dir", "volume plugins are the kubelet's.");
     }

@@ -15,11 +15,8 @@ internal static class CisProfile
         "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,"
         + "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384";
 
-    public const string KubeletFields = $"""
-        serverTLSBootstrap: true
-        tlsCipherSuites: [{CipherSuites}]
-
-        """;
+    public const string KubeletCipherSuites = $"tlsCipherSuites: [{CipherSuites}]\n";
+    public const string KubeletFields = $"serverTLSBootstrap: true\n{KubeletCipherSuites}";
 
     /// <summary>None in a cluster without the profile.</summary>
     public static IReadOnlyList<KeyValuePair<string, string>> FlagsOf(string component, ClusterConfiguration cluster, HostPaths paths) =>

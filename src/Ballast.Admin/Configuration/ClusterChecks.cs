@@ -63,6 +63,8 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
             Places.Dns.Warn(unused);
         if (NodeRestrictionFlag.Warning(cluster) is { } unrestricted)
             document["apiServer"]["extraArgs"].Warn(unrestricted);
+        if (cluster.ApiServerArguments.Contains(new("anonymous-auth", "false")))
+            document["apiServer"]["extraArgs"].Warn("anonymous-auth=false makes the API server's probes and join fail");
         foreach (var (component, field) in ClusterDocument.Sections)
         {
             Flags(component, document[field]["extraArgs"]);

@@ -57,6 +57,7 @@ internal static class ClusterFileWriter
             ("address", $"{host.Address}"),
             ("role", host.RoleName),
             ("zone", host.Zone),
+            ("certSANs", host.CertSans is [] ? null : new JsonArray([.. host.CertSans.Select(name => (JsonNode)name)])),
             ("labels", host.Labels.Count == 0 ? null : Map([.. host.Labels.Select(label => (label.Key, (JsonNode?)label.Value))])),
             (
                 "taints",

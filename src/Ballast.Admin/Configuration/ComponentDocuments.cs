@@ -31,6 +31,8 @@ public sealed record ComponentDocuments(Action<ConfigurationField> CheckKubelet,
         document["containerRuntimeEndpoint"].Ignore("name the runtime in nodeRegistration.criSocket");
         document["cgroupRoot"].Ignore("set cgroup-root in nodeRegistration.kubeletExtraArgs", "/");
         document["podLogsDir"].Ignore("set log-dir in nodeRegistration.kubeletExtraArgs", "/var/log/pods");
+        if (cluster.VerifiesKubelets && document["serverTLSBootstrap"].Flag() == false && !document["tlsCertFile"].IsSet)
+            document["serverTLSBootstrap"].Warn("the API servers verify kubelets, so without tlsCertFile, kubectl logs and exec will fail");
         if (document["registerWithTaints"].Items().Count > 0)
             document["registerWithTaints"].Warn("is only for workers without nodeRegistration.taints");
         if (!cluster.DnsDisabled && document["clusterDNS"].Texts() is [_, ..] servers && !servers.Contains($"{cluster.DnsAddress}"))

@@ -73,7 +73,11 @@ public sealed class KubeletStartPhase : IPhase
     private static async Task<string> SharedAsync(PhaseContext context, CancellationToken cancel)
     {
         using var api = TokenClient.Create(context.Discovered!, context.JoinToken!);
-        return await SharedKubeletConfiguration.FindAsync(api, cancel) ?? SharedKubeletConfiguration.Default(context.Cluster);
+        var stored = await SharedKubeletConfiguration.FindAsync(api, cancel);
+        // After a restore, the stored one may be from before the profile.
+        return stored is not null && !context.Cluster.HasCisProfile
+            ? stored
+            : SharedKubeletConfiguration.Default(context.Cluster with { KubeletConfiguration = stored });
     }
 
     internal static Daemon Daemon(PhaseContext context) =>

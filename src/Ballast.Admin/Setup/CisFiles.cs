@@ -1,3 +1,4 @@
+using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Processes;
@@ -13,14 +14,14 @@ internal static class CisFiles
         omitStages: [RequestReceived]
         omitManagedFields: true
         rules:
-        # Health checks and the components' heartbeats would push all else out of the log.
+        # Health checks, discovery and the components' heartbeats would push all else out of the log.
         - level: None
-          nonResourceURLs: [/healthz*, /livez*, /readyz*, /version]
+          nonResourceURLs: [/healthz*, /livez*, /readyz*, /version, /api, /api/*, /apis, /apis/*]
         - level: None
           userGroups: [system:nodes]
           resources: [{group: coordination.k8s.io, resources: [leases]}]
         - level: None
-          users: [system:kube-controller-manager, system:kube-scheduler]
+          users: [system:kube-controller-manager, system:kube-scheduler, ballast:backup-controller]
           resources: [{group: coordination.k8s.io, resources: [leases]}]
         - level: Request
           verbs: [create, update, patch, delete, deletecollection]
@@ -40,8 +41,10 @@ internal static class CisFiles
         """;
 
     /// <exception cref="ClusterException">etcd's folder cannot be given to its user.</exception>
-    public static void Prepare(string component, HostPaths paths)
+    public static void Prepare(ClusterConfiguration cluster, string component, HostPaths paths)
     {
+        if (!cluster.HasCisProfile)
+            return;
         if (component == "kube-apiserver")
         {
             AtomicFile.Folder(Path.GetDirectoryName(paths.AuditLog)!);

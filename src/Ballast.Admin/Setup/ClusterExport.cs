@@ -27,7 +27,22 @@ public sealed class ClusterExport(ApiClient api)
             var cluster = await ClusterObjects.ConfigurationAsync(api, cancel);
             if (cluster.Dns.Problem is { } problem)
                 throw new ClusterException(problem) { Hint = $"kubectl edit configmap {ClusterObjects.ConfigurationName} -n kube-system" };
-            var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items.Select(HostOf).ToList();
+            var recorded = await new NodeAddressRecord(api).ReadAsync(cancel);
+            var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel))
+                .Items.Select(HostOf)
+                .Select(host =>
+                    host with
+                    {
+                        CertSans =
+                        [
+                            .. recorded
+                                .GetValueOrDefault(host.Name!, "")
+                                .Split(',', StringSplitOptions.TrimEntries)
+                                .Except(["", $"{host.Address}"]),
+                        ],
+                    }
+                )
+                .ToList();
             var witnesses = (await Witnesses.ListAsync(api, cancel)).Select(w => Host(w.Name, w.Address, w.Zone, ClusterFileRole.Witness));
             var file = new ClusterFile
             {

@@ -238,7 +238,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
                   mode: Webhook
                 port: 10250
                 staticPodPath: {_paths.Manifests}
-
+                {(cluster.HasCisProfile ? CisProfile.KubeletCipherSuites : "")}
                 """,
                 AtomicFile.Secret
             );
@@ -249,7 +249,10 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     public void PrepareForManifests()
     {
         foreach (var component in ClusterConfiguration.Components.Append(HostProxy.Component).Where(c => File.Exists(_paths.Manifest(c))))
+        {
             Prepare(component);
+            CisFiles.Prepare(cluster, component, _paths);
+        }
         // Builds up to 0.10.0 let everybody read it.
         if (File.Exists(_paths.KubeletConfig))
             File.SetUnixFileMode(_paths.KubeletConfig, AtomicFile.Secret);
@@ -259,8 +262,6 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     {
         foreach (var volume in cluster.Volumes.Where(volume => volume.Component == component))
             volume.Prepare();
-        if (cluster.HasCisProfile)
-            CisFiles.Prepare(component, _paths);
         if (component == HostProxy.Component && cluster.ProxyConfiguration is { } proxy)
             Keep(_paths.ProxyConfig, proxy);
     }
@@ -286,6 +287,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
 
     private void Manifest(StaticPod pod)
     {
+        CisFiles.Prepare(cluster, pod.Component, _paths);
         if (File.Exists(_paths.Manifest(pod.Component)))
             return;
         var text = pod.Render();

@@ -25,6 +25,7 @@ internal static class LocalProblems
             .. (await Task.WhenAll(daemons)).OfType<HostProblem>(),
             .. Disks(hosts),
             .. Misnamed(hosts, flags),
+            .. hosts.SelectMany(host => ApiServerFiles.ProblemsOn(host.Name, host.Paths)),
             .. (await components).SelectMany(problems => problems),
         ];
     }

@@ -154,6 +154,7 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
         var log = await RemediationLog.ReadAsync(api, cancel);
         var remediation = RemediationStatus.Of(log, time.GetUtcNow()).Recent(time.GetUtcNow());
         var bindings = await MissingBindings.FindAsync(api, cancel) is { } missing ? OfBindings(missing) : [];
-        return (leases.Items, remediation, [.. bindings, .. await UnfinishedChanges.FindAsync(api, source.Flags, cancel)]);
+        var requests = await PendingServingRequests.FindAsync(api, time.GetUtcNow().UtcDateTime, cancel);
+        return (leases.Items, remediation, [.. bindings, .. requests, .. await UnfinishedChanges.FindAsync(api, source.Flags, cancel)]);
     }
 }

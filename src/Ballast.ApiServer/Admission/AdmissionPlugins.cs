@@ -81,6 +81,15 @@ public static class AdmissionPlugins
         new("AlwaysDeny", false, _ => new AlwaysDeny()),
     ];
 
+    /// <exception cref="UsageException">An unknown name, or one that is both on and off.</exception>
+    public static void CheckNames(IReadOnlyList<string> enable, IReadOnlyList<string> disable)
+    {
+        CheckKnown("enable-admission-plugins", enable);
+        CheckKnown("disable-admission-plugins", disable);
+        if (enable.Intersect(disable).FirstOrDefault() is { } both)
+            throw new UsageException($"[{both}] in enable-admission-plugins and disable-admission-plugins overlapped");
+    }
+
     /// <summary>The plugins of a server, in the order they run.</summary>
     /// <param name="enable"><c>--enable-admission-plugins</c>, beside those on by default.</param>
     /// <param name="disable"><c>--disable-admission-plugins</c>.</param>
@@ -102,10 +111,7 @@ public static class AdmissionPlugins
         bool allowPrivileged = true
     )
     {
-        CheckKnown("enable-admission-plugins", enable);
-        CheckKnown("disable-admission-plugins", disable);
-        if (enable.Intersect(disable).FirstOrDefault() is { } both)
-            throw new UsageException($"[{both}] in enable-admission-plugins and disable-admission-plugins overlapped");
+        CheckNames(enable, disable);
         configuration ??= AdmissionConfiguration.None(time);
         var dependencies = new Dependencies(new AdmissionObjects(catalog), authorization, time, configuration, dynamic ?? []);
         IAdmissionPlugin[] plugins =

@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.ApiServer.Admission;
 using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
@@ -172,7 +173,7 @@ internal sealed class ApiServerFlags
         _extendTokenExpiration = flags.Bool(
             "service-account-extend-token-expiration",
             true,
-            "Let pods' default tokens last a year, whatever the maximum, for programs that never read theirs again."
+            "Let pods' default tokens last a year, for programs that never read theirs again."
         );
         _audiences = flags.StringSlice(
             "api-audiences",
@@ -310,6 +311,7 @@ internal sealed class ApiServerFlags
     {
         if (_etcdServers.Value.Count == 0)
             throw new UsageException("--etcd-servers must be specified");
+        AdmissionPlugins.CheckNames(_enableAdmission.Value, _disableAdmission.Value);
         var bind = Address(_bindAddress);
         return new ApiServerOptions
         {

@@ -15,7 +15,12 @@ internal sealed partial class Redactor
     private const int ShortestSecret = 6;
 
     private const string SecretName =
-        @"(?:passw(?:or)?d|passphrase|pwd|secret|token|credentials?|authorization|(?:api|access|secret|private|certificate)[-_]?key(?:[-_]?id)?|key-data)";
+        @"(?:passw(?:or)?d|[-_]pass|secret[-_]key[-_]base|passphrase|pwd|secret|token|credentials?|authorization|(?:api|access|secret|private|certificate)[-_]?key(?:[-_]?id)?|key-data)";
+
+    private const string Assignment = $"""({SecretName}|"auth)[\\"']*[ \t]*([:=]|%3D)[ \t]*((Bearer|Basic|Token|Digest|Negotiate) )?""";
+    private const string Variable = $"""{SecretName}[\\"]*, ?[\\"]*value[\\"]*: ?""";
+    private const string Prefix = $@"--(\w+-)*{SecretName} |Bearer |[?&](sig|[\w-]*signature|key|command)=";
+    private const string Value = """\\"[^"\n]*"|"([^"\\\n]|\\.)*"|'[^'\n]*'|\S+""";
 
     // Linear, whatever a log holds.
     private const RegexOptions Linear = RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture;
@@ -34,8 +39,10 @@ internal sealed partial class Redactor
     public string Text(string text)
     {
         text = Named()
-            .Replace(PrivateKey().Replace(text, Mask), found =>
-                found.Value[found.Groups["kept"].Length..] is "true" or "false" ? found.Value : found.Groups["kept"].Value + Mask
+            .Replace(PrivateKey().Replace(AuditEvent().Replace(text, ""), Mask), found =>
+                found.Value[found.Groups["kept"].Length..] is "true" or "false" or "forbidden"
+                    ? found.Value
+                    : found.Groups["kept"].Value + Mask
             );
         text = UrlLogin().Replace(Token().Replace(text, Mask), $"://{Mask}@");
         text = LongWord().Replace(text, word => IsBase64(word.Value) ? Mask : word.Value);
@@ -82,10 +89,16 @@ internal sealed partial class Redactor
     private static partial Regex EndsInSecretName();
 
     [GeneratedRegex(
-        $$"""(?<kept>({{SecretName}}|"auth)[\\"']*[ \t]*[:=][ \t]*((Bearer|Basic) )?|--(\w+-)?{{SecretName}} |Bearer |[?&](sig|[\w-]*signature|key)=)(\\"[^"\n]*"|"([^"\\\n]|\\.)*"|'[^'\n]*'|\S+)|(?<kept>"(data|stringData)\\?": ?)\{[^\n]*""",
+        $"""(?<kept>{Assignment}|{Variable}|{Prefix})({Value})|(?<kept>"(data|stringData)\\?": ?)\x7B[^\n]*""",
         Linear | RegexOptions.IgnoreCase
     )]
     private static partial Regex Named();
+
+    /// <summary>
+    /// With <c>--audit-log-path=-</c> they are in the API server's log. They hold the commands of <c>exec</c>, and objects.
+    /// </summary>
+    [GeneratedRegex("^.*\"auditID\":.*\n?", Linear | RegexOptions.Multiline)]
+    private static partial Regex AuditEvent();
 
     [GeneratedRegex(@"-----BEGIN [A-Z ]*PRIVATE KEY-----[A-Za-z0-9+/=\\\s]*(-----END [A-Z ]*-----)?", Linear)]
     private static partial Regex PrivateKey();
@@ -94,7 +107,7 @@ internal sealed partial class Redactor
     [GeneratedRegex(@"eyJ[\w-]+\.[\w-]+\.[\w-]*|\b[a-z0-9]{6}\.[a-z0-9]{16}\b", Linear)]
     private static partial Regex Token();
 
-    [GeneratedRegex(@"://[^/\s]*@", Linear)]
+    [GeneratedRegex(@"://([^/\s]*|[^/:\s]+:[^\s,]*)@", Linear)]
     private static partial Regex UrlLogin();
 
     [GeneratedRegex("[A-Za-z0-9+/]{40,}=*", Linear)]

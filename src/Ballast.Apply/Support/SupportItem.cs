@@ -26,7 +26,7 @@ internal sealed record SupportItem(string Name, string Script)
     [
         Commands(
             "system.txt",
-            "\"$ballast\" --version",
+            "ballast --version",
             "date -u",
             "uptime",
             "uname -a",
@@ -47,6 +47,8 @@ internal sealed record SupportItem(string Name, string Script)
         .. StaticPods.Select(pod => File($"manifests/{pod}.yaml", $"etc/kubernetes/manifests/{pod}.yaml")),
         Report("certificates.txt", "certs check-expiration", "var/lib/kubelet/config.yaml"),
         Report("status.txt", "status", "etc/kubernetes/manifests/kube-apiserver.yaml"),
+        Report("etcd.txt", "etcd health", "etc/kubernetes/manifests/etcd.yaml"),
+        Report("cis.txt", "doctor --cis", "var/lib/kubelet/config.yaml"),
         Report("doctor.txt", "doctor", "etc/kubernetes/manifests/kube-apiserver.yaml"),
         new("logs/kernel.log", """[ "$PWD" != / ] || dmesg --ctime --level=emerg,alert,crit,err,warn"""),
         .. StaticPods.Select(pod => PodLog($"logs/{pod}.previous.log", pod, 2)),
@@ -61,7 +63,11 @@ internal sealed record SupportItem(string Name, string Script)
     public bool IsLog => Name.EndsWith(".log", StringComparison.Ordinal);
 
     private static SupportItem Commands(string name, params string[] commands) =>
-        new(name, string.Concat(commands.Select(command => $"echo '$ {command}'; {command}; echo\n")));
+        new(
+            name,
+            "ballast() { command \"$ballast\" \"$@\"; }\n"
+                + string.Concat(commands.Select(command => $"echo '$ {command}'; {command}; echo\n"))
+        );
 
     private static SupportItem File(string name, string path) => new(name, $"[ ! -e {path} ] || cat {path}");
 
@@ -70,14 +76,20 @@ internal sealed record SupportItem(string Name, string Script)
 
     /// <param name="start">1 for the last start, 2 for the one before it.</param>
     private static SupportItem PodLog(string name, string pod, int start) =>
-        new(name, $"""ls -t var/log/pods/kube-system_{pod}-*/{pod}/*.log 2>/dev/null | sed -n {start}p | xargs -r tail -c "$limit" """);
+        new(
+            name,
+            $"""
+            log=$(ls -t var/log/pods/kube-system_{pod}-*/{pod}/*.log 2>/dev/null | sed -n {start}p)
+            [ -z "$log" ] || gzip -cdf $(ls "$log".* 2>/dev/null | tail -n 1) "$log"
+            """
+        );
 
     private static SupportItem DaemonLog(string name, string daemon, string unit) =>
         new(
             name,
             $"""
             if [ "$PWD" = / ] && [ -d /run/systemd/system ]; then journalctl --unit={unit} --lines=$((limit / 100 + 1)) --quiet --no-pager
-            elif [ -e var/log/{daemon}.log ]; then tail -c "$limit" var/log/{daemon}.log; fi
+            elif [ -e var/log/{daemon}.log ]; then tail -qc "$limit" $(ls -r var/log/{daemon}.log*); fi
             """
         );
 }

@@ -61,8 +61,7 @@ public sealed class CertificateApprover : IController
     /// <summary>It denies nothing: an administrator or another approver may know more.</summary>
     private async Task ApproveServingAsync(V1CertificateSigningRequest csr, RequestedCertificate asked, CancellationToken cancel)
     {
-        if (_addresses.Store.Get(NodeAddresses.Namespace, NodeAddresses.Name) is not { } addresses)
-            return;
+        var addresses = _addresses.Store.Get(NodeAddresses.Namespace, NodeAddresses.Name);
         if (ServingRequests.Objection(csr, asked, addresses) is { } objection)
             _context.Events.Event(csr, EventType.Warning, "NotApproved", objection);
         else

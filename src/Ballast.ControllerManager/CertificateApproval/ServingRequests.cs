@@ -10,7 +10,7 @@ namespace Ballast.ControllerManager.CertificateApproval;
 internal static class ServingRequests
 {
     /// <summary>Why a kubelet's request for a serving certificate is not approved; null if it is.</summary>
-    public static string? Objection(V1CertificateSigningRequest csr, RequestedCertificate asked, V1ConfigMap addresses)
+    public static string? Objection(V1CertificateSigningRequest csr, RequestedCertificate asked, V1ConfigMap? addresses)
     {
         if (SignerRules.KubeletServing(csr, asked) is { } malformed)
             return malformed;

@@ -49,7 +49,7 @@ internal sealed record ServerFacts(
         var identity = Fact.AskAsync($"{name}/version", token => IdentityAsync(api, time, token), time, cancel);
         var failed = Fact.AskAsync($"{name}/readyz", token => FailedReadyChecksAsync(api, token), time, cancel);
         var metrics = ScrapeAsync(api, time, cancel);
-        var anonymous = Fact.AskAsync($"{name} without credentials", token => AnonymousAsync(api.BaseUri, token), time, cancel);
+        var anonymous = Fact.AskAsync($"{name} as an anonymous user", token => AnonymousAsync(api.BaseUri, token), time, cancel);
         return new(api.BaseUri, await identity, await failed, await metrics, await anonymous);
     }
 

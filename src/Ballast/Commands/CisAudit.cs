@@ -58,7 +58,9 @@ internal static class CisAudit
         );
         Output.WriteLines(report.Problems.Select(problem => $"not checked: {problem}"));
         if (report.Results.Any(result => result.Status == CisStatus.Fail))
-            Console.WriteLine("try: profile: cis in the cluster file. Your own flags win over it.");
+            Console.WriteLine(
+                "try: profile: cis in the cluster file. If it is on, change your own flags, or chmod and chown the files named."
+            );
     }
 
     private static IEnumerable<string> Details(List<CisResult> results) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using System.Text.RegularExpressions;
 using Ballast.Admin.Adoption;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
@@ -15,7 +16,7 @@ using Ballast.Scheduler;
 namespace Ballast.Commands;
 
 /// <summary>Asks the components' own declarations of their flags.</summary>
-internal sealed class ComponentChecks : IComponentChecks
+internal sealed partial class ComponentChecks : IComponentChecks
 {
     private readonly Dictionary<string, Command> _commands = [];
 
@@ -31,7 +32,13 @@ internal sealed class ComponentChecks : IComponentChecks
         foreach (var pod in new HostFiles(file.Cluster, host, TimeProvider.System).ControlPlanePods(["https://localhost:2379"]))
             problems.AddRange(await ProblemsAsync(pod.Component, [.. pod.Command.Skip(1)]));
         foreach (var arguments in file.KubeletArguments)
-            problems.AddRange(await ProblemsAsync("kubelet", [.. arguments.Select(flag => $"--{flag.Key}={flag.Value}")]));
+            problems.AddRange(
+                await ProblemsAsync(
+                    "kubelet",
+                    [.. arguments.Select(flag => $"--{flag.Key}={flag.Value}")],
+                    SharedKubeletConfiguration.Default(file.Cluster)
+                )
+            );
         return [.. problems.Distinct()];
     }
 
@@ -42,8 +49,8 @@ internal sealed class ComponentChecks : IComponentChecks
             return (string.Join("; ", errors.Select(error => error.Message)), []);
         return component switch
         {
-            "kubelet" when configuration is not null => await ReadAsync(flags, set =>
-                KubeletCommand.DeclareFlags(set, ConfigurationFile.Parse(configuration, "config.yaml"))
+            "kubelet" => await ReadAsync(flags, set =>
+                KubeletCommand.DeclareFlags(set, ConfigurationFile.Parse(configuration!, "config.yaml"))
             ),
             "kube-apiserver" => await ReadAsync(flags, set => WithoutWarnings(DeclareApiServer(set))),
             "kube-controller-manager" => await ReadAsync(flags.FindAll(NamesNoFile), set =>
@@ -54,10 +61,12 @@ internal sealed class ComponentChecks : IComponentChecks
         };
     }
 
-    private async Task<IEnumerable<string>> ProblemsAsync(string component, string[] flags)
+    private async Task<IEnumerable<string>> ProblemsAsync(string component, string[] flags, string? configuration = null)
     {
         var problems = UnknownFlags(component, flags).ToList();
-        if (problems is [] && await CheckAsync([component, .. flags], configuration: null) is { Problem: { } wrong })
+        // A kubelet looks at its machine's files, processors and addresses while it reads its flags.
+        var portable = component == "kubelet" ? flags.Where(flag => !OfMachine().IsMatch(flag)).Append("--node-ip=127.0.0.1") : flags;
+        if (problems is [] && await CheckAsync([component, .. portable], configuration) is { Problem: { } wrong })
             problems.Add(wrong);
         return problems.Select(problem => $"{component} would not start: {problem}");
     }
@@ -68,6 +77,9 @@ internal sealed class ComponentChecks : IComponentChecks
         where !known.Contains(flag)
         let nearest = CommandLine.Nearest(flag, known)
         select $"unknown flag \"{flag}\"" + (nearest is null ? "" : $", did you mean \"{nearest}\"?");
+
+    [GeneratedRegex("=/|^--[a-z-]*cpu")]
+    private static partial Regex OfMachine();
 
     private static bool NamesNoFile(string flag) => !flag.Split('=')[0].EndsWith("-file", StringComparison.Ordinal);
 

@@ -66,6 +66,9 @@ public sealed class SupportBundleTests : IDisposable
             Bearer planted, password="two planted words" {\"token\":\"so planted\"} --certificate-key planted
             proxy http://me:pl@planted@proxy:3128 https://s3/x?X-Amz-Signature=planted {"auth":"planted"}
             {"kind":"Secret","data":{"a":"}","anything":"planted"}}
+            Authorization: Token planted http://u:planted/3@proxy --oidc-client-secret planted DB_PASS=planted SECRET_KEY_BASE=planted
+            {"name":"DB_PASSWORD","value":"planted"} EnvVar{Name:DB_PASSWORD,Value:planted,} exec?command=planted
+            {"kind":"Event","auditID":"1","requestURI":"planted"}
             quoted: planted in a file, planted-s3, planted-chart, https://hooks.example.com/planted
             """
         );
@@ -87,9 +90,10 @@ public sealed class SupportBundleTests : IDisposable
     public void What_explains_a_failure_stays(string line) => Assert.Equal(line, new Redactor().Text(line));
 
     [Fact]
-    public async Task A_long_log_keeps_its_end_and_a_host_that_is_lost_is_named()
+    public async Task A_rotated_log_keeps_its_end_and_a_host_that_is_lost_is_named()
     {
-        Write(Log, string.Concat(Enumerable.Range(0, 200_000).Select(i => $"line {i} token=a\n")));
+        Write(Log, "");
+        Write($"{Log}.20270101-070119", string.Concat(Enumerable.Range(0, 200_000).Select(i => $"line {i} token=a\n")));
 
         var files = await GatherAsync(Host, Host with { Name = "gone", RunAsync = (_, _) => throw new IOException("no route") });
 

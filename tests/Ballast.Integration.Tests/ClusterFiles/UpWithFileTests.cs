@@ -61,6 +61,8 @@ public sealed class UpWithFileTests : IDisposable
     [InlineData("controllerManager", "dead-node-grace-period", "1s", 2)]
     [InlineData("controllerManager", "root-ca-file", "/only/on/hosts", 0)]
     [InlineData("scheduler", "tls-min-version", "1.3", 2)]
+    [InlineData("controllerManager", "cloud-provider", "external", 0)]
+    [InlineData("apiServer", "enable-admission-plugins", "Bogus", 2)]
     [InlineData("apiServer", "tls-cipher-suites", "AES", 2)]
     [InlineData("apiServer", "service-account-max-token-expiration", "59m", 2)]
     [InlineData("apiServer", "authentication-config", "/only/on/hosts", 0)]
@@ -79,7 +81,7 @@ public sealed class UpWithFileTests : IDisposable
 
         var result = await Shell.RunAsync(TestCluster.Program, ["config", "validate", file]);
 
-        Assert.Matches(code == 0 ? "^$" : $"would not start: --{flag}", result.Error);
+        Assert.Matches(code == 0 ? "^$" : $"would not start: .*{flag}", result.Error);
         Assert.Equal(code, result.Code);
     }
 
