@@ -31,8 +31,8 @@ public sealed class SecurityReviewTests
         Assert.Equal("", await laptop.ApplyAsync("--dry-run"));
         var token = await laptop.KubectlAsync("exec deployment/web -- cat /var/run/secrets/kubernetes.io/serviceaccount/token");
         // As metrics-server asks a kubelet.
-        await plane.MustAsync(
-            "cd /etc/kubernetes/pki; curl -fsS --noproxy '*' --cacert ca.crt --cert apiserver-kubelet-client.crt "
+        await laptop.MustAsync(
+            $"cd {plane.PathOf("/etc/kubernetes/pki")}; curl -fsS --noproxy '*' --cacert ca.crt --cert apiserver-kubelet-client.crt "
                 + $"--key apiserver-kubelet-client.key https://{machines[4].Address}:10250/metrics/resource"
         );
 
