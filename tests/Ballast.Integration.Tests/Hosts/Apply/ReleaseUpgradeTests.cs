@@ -55,7 +55,7 @@ public sealed class ReleaseUpgradeTests
 
         Assert.Equal(old, await last.MustAsync($"readlink {ApiServer}/exe"));
         await writer.HasLostNothingAsync();
-        await application.HasFailedNobodyAsync();
+        await application.HasFailedNobodyAsync(handovers: 2);
 
         await last.MustAsync($"ln -sfn {old} /usr/bin/ballast");
         var dev = (await laptop.BallastAsync("kubeconfig --user dev")).Split('\n')[0];
@@ -71,7 +71,7 @@ public sealed class ReleaseUpgradeTests
         {
             var result = await laptop.RunAsync($"ballast {command} -f cluster.yaml");
             laptop.Site.Print($"{command}\n{result.Output}{result.Error}");
-            Assert.Matches("cp3.* too old", result.Output + result.Error);
+            Assert.Matches("cp3.* (too old|older than)", result.Output + result.Error);
             Assert.NotEqual(0, result.Code);
         }
         laptop.Site.HasPassed = true;

@@ -57,9 +57,12 @@ internal sealed class VisitedApplication(SshDatacenter laptop)
         laptop.Site.Network.Start("sh", "-c", Visitor, "sh", laptop.Folder, Pool);
     }
 
-    public async Task HasFailedNobodyAsync()
+    /// <param name="handovers">
+    /// How often the address moves to another node. Each time, the one connection that is open may be reset.
+    /// </param>
+    public async Task HasFailedNobodyAsync(int handovers = 0)
     {
         laptop.Site.Print($"the application has answered {await laptop.MustAsync("wc -l <answers")} requests");
-        Assert.Equal("", await laptop.MustAsync("cat errors"));
+        Assert.Matches($@"^(curl: \(56\) .*reset by peer\n?){{0,{handovers}}}$", await laptop.MustAsync("cat errors"));
     }
 }
