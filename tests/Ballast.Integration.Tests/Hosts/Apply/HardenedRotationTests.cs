@@ -27,7 +27,7 @@ public sealed class HardenedRotationTests
 
         await laptop.BallastAsync("keys rotate backups --yes");
         Assert.Equal("2", await plane.MustAsync("grep -c . /etc/kubernetes/backup/key"));
-        await plane.MustAsync("ballast etcd snapshot verify");
+        await plane.MustAsync("ballast etcd snapshot verify $(ls /var/backups/etcd | grep -m1 proof.json | cut -d. -f1)");
 
         await late.MustAsync($"echo {pki} | base64 -d | tar xz -C /etc");
         var join = await late.RunAsync($"{await plane.MustAsync("ballast token create --print-join-command")} --control-plane");
