@@ -1,6 +1,5 @@
 using System.Net;
 using Ballast.Client.Access;
-using Ballast.Client.Events;
 using Ballast.Client.LeaderElection;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;

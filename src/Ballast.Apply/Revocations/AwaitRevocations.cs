@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Ballast.Admin;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
 using Ballast.Apply.Agent;
