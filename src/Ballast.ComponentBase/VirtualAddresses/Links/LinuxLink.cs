@@ -45,7 +45,14 @@ internal sealed class LinuxLink : ILink
         return link!;
     }
 
-    public IEnumerable<IPAddress> Neighbours() => _tables.Neighbours();
+    public IEnumerable<IPAddress> Neighbours()
+    {
+        List<IPAddress> known = [.. _tables.Neighbours()];
+        // A host whose other traffic is IPv4 knows none. Those that answer solicit it first, and so are known at the next call.
+        if (known is [] && Router is null && _facts.IsIPv6)
+            Ping(NeighborDiscovery.AllNodes);
+        return known;
+    }
 
     public IReadOnlyList<Packet> Receive()
     {

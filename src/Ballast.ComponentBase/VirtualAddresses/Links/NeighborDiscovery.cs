@@ -12,7 +12,8 @@ internal sealed class NeighborDiscovery(InterfaceFacts link) : INeighbourProtoco
     private const byte Solicited = 0x40;
     private const byte Override = 0x20;
 
-    private static readonly IPAddress AllNodes = IPAddress.Parse("ff02::1");
+    public static readonly IPAddress AllNodes = IPAddress.Parse("ff02::1");
+
     private static readonly byte[] SolicitedNodes = IPAddress.Parse("ff02::1:ff00:0").GetAddressBytes()[..13];
 
     private readonly RawSocket _socket = new(ProtocolType.IcmpV6, link);
