@@ -79,6 +79,7 @@ internal sealed partial record Package(string Name, params IReadOnlyList<string>
         new("openssh-server", "sshd") { Service = "ssh" },
         new("qemu-system-x86", "qemu-system-x86_64"),
         new("e2fsprogs", "mke2fs"),
+        new("xfsprogs", "mkfs.xfs"),
         new("systemd", "systemctl"),
         new("systemd-container", "systemd-nspawn"),
     ];
