@@ -27,50 +27,48 @@ public sealed class KubeletVerification(ApiClient api, string authority, TimePro
 
     /// <summary>The nodes whose certificates are refused. One that does not answer is not among them.</summary>
     /// <exception cref="ClusterException">The CA's file is missing.</exception>
-    public async Task<IReadOnlyList<string>> RefusedAsync(CancellationToken cancel)
+    public async Task<IReadOnlyList<string>> RefusedAsync(CancellationToken cancel) => [.. (await TryAllAsync(cancel))[Outcome.Refused]];
+
+    /// <summary>Warns of the kubelets that cannot be tried: a dead node must not block a change.</summary>
+    /// <param name="consequence">What it means if some are still refused after a minute.</param>
+    /// <exception cref="ClusterException">Some are.</exception>
+    public async Task RequireAsync(string consequence, ISteps steps, CancellationToken cancel)
+    {
+        ILookup<Outcome, string> nodes = null!;
+        var poll = new Poll(TimeSpan.FromSeconds(2), UntilSigned, time);
+        if (!await poll.UntilAsync(async () => !(nodes = await TryAllAsync(cancel)).Contains(Outcome.Refused), cancel))
+            throw new ClusterException($"{authority} does not verify the kubelets of {Names(Outcome.Refused)}, so {consequence}")
+            {
+                Hint = "set serverTLSBootstrap: true in the cluster file's KubeletConfiguration. If it is set, see: kubectl describe csr",
+            };
+        if (nodes.Contains(Outcome.Unreached))
+            steps.Warn($"the kubelets of {Names(Outcome.Unreached)} are not ready or do not answer, so they were not verified");
+
+        string Names(Outcome outcome) => string.Join(", ", nodes[outcome]);
+    }
+
+    private async Task<ILookup<Outcome, string>> TryAllAsync(CancellationToken cancel)
     {
         if (!File.Exists(authority))
             throw new ClusterException($"kubelet-certificate-authority names {authority}, which this host does not have");
         using var http = new HttpTransport { Trust = ServerTrust.OfFile(authority) }.CreateClient(TimeSpan.FromSeconds(10));
-        var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items.Where(node => node.IsReady);
-        ConcurrentBag<string> refused = [];
+        ConcurrentBag<(string Name, Outcome Outcome)> tried = [];
         await Parallel.ForEachAsync(
-            nodes,
+            (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items,
             new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = cancel },
-            async (node, token) =>
-            {
-                if (await IsRefusedAsync(node, http, token))
-                    refused.Add(node.Name());
-            }
+            async (node, token) => tried.Add((node.Name(), node.IsReady ? await TryAsync(node, http, token) : Outcome.Unreached))
         );
-        return [.. refused.Order(StringComparer.Ordinal)];
+        return tried.OrderBy(node => node.Name, StringComparer.Ordinal).ToLookup(node => node.Outcome, node => node.Name);
     }
 
-    /// <param name="consequence">What it means if some are still refused after a minute.</param>
-    /// <exception cref="ClusterException">Some are.</exception>
-    public async Task RequireAsync(string consequence, CancellationToken cancel)
-    {
-        IReadOnlyList<string> refused = [];
-        if (
-            !await new Poll(TimeSpan.FromSeconds(2), UntilSigned, time).UntilAsync(
-                async () => (refused = await RefusedAsync(cancel)) is [],
-                cancel
-            )
-        )
-            throw new ClusterException($"{authority} does not verify the kubelets of {string.Join(", ", refused)}, so {consequence}")
-            {
-                Hint = "set serverTLSBootstrap: true in the cluster file's KubeletConfiguration. If it is set, see: kubectl describe csr",
-            };
-    }
-
-    private static async Task<bool> IsRefusedAsync(V1Node node, HttpClient http, CancellationToken cancel)
+    private static async Task<Outcome> TryAsync(V1Node node, HttpClient http, CancellationToken cancel)
     {
         var port = node.Status.DaemonEndpoints?.KubeletEndpoint?.Port is > 0 and var own ? own : DefaultPort;
         if (
             !IPAddress.TryParse(node.Status.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address, out var address)
             || port > ushort.MaxValue
         )
-            return false;
+            return Outcome.Unreached;
         try
         {
             using var answer = await http.GetAsync(
@@ -78,11 +76,18 @@ public sealed class KubeletVerification(ApiClient api, string authority, TimePro
                 HttpCompletionOption.ResponseHeadersRead,
                 cancel
             );
-            return false;
+            return Outcome.Verified;
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException && !cancel.IsCancellationRequested)
         {
-            return failure.InnerException is AuthenticationException;
+            return failure.InnerException is AuthenticationException ? Outcome.Refused : Outcome.Unreached;
         }
+    }
+
+    private enum Outcome
+    {
+        Verified,
+        Refused,
+        Unreached,
     }
 }

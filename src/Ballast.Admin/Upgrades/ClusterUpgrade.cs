@@ -146,7 +146,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
             "Verify the kubelets' certificates",
             async token =>
             {
-                await kubelets.RequireAsync("kubectl logs and exec would fail: the API servers were not changed", token);
+                await kubelets.RequireAsync("kubectl logs and exec would fail: the API servers were not changed", steps, token);
                 return "";
             },
             cancel

@@ -21,7 +21,7 @@ internal sealed record VerifyKubelets : Request<bool>
     {
         using var api = agent.Api();
         if (KubeletVerification.Of(await ClusterObjects.ConfigurationAsync(api, cancel), agent.Paths, api, agent.Time) is { } kubelets)
-            await kubelets.RequireAsync("kubectl logs and exec fail there", cancel);
+            await kubelets.RequireAsync("kubectl logs and exec fail there", agent.Steps, cancel);
         return true;
     }
 }

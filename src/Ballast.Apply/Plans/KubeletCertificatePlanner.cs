@@ -8,8 +8,7 @@ internal sealed class KubeletCertificatePlanner(Survey survey, Roster roster)
 {
     private readonly bool _areRequested = SharedKubeletConfiguration.RequestsServingCertificates(survey.Configuration);
 
-    /// <summary>All kubelets then take their settings before the control planes do.</summary>
-    public bool BeginsToVerify => survey is { Configuration.VerifiesKubelets: true, Cluster.VerifiesKubelets: false };
+    private bool BeginsToVerify => survey is { Configuration.VerifiesKubelets: true, Cluster.VerifiesKubelets: false };
 
     /// <summary>The entries of the cluster's record that change; null for one that goes.</summary>
     public IReadOnlyDictionary<string, string?> Changes()
@@ -29,11 +28,13 @@ internal sealed class KubeletCertificatePlanner(Survey survey, Roster roster)
         return changes.Where(entry => recorded.GetValueOrDefault(entry.Key) != entry.Value).ToDictionary();
     }
 
-    /// <summary>No kubelet may be newer than the API servers, and an old controller manager approves nothing.</summary>
+    /// <summary>Whether all kubelets take their settings before the control planes do. None may be newer than the API servers.</summary>
+    public bool GoFirst(IEnumerable<SurveyedHost> running) => BeginsToVerify && !running.Any(NeedsUpgrade);
+
+    /// <summary>The profile needs its kubelets to go first.</summary>
     public IEnumerable<string> Problems(IEnumerable<SurveyedHost> running) =>
-        BeginsToVerify
-        && running.Any(host => !host.IsInstalled || host.Facts!.Changes.Any(c => c.StartsWith("program ", StringComparison.Ordinal)))
-            ? ["profile: cis and kubelet-certificate-authority cannot be turned on during an upgrade: apply the file without them first"]
+        BeginsToVerify && survey.Configuration.HasCisProfile && !GoFirst(running)
+            ? ["profile: cis cannot be turned on during an upgrade: apply the file without it first"]
             : [];
 
     public IEnumerable<PlanStep> Record() =>
@@ -46,6 +47,9 @@ internal sealed class KubeletCertificatePlanner(Survey survey, Roster roster)
         survey.Configuration.VerifiesKubelets && (survey.Cluster?.RefusesKubelets != false || steps.Any(MayChangeCertificate))
             ? [new("", StepAction.VerifyKubelets, "Wait until every kubelet's certificate can be verified")]
             : [];
+
+    private static bool NeedsUpgrade(SurveyedHost host) =>
+        !host.IsInstalled || host.Facts!.Changes.Any(change => change.StartsWith("program ", StringComparison.Ordinal));
 
     private static bool MayChangeCertificate(PlanStep step) =>
         step.Action

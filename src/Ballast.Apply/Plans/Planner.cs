@@ -79,7 +79,7 @@ internal sealed class Planner
         Join(ClusterFileRole.ControlPlane, StepAction.JoinControlPlane);
         _steps.AddRange(etcd.Keys());
         Join(ClusterFileRole.Witness, StepAction.JoinWitness);
-        if (kubelets.BeginsToVerify)
+        if (kubelets.GoFirst(Running))
             ConfigureKubelets(ClusterFileRole.ControlPlane, ClusterFileRole.Worker);
         UpgradeControlPlanes();
         ConfigureKubelets(ClusterFileRole.ControlPlane);

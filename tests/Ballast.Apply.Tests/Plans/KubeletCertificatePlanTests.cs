@@ -54,7 +54,18 @@ public sealed class KubeletCertificatePlanTests
     }
 
     [Fact]
-    public void It_is_not_turned_on_during_an_upgrade()
+    public void The_flag_alone_may_come_with_an_upgrade_in_which_the_control_planes_go_first()
+    {
+        var upgrade = (Wanted with { Configuration = new() { ApiServerArguments = [new("kubelet-certificate-authority", "/ca.crt")] } })
+            .Facts("cp1", f => f with { Changes = ["program 0.10.0 → 0.11.0"], KubeletChanges = ["x"] })
+            .Facts("w1", f => f with { KubeletChanges = ["x"] });
+
+        Assert.Empty(upgrade.Plan.Problems);
+        Assert.Equal("UpgradeControlPlane cp1; ConfigureKubelet cp1 w1; VerifyKubelets", upgrade.Steps);
+    }
+
+    [Fact]
+    public void The_profile_is_not_turned_on_during_an_upgrade()
     {
         Assert.Matches("during an upgrade", Assert.Single(Wanted.Host("w1", host => host with { IsInstalled = false }).Plan.Problems));
         Assert.Empty(Hardened.Host("w1", host => host with { IsInstalled = false }).Plan.Problems);
