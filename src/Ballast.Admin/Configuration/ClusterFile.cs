@@ -86,6 +86,9 @@ public sealed record ClusterFile
     public IEnumerable<IReadOnlyList<KeyValuePair<string, string>>> KubeletArguments =>
         [ControlPlaneDefaults.Settings.KubeletArguments, OtherDefaults.Settings.KubeletArguments];
 
+    /// <summary>Whether a patch changes the manifest of a component of the control plane.</summary>
+    public bool IsPatched(string component) => ControlPlaneDefaults.Settings.Patches?.Has(component) == true;
+
     public IEnumerable<ClusterFileHost> ControlPlanes => Hosts.Where(host => host.Role == ClusterFileRole.ControlPlane);
 
     /// <summary>The hosts that have an etcd member.</summary>

@@ -29,7 +29,9 @@ internal sealed partial class ComponentChecks : IComponentChecks
     public async Task<IReadOnlyList<string>> ProblemsAsync(ClusterFile file)
     {
         var (host, problems) = (new Host("host", IPAddress.Loopback, new("/nonexistent")), new List<string>());
-        foreach (var pod in new HostFiles(file.Cluster, host, TimeProvider.System).ControlPlanePods(["https://localhost:2379"]))
+        var pods = new HostFiles(file.Cluster, host, TimeProvider.System).ControlPlanePods(["https://localhost:2379"]);
+        // A patch may swap in another program.
+        foreach (var pod in pods.Where(pod => !file.IsPatched(pod.Component)))
             problems.AddRange(await ProblemsAsync(pod.Component, [.. pod.Command.Skip(1)]));
         foreach (var arguments in file.KubeletArguments)
             problems.AddRange(

@@ -57,6 +57,33 @@ public sealed class UpWithFileTests : IDisposable
     }
 
     [Theory]
+    [InlineData("kube-scheduler", 0)]
+    [InlineData("kube-apiserver", 2)]
+    public async Task The_flags_of_a_patched_component_are_not_judged_because_it_may_be_another_program(string patched, int code)
+    {
+        Write($"patches/{patched}+json.yaml", "[{op: replace, path: /spec/containers/0/command/0, value: /opt/other}]");
+        var file = Write(
+            "cluster.yaml",
+            """
+            virtualAddress: 10.0.0.10
+            hosts: [{address: 10.0.0.11, role: control-plane}]
+            ---
+            apiVersion: kubeadm.k8s.io/v1beta4
+            kind: ClusterConfiguration
+            scheduler: {extraArgs: [{name: only-theirs, value: x}]}
+            ---
+            apiVersion: kubeadm.k8s.io/v1beta4
+            kind: InitConfiguration
+            patches: {directory: patches}
+            """
+        );
+
+        var result = await Shell.RunAsync(TestCluster.Program, ["config", "validate", file]);
+
+        Assert.Equal((code, code != 0), (result.Code, result.Error.Contains("only-theirs", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("controllerManager", "dead-node-grace-period", "soon", 2)]
     [InlineData("controllerManager", "dead-node-grace-period", "1s", 2)]
     [InlineData("controllerManager", "root-ca-file", "/only/on/hosts", 0)]
