@@ -185,6 +185,7 @@ internal sealed class HostSwitch(HostPaths paths, AdoptionRecord record, TimeSpa
 
     private void Restore(string file)
     {
+        AtomicFile.DeleteUnfinished(file);
         var original = AdoptionRecord.OriginalOf(paths, file);
         if (File.Exists(original))
         {

@@ -301,6 +301,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         var own = Directory.Exists(paths.Kubernetes)
             ? Directory.EnumerateFiles(paths.Kubernetes, "*.conf").Concat(Directory.EnumerateFiles(paths.Kubernetes, ".*.lock"))
             : [];
+        AtomicFile.DeleteUnfinished(paths.Kubeconfig("*"));
         EtcdPurgeGuard.Remove(paths);
         string[] state =
         [

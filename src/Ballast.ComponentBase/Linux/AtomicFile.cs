@@ -52,6 +52,14 @@ public static class AtomicFile
         }
     }
 
+    /// <summary>Deletes the temporary files that killed writers of a path have left. Nobody may be writing it.</summary>
+    /// <param name="path">Its last part may have wildcards.</param>
+    public static void DeleteUnfinished(string path)
+    {
+        if (Path.GetDirectoryName(path) is { } folder && Directory.Exists(folder))
+            Array.ForEach(Directory.GetFiles(folder, $".{Path.GetFileName(path)}.*.tmp"), File.Delete);
+    }
+
     /// <summary>Makes the path a symbolic link to <paramref name="target"/>, in place of the file or link that is there.</summary>
     public static void Link(string path, string target)
     {

@@ -92,6 +92,17 @@ public sealed class HostResetTests : IDisposable
         Assert.False(await ResetAsync("true"));
     }
 
+    [Fact]
+    public async Task Credentials_that_a_killed_command_was_writing_go_too()
+    {
+        var unfinished = Paths.Kubeconfig(".admin.conf.4711.tmp");
+        AtomicFile.Write(unfinished, "a key", AtomicFile.Secret);
+
+        await ResetAsync("true");
+
+        Assert.False(File.Exists(unfinished));
+    }
+
     private void UseRuntime(string endpoint) =>
         AtomicFile.Write(Paths.KubeletFlags, $"KUBELET_KUBEADM_ARGS=\"--container-runtime-endpoint={endpoint}\"\n", AtomicFile.Public);
 

@@ -38,7 +38,7 @@ public sealed class AdoptTests
         var (files, configuration) = (await plane.MustAsync(Files) + await worker.MustAsync(Files), await site.KubectlAsync(Configuration));
 
         await IsRefusedAsync(site, plane, worker);
-        Assert.Equal(files, await plane.MustAsync(Files) + await worker.MustAsync(Files));
+        AssertSameLines(files, await plane.MustAsync(Files) + await worker.MustAsync(Files));
 
         await plane.MustAsync(KilledAfter("Stop kubeadm's control plane", Adopt));
         await RunAsync(site, plane, Adopt);
@@ -51,8 +51,10 @@ public sealed class AdoptTests
 
         await RunAsync(site, worker, Undo);
         await plane.MustAsync(KilledAfter("Stop Ballast's components", Undo));
+        // As if the kill had come in the middle of a write.
+        await plane.MustAsync("cd /etc/kubernetes; cp kubelet.conf .kubelet.conf.4711.tmp");
         await RunAsync(site, plane, Undo);
-        Assert.Equal(files, await plane.MustAsync(Files) + await worker.MustAsync(Files));
+        AssertSameLines(files, await plane.MustAsync(Files) + await worker.MustAsync(Files));
         Assert.Equal(configuration, await site.KubectlAsync(Configuration));
         await StillRunAsync(site, containers);
 
@@ -157,6 +159,13 @@ public sealed class AdoptTests
         await NothingIsWrongAsync(plane);
         Assert.Empty(await site.KubectlAsync("get storageclasses -o name"));
     }
+
+    /// <summary>Assert.Equal would cut the files' names off.</summary>
+    private static void AssertSameLines(string before, string after) =>
+        Assert.True(
+            before == after,
+            $"new or changed:\n{string.Join('\n', after.Split('\n').Except(before.Split('\n')))}\nbefore:\n{before}"
+        );
 
     private static Task NothingIsWrongAsync(DebianMachine plane) =>
         TestCluster.EventuallyAsync(() => plane.MustAsync("ballast status")!, Timeout, "nothing is wrong");
