@@ -41,7 +41,7 @@ A slice keeps its name when its first pod comes, its ports change and its last p
   - until endpointslices: [{metadata: {uid: $SLICE}, ports: [{port: 80}]}]
   - patch services/web: {spec: {ports: [{port: 81}]}}
   - until endpointslices: [{metadata: {uid: $SLICE}, ports: [{port: 81}]}]
-  - patch pods/web/status: {status: {phase: Failed}}
+  - patch pods/web/status: {status: {phase: Failed, conditions: [{type: Ready, status: "False"}]}} # upstream does not watch the phase
   outcome: [until endpointslices: [{metadata: {uid: $SLICE}, ports: [], endpoints: []}]]
 
 Each family has a slice, and one that is given up loses it:

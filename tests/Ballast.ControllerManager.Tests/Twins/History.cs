@@ -145,7 +145,10 @@ internal sealed class History
     {
         var (choice, code) = (_random.Next(60), IsBatch ? Any(0, 0, 1, 42) : 1);
         // Without a partition, upstream brings a failed pod back by a status that still counts it. We go by the pods that are left.
-        var mayFail = !_spec.Contains("updateStrategy: {type: RollingUpdate}", StringComparison.Ordinal);
+        // And its Recreate rollout wakes up only when no pod at all is left, so a failed one stalls it.
+        var mayFail =
+            !_spec.Contains("updateStrategy: {type: RollingUpdate}", StringComparison.Ordinal)
+            && !_spec.Contains("Recreate", StringComparison.Ordinal);
         var kinds =
             IsBatch ? 6
             : mayFail ? 3

@@ -7,7 +7,7 @@ namespace Ballast.Integration.Tests.Upstream.Twins;
 
 /// <summary>Our kubelet and kube-proxy beside upstream's, with the same generated pods and Services. What differs must be listed.</summary>
 [Trait("Category", "Long")]
-public sealed class TwinNodeTests(ITestOutputHelper output)
+public sealed class TwinNodeTests
 {
     private const int Pods = 60;
     private const int Services = 30;
@@ -30,13 +30,13 @@ public sealed class TwinNodeTests(ITestOutputHelper output)
     {
         await using var twins = await TwinNodes.CreateAsync();
 
-        var differing = await compare(twins, new(Seed.OfThisRun()));
+        var differing = (await compare(twins, new(Seed.OfThisRun()))).ToList();
 
         twins.Cluster.Laptop.Site.HasPassed = true;
-        Assert.Empty(differing);
+        Assert.True(differing.Count == 0, string.Join("\n\n", differing));
     }
 
-    private async Task<IEnumerable<string>> ComparePodsAsync(TwinNodes twins, Random random)
+    private static async Task<IEnumerable<string>> ComparePodsAsync(TwinNodes twins, Random random)
     {
         foreach (var (resource, yaml) in PodGenerator.Objects)
             await Task.WhenAll(new[] { twins.Ours, twins.Theirs }.Select(twin => twins.Cluster.CreateAsync(twin.Path(resource), yaml)));
@@ -46,13 +46,13 @@ public sealed class TwinNodeTests(ITestOutputHelper output)
         await Parallel.ForEachAsync(pods, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (pod, _) =>
         {
             var differences = await twins.CompareAsync(twin => new PodLife(twins.Cluster, twin, pod.Name).ObserveAsync(pod.Spec));
-            if (Report($"{pod.Name}: {pod.Spec}", differences))
-                differing.Enqueue(pod.Name);
+            if (differences.Length > 0)
+                differing.Enqueue(Report($"{pod.Name}: {pod.Spec}", differences));
         });
         return differing;
     }
 
-    private async Task<IEnumerable<string>> CompareServicesAsync(TwinNodes twins, Random random)
+    private static async Task<IEnumerable<string>> CompareServicesAsync(TwinNodes twins, Random random)
     {
         var generator = new ServiceGenerator(random);
         List<GeneratedService> services = [.. Enumerable.Range(1, Services).Select(generator.Next)];
@@ -69,18 +69,13 @@ public sealed class TwinNodeTests(ITestOutputHelper output)
             var differences = await CompareAsync(service);
             for (var tries = 1; differences.Length > 0 && tries < 8; tries++)
                 differences = [.. differences.Intersect(await CompareAsync(service))];
-            if (Report(service.ToString(), differences))
-                differing.Add(service.Name);
+            if (differences.Length > 0)
+                differing.Add(Report(service.ToString(), differences));
         }
         return differing;
 
         Task<string[]> CompareAsync(GeneratedService service) => twins.CompareAsync(twin => traffic[twin].ObserveAsync(service));
     }
 
-    private bool Report(string subject, string[] differences)
-    {
-        if (differences.Length > 0)
-            output.WriteLine($"{subject}\n{string.Join('\n', differences)}\n");
-        return differences.Length > 0;
-    }
+    private static string Report(string subject, string[] differences) => string.Join('\n', differences.Prepend(subject));
 }

@@ -7,6 +7,8 @@ systemctl disable --now kubelet
 for table in $(nft list tables | grep -o 'ip6\? kube-proxy.*' | tr ' ' :); do nft delete table $(echo $table | tr : ' '); done
 
 sh /srv/twins/spare-kernel.sh
+# Upstream refuses by ICMP. Redirects to the router use up the kernel's rate limit for that, and a refusal would look like a drop.
+echo 0 >/proc/sys/net/ipv4/icmp_ratelimit
 sed "s#server: .*#server: https://$server:6443#" /etc/kubernetes/kubelet.conf >/srv/kubelet.conf
 # The feature gate is for the restart backoff that Ballast has by default.
 systemd-run --unit upstream-kubelet /srv/kubelet --kubeconfig=/srv/kubelet.conf --config=/var/lib/kubelet/config.yaml \
