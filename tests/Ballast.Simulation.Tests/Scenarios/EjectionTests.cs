@@ -176,6 +176,34 @@ public sealed class EjectionTests : Scenario
         await AssertEjectedAsync(next);
     }
 
+    [Fact]
+    public async Task After_a_wrong_ejection_a_silent_host_may_only_be_paused()
+    {
+        await StartAsync();
+        (_suspect.CheckTakes, _suspect.PingTakes) = (() => Math.Max(Prompt, 2.5 - Now), Never);
+        await AssertEjectedAsync(1.5);
+        await PassAsync(12.5);
+
+        Freeze(_suspect);
+        _suspect.Tcp = () => Quiet(Now, roundTrip: 0.001);
+
+        await AssertEjectedAsync(3);
+    }
+
+    [Fact]
+    public async Task A_slow_restart_does_not_delay_the_next_ejection()
+    {
+        await StartAsync();
+        _suspect.Says = () => IHealthProbe.ShuttingDown;
+        await AssertEjectedAsync(90, lateness: 1.1);
+        _suspect.Says = () => null;
+        await PassAsync(6.5);
+
+        Freeze(_suspect);
+
+        await AssertEjectedAsync(1.5);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
