@@ -56,8 +56,12 @@ public static class AtomicFile
     /// <param name="path">Its last part may have wildcards.</param>
     public static void DeleteUnfinished(string path)
     {
-        if (Path.GetDirectoryName(path) is { } folder && Directory.Exists(folder))
-            Array.ForEach(Directory.GetFiles(folder, $".{Path.GetFileName(path)}.*.tmp"), File.Delete);
+        if (Path.GetDirectoryName(path) is not { } folder || !Directory.Exists(folder))
+            return;
+        foreach (var file in Directory.GetFiles(folder, $".{Path.GetFileName(path)}.*.tmp").Where(HasProcessId))
+            File.Delete(file);
+
+        static bool HasProcessId(string file) => uint.TryParse(file.Split('.')[^2], out _);
     }
 
     /// <summary>Makes the path a symbolic link to <paramref name="target"/>, in place of the file or link that is there.</summary>

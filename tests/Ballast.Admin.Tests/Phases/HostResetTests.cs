@@ -93,14 +93,15 @@ public sealed class HostResetTests : IDisposable
     }
 
     [Fact]
-    public async Task Credentials_that_a_killed_command_was_writing_go_too()
+    public async Task Credentials_that_a_killed_command_was_writing_go_and_the_users_own_files_stay()
     {
-        var unfinished = Paths.Kubeconfig(".admin.conf.4711.tmp");
+        var (unfinished, users) = (Paths.Kubeconfig(".admin.conf.4711.tmp"), Paths.Kubeconfig(".kubeadm.yaml.tmp"));
+        AtomicFile.Write(users, "a draft", AtomicFile.Secret);
         AtomicFile.Write(unfinished, "a key", AtomicFile.Secret);
 
         await ResetAsync("true");
 
-        Assert.False(File.Exists(unfinished));
+        Assert.Equal((false, true), (File.Exists(unfinished), File.Exists(users)));
     }
 
     private void UseRuntime(string endpoint) =>
