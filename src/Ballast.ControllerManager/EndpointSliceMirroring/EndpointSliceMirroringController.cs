@@ -56,7 +56,7 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
         slices.AddHandler(slice =>
         {
             if (!_unseen.Saw(slice) && OwnerOf(slice) is { } key)
-                Queue.Add(key); // somebody else's change
+                Queue.Add(key); // somebody else's change, or our own that came late
         });
     }
 

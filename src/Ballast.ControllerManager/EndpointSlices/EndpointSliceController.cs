@@ -109,7 +109,7 @@ public sealed class EndpointSliceController : IController
         if (_unseen.Saw(slice))
             return;
         if (ServiceOf(slice) is { } service)
-            _loop.Queue.Add(service); // somebody else's change
+            _loop.Queue.Add(service); // somebody else's change, or our own that came late
     }
 
     private void Changed(V1EndpointSlice old, V1EndpointSlice now)

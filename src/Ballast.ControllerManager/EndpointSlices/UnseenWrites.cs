@@ -24,20 +24,20 @@ internal sealed class UnseenWrites(Store<V1EndpointSlice> store, TimeProvider ti
             Saw(known); // the watch event arrived before the response
     }
 
-    /// <returns>True if it is what was written, or newer.</returns>
+    /// <returns>True if it needs no sync: it is what was written, and no sync has stopped waiting for it.</returns>
     public bool Saw(V1EndpointSlice slice)
     {
         var key = ObjectKey.Of(slice);
-        return _writes.TryGetValue(key, out var write)
-            && VersionOf(slice) >= write.Version
-            && _writes.TryRemove(KeyValuePair.Create(key, write));
+        if (!_writes.TryGetValue(key, out var write) || VersionOf(slice) < write.Version)
+            return false;
+        return _writes.TryRemove(KeyValuePair.Create(key, write)) && VersionOf(slice) == write.Version && IsAwaited(write.At);
     }
 
     /// <summary>True while any slice of the service is outstanding.</summary>
     public bool AnyOf(ObjectKey service) =>
-        _writes.Any(w =>
-            w.Key.Namespace == service.Namespace && w.Value.Service == service.Name && time.GetElapsedTime(w.Value.At) < Timeout
-        );
+        _writes.Any(w => w.Key.Namespace == service.Namespace && w.Value.Service == service.Name && IsAwaited(w.Value.At));
+
+    private bool IsAwaited(long writtenAt) => time.GetElapsedTime(writtenAt) < Timeout;
 
     private static long VersionOf(V1EndpointSlice slice) =>
         long.TryParse(slice.Metadata.ResourceVersion, NumberStyles.None, CultureInfo.InvariantCulture, out var version)

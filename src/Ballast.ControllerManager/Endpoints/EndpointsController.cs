@@ -29,6 +29,12 @@ public sealed class EndpointsController : IController
     /// <summary>The uid of the Endpoints that each deleted Service had, whoever wrote them.</summary>
     private readonly ConcurrentDictionary<ObjectKey, string> _leftBehind = [];
 
+    /// <summary>
+    /// The resource version that the last update may have replaced. A cache that still has it proves nothing, so the sync writes: it
+    /// conflicts and is retried until the cache has caught up.
+    /// </summary>
+    private readonly ConcurrentDictionary<ObjectKey, string> _replaced = [];
+
     public EndpointsController(ControllerContext context)
     {
         _context = context;
@@ -65,6 +71,7 @@ public sealed class EndpointsController : IController
         if (_services.Store.Get(key) is not { } service)
         {
             _triggers.Forget(key);
+            _replaced.TryRemove(key, out _);
             // Endpoints made by hand or by leader election outlive a service that never was.
             if (current?.Metadata.Labels?.TryGetValue(ManagedByLabel, out var manager) == true && manager == ManagedBy)
                 await _client.TryDeleteAsync(key.Namespace, key.Name, current.Metadata.Uid, cancel);
@@ -80,7 +87,11 @@ public sealed class EndpointsController : IController
         var trigger = _triggers.Next(service, pods);
         var subsets = EndpointSubsets.Of(service, pods, out var truncated);
         var wanted = Compose(service, current, subsets, truncated);
-        if (current is not null && Json.Same(Essence(current), Essence(wanted)))
+        if (
+            current is not null
+            && _replaced.GetValueOrDefault(key) != current.ResourceVersion()
+            && Json.Same(Essence(current), Essence(wanted))
+        )
             return;
         await WriteAsync(service, current, wanted with { Metadata = TriggerTimes.Stamp(wanted.Metadata, trigger) }, cancel);
     }
@@ -113,7 +124,7 @@ public sealed class EndpointsController : IController
             if (current is null)
                 await _client.CreateAsync(wanted, cancel);
             else
-                await _client.UpdateAsync(wanted, cancel);
+                await UpdateAsync(wanted, cancel);
         }
         catch (HttpOperationException e) when (e.IsNamespaceTerminating)
         {
@@ -129,6 +140,14 @@ public sealed class EndpointsController : IController
             );
             throw;
         }
+    }
+
+    private async Task UpdateAsync(V1Endpoints wanted, CancellationToken cancel)
+    {
+        // Before the write, because its answer may be lost.
+        var version = _replaced[ObjectKey.Of(wanted)] = wanted.ResourceVersion();
+        if ((await _client.UpdateAsync(wanted, cancel)).ResourceVersion() == version)
+            _replaced.TryRemove(ObjectKey.Of(wanted), out _);
     }
 
     private static object Essence(V1Endpoints endpoints) =>

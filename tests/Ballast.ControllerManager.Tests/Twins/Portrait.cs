@@ -30,11 +30,7 @@ internal static partial class Portrait
     }
 
     /// <summary>The same for pods that can stand for each other.</summary>
-    public static string Looks(JsonObject pod) =>
-        string.Join(
-            '\n',
-            Lines(pod, []).Where(l => !l.Contains("pod-template-generation", StringComparison.Ordinal)).Order(StringComparer.Ordinal)
-        );
+    public static string Looks(JsonObject pod) => string.Join('\n', Lines(pod, []).Order(StringComparer.Ordinal));
 
     private static IEnumerable<string> Lines(JsonObject item, Dictionary<string, string> revisions)
     {
@@ -54,6 +50,8 @@ internal static partial class Portrait
                 .Where(f => f.Key is not ("resourceVersion" or "managedFields"))
                 .SelectMany(f => Leaves($"{path}.{f.Key}", f.Value)),
             JsonArray items => items.SelectMany(i => Leaves($"{path}[{(i as JsonObject)?["type"]}]", i)),
+            // After a rollback, pods of two generations have one template, and it is chance which of them upstream replaces first.
+            _ when path.EndsWith(".pod-template-generation", StringComparison.Ordinal) => [(path, "GENERATION")],
             _ => [(path, node.ToString())],
         };
 

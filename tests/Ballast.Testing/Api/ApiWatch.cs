@@ -11,6 +11,8 @@ internal sealed class ApiWatch(GroupResource resource, Func<JsonObject, bool> ma
 {
     private readonly Pipe _pipe = new(new PipeOptions(pauseWriterThreshold: 0));
 
+    public GroupResource Resource => resource;
+
     public Stream Body => _pipe.Reader.AsStream();
 
     /// <summary>The last event found its reader gone.</summary>

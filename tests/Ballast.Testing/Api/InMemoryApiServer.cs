@@ -69,6 +69,28 @@ public sealed class InMemoryApiServer : HttpMessageHandler
         }
     }
 
+    /// <summary>Stalls the open watches of these resources, as a silent API server does.</summary>
+    /// <returns>Delivers what they have missed.</returns>
+    public Action HoldWatches(params string[] resources)
+    {
+        lock (_lock)
+        {
+            var (held, version) = (_watches.FindAll(w => resources.Contains(w.Resource.Resource)), _store.Version);
+            _watches.RemoveAll(held.Contains);
+            return () => held.ForEach(watch => Resume(watch, version));
+        }
+
+        void Resume(ApiWatch watch, long version)
+        {
+            lock (_lock)
+            {
+                foreach (var change in _store.ChangesAfter(watch.Resource, version))
+                    watch.Offer(change);
+                _watches.Add(watch);
+            }
+        }
+    }
+
     /// <summary>Forgets history: watches that ask for an older version get 410.</summary>
     public void Compact()
     {
