@@ -70,6 +70,7 @@ public sealed class HostAdoption(string program, IComponentChecks checks, ISteps
                 }
                 CheckWayBack(record, change, notes);
             }
+            RevocationCheck.ToKubeadm(_paths, notes);
             Judge(notes);
             return DryRun || await LockedAsync("ballast adopt --undo", () => change.ToKubeadmAsync(cancel), cancel);
         });
