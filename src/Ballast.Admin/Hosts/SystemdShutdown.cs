@@ -34,8 +34,8 @@ internal static class SystemdShutdown
     /// <summary>Stops and removes the unit, which a host of an earlier release does not have. The caller reloads systemd.</summary>
     public static void Remove()
     {
-        foreach (var dropIn in SliceDropIns.Where(File.Exists))
-            File.Delete(dropIn);
+        foreach (var dropIn in SliceDropIns)
+            SystemdUnit.DeleteDropIn(dropIn);
         if (!File.Exists(UnitFile))
             return;
         Systemctl.Run("stop", Unit);

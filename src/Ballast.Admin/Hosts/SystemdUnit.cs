@@ -68,11 +68,18 @@ public sealed class SystemdUnit(Daemon daemon)
             Systemctl.Run("disable", "--quiet", "--now", name);
             System.IO.File.Delete(FileOf(name));
         }
-        if (System.IO.File.Exists(SliceDropIn))
-            System.IO.File.Delete(SliceDropIn);
+        DeleteDropIn(SliceDropIn);
         SystemdShutdown.Remove();
         SystemdRenewal.Remove();
         Systemctl.MustRun("daemon-reload");
+    }
+
+    /// <summary>With its folder, unless that holds other drop-ins.</summary>
+    internal static void DeleteDropIn(string path)
+    {
+        AtomicFile.Delete(path);
+        if (new FileInfo(path).Directory is { Exists: true, LinkTarget: null } folder && !folder.EnumerateFileSystemInfos().Any())
+            folder.Delete();
     }
 
     private static string FileOf(string unit) => $"/etc/systemd/system/{unit}.service";
