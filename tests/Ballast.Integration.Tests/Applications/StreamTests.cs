@@ -164,7 +164,10 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
                 .SelectMany(host => new HostProcesses(new(host)).List())
                 .Select(p => p.Id)
                 .ToHashSet();
-            var processes = Process.GetProcessesByName("ballast").Where(p => own.Contains(p.Id)).ToList();
+            var processes = Process
+                .GetProcesses()
+                .Where(p => own.Contains(p.Id) && Path.GetFileName(p.MainModule?.FileName) == "ballast")
+                .ToList();
             return (processes.Sum(p => p.WorkingSet64), processes.Sum(p => p.TotalProcessorTime.TotalSeconds));
         }
     }
