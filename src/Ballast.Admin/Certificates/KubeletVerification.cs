@@ -39,7 +39,9 @@ public sealed class KubeletVerification(ApiClient api, string authority, TimePro
         if (!await poll.UntilAsync(async () => !(nodes = await TryAllAsync(cancel)).Contains(Outcome.Refused), cancel))
             throw new ClusterException($"{authority} does not verify the kubelets of {Names(Outcome.Refused)}, so {consequence}")
             {
-                Hint = "set serverTLSBootstrap: true in the cluster file's KubeletConfiguration. If it is set, see: kubectl describe csr",
+                Hint =
+                    "set serverTLSBootstrap: true in the cluster file's KubeletConfiguration. With a new release, apply that without "
+                    + "kubelet-certificate-authority first. If the kubelets have the setting, see: kubectl describe csr",
             };
         if (nodes.Contains(Outcome.Unreached))
             steps.Warn($"the kubelets of {Names(Outcome.Unreached)} are not ready or do not answer, so they were not verified");
