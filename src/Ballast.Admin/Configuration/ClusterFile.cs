@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Admin.Manifests;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Linux;
 
@@ -86,8 +87,7 @@ public sealed record ClusterFile
     public IEnumerable<IReadOnlyList<KeyValuePair<string, string>>> KubeletArguments =>
         [ControlPlaneDefaults.Settings.KubeletArguments, OtherDefaults.Settings.KubeletArguments];
 
-    /// <summary>Whether a patch changes the manifest of a component of the control plane.</summary>
-    public bool IsPatched(string component) => ControlPlaneDefaults.Settings.Patches?.Has(component) == true;
+    public HostPatches? ControlPlanePatches => ControlPlaneDefaults.Settings.Patches;
 
     public IEnumerable<ClusterFileHost> ControlPlanes => Hosts.Where(host => host.Role == ClusterFileRole.ControlPlane);
 

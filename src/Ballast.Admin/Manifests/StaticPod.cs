@@ -87,9 +87,28 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
         // The package writes some strings, such as 0x10, in a way that reads as a number.
         if (Patches?.Has(Component) != true && Variables.Count + Volumes.Count == 0)
             return KubernetesYaml.Serialize(Pod());
-        var pod = JsonNode.Parse(KubernetesJson.Serialize(Pod()))!.AsObject();
+        var pod = Document();
         return YamlWriter.Write(Patches?.Apply(Component, pod) ?? pod);
     }
+
+    /// <summary>Whether <see cref="Command"/> is what runs after these patches too.</summary>
+    public bool KeepsCommandWith(HostPatches? patches)
+    {
+        try
+        {
+            return patches is null || Invocation(Document()).SequenceEqual(Invocation(patches.Apply(Component, Document())));
+        }
+        catch (ClusterException)
+        {
+            return false; // they may fit another host's manifest
+        }
+
+        static IEnumerable<string?> Invocation(JsonObject pod) =>
+            from name in (string[])["image", "command", "args", "env"]
+            select pod["spec"]!["containers"]![0]![name]?.ToJsonString();
+    }
+
+    private JsonObject Document() => JsonNode.Parse(KubernetesJson.Serialize(Pod()))!.AsObject();
 
     private V1Pod Pod() =>
         new V1Pod

@@ -57,11 +57,13 @@ public sealed class UpWithFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("kube-scheduler", 0)]
-    [InlineData("kube-apiserver", 2)]
-    public async Task The_flags_of_a_patched_component_are_not_judged_because_it_may_be_another_program(string patched, int code)
+    [InlineData("kube-scheduler", "command/0", 0)]
+    [InlineData("kube-scheduler", "command/99", 0)]
+    [InlineData("kube-scheduler", "workingDir", 2)]
+    [InlineData("kube-apiserver", "command/0", 2)]
+    public async Task Flags_are_judged_unless_a_patch_may_run_another_program(string patched, string path, int code)
     {
-        Write($"patches/{patched}+json.yaml", "[{op: replace, path: /spec/containers/0/command/0, value: /opt/other}]");
+        Write($"patches/{patched}+json.yaml", $"[{{op: add, path: /spec/containers/0/{path}, value: /opt/other}}]");
         var file = Write(
             "cluster.yaml",
             """
