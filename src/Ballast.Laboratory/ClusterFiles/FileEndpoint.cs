@@ -40,8 +40,13 @@ internal sealed class FileEndpoint(ClusterFile file)
             return spec;
         var endpoints = spec.Endpoints ?? new(spec.ServedEndpoints, new Dictionary<string, string>());
         var standIns = endpoints.StandIns.Where(old => endpoints.Served.Contains(Held(old.Value))).ToDictionary();
-        // Releases up to 0.9 did not note which address they held the endpoint for.
-        standIns[_address!] = spec is { Endpoints: null, FirstEndpoint.VirtualAddress: { } held } ? held : Free(spec);
+        standIns[_address!] =
+            // An exported file names the stand-in itself.
+            endpoints.Served.Contains(Held(_address!))
+                ? _address!
+            // Releases up to 0.9 did not note which address they held the endpoint for.
+            : spec is { Endpoints: null, FirstEndpoint.VirtualAddress: { } held } ? held
+            : Free(spec);
         return spec with { Endpoints = endpoints with { StandIns = standIns } };
     }
 

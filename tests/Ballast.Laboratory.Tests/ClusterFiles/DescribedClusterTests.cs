@@ -85,6 +85,20 @@ public sealed class DescribedClusterTests : IDisposable
     }
 
     [Fact]
+    public void The_endpoint_stays_with_an_exported_file_and_then_with_the_first_again()
+    {
+        var spec = New(Hosts);
+        foreach (var text in new[] { Hosts.Replace("10.0.0.10", "10.214.7.1", StringComparison.Ordinal), Hosts })
+        {
+            var file = Read(text).Described!;
+
+            spec = file.Existing(spec, _steps);
+
+            Assert.Equal("10.214.7.1", new FileEndpoint(file.File).In(spec).VirtualAddress);
+        }
+    }
+
+    [Fact]
     public void Hosts_join_and_leave_by_name()
     {
         var changed = Read(Hosts.Replace("name: gpu", "name: other", StringComparison.Ordinal)).Described!.Existing(New(Hosts), _steps);
