@@ -1,4 +1,5 @@
 using System.Text;
+using Ballast.ComponentBase.Processes;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Logs;
 using Ballast.Testing;
@@ -102,5 +103,46 @@ public sealed class LogFileTests : IDisposable
         }
         Assert.Equal(0, _log.Length);
         Assert.Equal(["part 2 of the log\n", "part 3 of the log\n"], _log.Rotated.Select(File.ReadAllText));
+    }
+
+    [Fact]
+    public void A_rotated_log_keeps_its_mode()
+    {
+        const UnixFileMode mode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        File.WriteAllText(_log.Path, "not for everybody\n");
+        File.SetUnixFileMode(_log.Path, mode);
+
+        new LogRotation(_time, NullLogger.Instance, maxSize: 10).Check([_log]);
+
+        Assert.Equal(mode, File.GetUnixFileMode(Assert.Single(_log.Rotated)));
+    }
+
+    [Fact]
+    public async Task Rotations_that_fail_on_a_full_disk_displace_no_earlier_part()
+    {
+        Assert.Null((await new ProcessSpec("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", _folder.Path).RunAsync(Cancel)).Failure);
+        try
+        {
+            var rotation = new LogRotation(_time, NullLogger.Instance, maxSize: 10, maxFiles: 3);
+            await File.WriteAllBytesAsync(_log.Path, new byte[10], Cancel);
+            rotation.Check([_log]);
+            await File.WriteAllBytesAsync(_log.Path, new byte[1 << 20], Cancel);
+            await File.WriteAllBytesAsync(_folder["other"], new byte[2 << 20], Cancel);
+            for (var second = 0; second < 5; second++)
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                rotation.Check([_log]);
+            }
+            Assert.Equal(1 << 20, _log.Length);
+
+            File.Delete(_folder["other"]);
+            rotation.Check([_log]);
+
+            Assert.Equal([10, 1 << 20], _log.Rotated.Select(part => new FileInfo(part).Length));
+        }
+        finally
+        {
+            new ProcessSpec("umount", _folder.Path).Run();
+        }
     }
 }

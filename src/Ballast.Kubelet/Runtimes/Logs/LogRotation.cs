@@ -63,19 +63,37 @@ internal sealed class LogRotation(TimeProvider time, ILogger logger, long maxSiz
     private void Rotate(LogFile log)
     {
         var part = $"{log.Path}.{time.GetUtcNow().UtcDateTime.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}";
-        using (var source = new FileStream(log.Path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete))
-        using (var copy = new FileStream(part, FileMode.Append, FileAccess.Write))
-        {
-            var buffer = new byte[256 * 1024];
-            int read;
-            while ((read = source.Read(buffer)) > 0)
-                copy.Write(buffer, 0, read);
-            source.SetLength(0);
-        }
+        if (File.Exists(part))
+            return; // Once a second will do.
+        // First, because the disk may be full.
+        foreach (var old in log.Rotated.SkipLast(maxFiles - 2))
+            File.Delete(old);
+        CopyAndTruncate(log.Path, part);
         File.Delete(log.TimesPath);
         _seen[log.Path] = 0;
-        var rotated = log.Rotated;
-        foreach (var old in rotated.Take(rotated.Count - (maxFiles - 1)))
-            File.Delete(old);
+    }
+
+    private static void CopyAndTruncate(string path, string part)
+    {
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            UnixCreateMode = File.GetUnixFileMode(path),
+            BufferSize = 0, // A full disk must show before the log is truncated.
+        };
+        using var source = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        using var copy = new FileStream(part, options);
+        try
+        {
+            source.CopyTo(copy);
+        }
+        catch (IOException)
+        {
+            // It would keep the disk full, and displace a complete part.
+            File.Delete(part);
+            throw;
+        }
+        source.SetLength(0);
     }
 }
