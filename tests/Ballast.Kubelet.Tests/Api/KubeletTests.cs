@@ -107,6 +107,25 @@ public sealed class KubeletTests : WholeKubelet
     }
 
     [Fact]
+    public async Task Moving_a_manifest_away_and_back_restarts_its_pod()
+    {
+        var script = $"cd {Folder.Path}; trap ': >stopping; sleep 2; exit' TERM; : >began; while :; do sleep 0.05; done";
+        var manifest = Manifest.Replace("[sleep, \"1000\"]", $"[sh, -c, \"{script}\"]", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Folder["manifests/sleeper.yaml"], manifest, Cancel);
+        Run();
+        var before = await Until("kube-system", "sleeper-node-1", p => IsReady(p) && File.Exists(Folder["began"]), "readiness");
+
+        File.Move(Folder["manifests/sleeper.yaml"], Folder["sleeper.yaml"]);
+        await Eventually.TrueAsync(() => File.Exists(Folder["stopping"]), "SIGTERM");
+        File.Move(Folder["sleeper.yaml"], Folder["manifests/sleeper.yaml"]);
+
+        var after = await Until("kube-system", "sleeper-node-1", p => IsReady(p) && ContainerOf(p) != ContainerOf(before), "the restart");
+        Assert.Equal("Running", after!.Status.Phase);
+
+        static string ContainerOf(V1Pod? pod) => pod!.Status.ContainerStatuses.Single().ContainerID;
+    }
+
+    [Fact]
     public async Task An_ordinary_pod_runs_until_it_is_deleted_and_the_deletion_is_confirmed()
     {
         Run();
