@@ -228,42 +228,45 @@ public sealed class NodeLifecycleController : IController
         return marked;
     }
 
-    private Task<V1Node> TaintAsync(V1Node node, CancellationToken cancel)
+    private async Task<V1Node> TaintAsync(V1Node node, CancellationToken cancel)
     {
-        var eviction = EvictionTaint(node);
-        return _taints.WriteAsync(
-            node,
-            n =>
-                Taints.WithNoExecute(
-                    n with
-                    {
-                        Spec = (n.Spec ?? new()) with { Taints = Taints.WithNoSchedule(n, _context.Now) },
-                    },
-                    eviction,
-                    _context.Now
-                ),
-            cancel
-        );
+        var mayStart = TryStartEviction(node);
+        var before = node; // After a conflict it is the API's node, which may have the taint already.
+        var after = await _taints.WriteAsync(node, Wanted, cancel);
+        if (HasEvictionTaint(after) && !HasEvictionTaint(before))
+            _metrics.Evictions.WithLabels(ZoneEvictions.ZoneOf(node)).Inc();
+        return after;
+
+        IList<V1Taint> Wanted(V1Node current)
+        {
+            before = current;
+            var eviction = mayStart || HasEvictionTaint(current) ? EvictionTaint(current) : null;
+            var spec = (current.Spec ?? new()) with { Taints = Taints.WithNoSchedule(current, _context.Now) };
+            return Taints.WithNoExecute(current with { Spec = spec }, eviction, _context.Now);
+        }
     }
 
-    /// <summary>The NoExecute taint that the node should have now: a new one only when its zone is within its rate limit.</summary>
-    private string? EvictionTaint(V1Node node)
-    {
-        var key = node.Condition("Ready")?.Status switch
+    private static bool HasEvictionTaint(V1Node node) => node.NoExecuteTaints.Any(t => t.Key is Taints.NotReady or Taints.Unreachable);
+
+    /// <summary>The NoExecute taint that the node's condition calls for.</summary>
+    private string? EvictionTaint(V1Node node) =>
+        node.Condition("Ready")?.Status switch
         {
+            _ when _zones.IsNoneReady => null,
             "False" => Taints.NotReady,
             "Unknown" when node.IsBlamed => Taints.Unreachable,
             _ => null,
         };
-        if (key is null || _zones.IsNoneReady)
-            return null;
-        if (node.NoExecuteTaints.Any(t => t.Key is Taints.NotReady or Taints.Unreachable))
-            return key;
+
+    /// <summary>True if the node needs a new NoExecute taint, and its zone is within its rate limit.</summary>
+    private bool TryStartEviction(V1Node node)
+    {
+        if (EvictionTaint(node) is null || HasEvictionTaint(node))
+            return false;
         // The taint starts the clocks of all pods, so it comes no sooner than upstream's.
-        if ((node.IsGivenUp && _health.SilenceOf(node) <= _context.Options.NodeMonitorGracePeriod) || !_zones.TryTake(node))
-            return null;
-        _metrics.Evictions.WithLabels(ZoneEvictions.ZoneOf(node)).Inc();
-        return key;
+        if (node.IsGivenUp && _health.SilenceOf(node) <= _context.Options.NodeMonitorGracePeriod)
+            return false;
+        return _zones.TryTake(node);
     }
 
     private async Task MarkPodsNotReadyAsync(V1Node node, HashSet<string> marked, CancellationToken cancel)
