@@ -118,7 +118,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public async Task Rotations_that_fail_on_a_full_disk_displace_no_earlier_part()
+    public async Task A_rotation_that_does_not_fit_neither_fills_the_disk_nor_displaces_a_part()
     {
         Assert.Null((await new ProcessSpec("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", _folder.Path).RunAsync(Cancel)).Failure);
         try
@@ -128,12 +128,16 @@ public sealed class LogFileTests : IDisposable
             rotation.Check([_log]);
             await File.WriteAllBytesAsync(_log.Path, new byte[1 << 20], Cancel);
             await File.WriteAllBytesAsync(_folder["other"], new byte[2 << 20], Cancel);
+            var untouched = DateTime.UnixEpoch;
+            rotation.Check([_log]);
+            Directory.SetLastWriteTimeUtc(_folder.Path, untouched);
             for (var second = 0; second < 5; second++)
             {
                 _time.Advance(TimeSpan.FromSeconds(1));
                 rotation.Check([_log]);
             }
             Assert.Equal(1 << 20, _log.Length);
+            Assert.Equal(untouched, Directory.GetLastWriteTimeUtc(_folder.Path));
 
             File.Delete(_folder["other"]);
             rotation.Check([_log]);

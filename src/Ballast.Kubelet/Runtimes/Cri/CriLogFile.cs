@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Ballast.ApiMachinery.Objects;
+using Ballast.Kubelet.Runtimes.Logs;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
 
@@ -20,14 +21,9 @@ internal sealed record CriLogFile(string Path)
     private static readonly ConcurrentDictionary<(string Path, (long, DateTime) Stamp), Lazy<Task>> Polls = new();
 
     /// <summary>The parts that were rotated away, oldest first.</summary>
-    public IReadOnlyList<string> Rotated =>
-        Directory.Exists(Folder) ? [.. Directory.EnumerateFiles(Folder, FileName + ".2*").Order(StringComparer.Ordinal)] : [];
+    public IReadOnlyList<string> Rotated => RotatedLogs.Of(Path);
 
     private string? Newest => Rotated is [.., var newest] ? newest : null;
-
-    private string Folder => System.IO.Path.GetDirectoryName(Path)!;
-
-    private string FileName => System.IO.Path.GetFileName(Path);
 
     /// <summary>Changes with every write and every rotation.</summary>
     private (long, DateTime) Stamp => new FileInfo(Path) is { Exists: true } file ? (file.Length, file.LastWriteTimeUtc) : default;
@@ -43,7 +39,7 @@ internal sealed record CriLogFile(string Path)
 
     public void Delete()
     {
-        if (!Directory.Exists(Folder))
+        if (!Directory.Exists(System.IO.Path.GetDirectoryName(Path)))
             return;
         foreach (var rotated in Rotated)
             File.Delete(rotated);

@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.IO.Compression;
 using Ballast.ComponentBase.Linux;
+using Ballast.Kubelet.Runtimes.Logs;
 
 namespace Ballast.Kubelet.Runtimes.Cri;
 
@@ -43,7 +43,7 @@ internal sealed class CriLogRotation(TimeProvider time, ILogger logger, long max
             await reopen();
         if (!file.Exists || file.Length < maxSize)
             return false;
-        var part = $"{log.Path}.{time.GetUtcNow().UtcDateTime.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}";
+        var part = RotatedLogs.PathAt(log.Path, time.GetUtcNow());
         if (File.Exists(part))
             return false; // Once a second will do.
         File.Move(log.Path, part);

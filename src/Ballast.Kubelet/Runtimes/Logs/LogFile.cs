@@ -16,20 +16,7 @@ internal sealed record LogFile(string Path)
     public long Length => new FileInfo(Path) is { Exists: true } file ? file.Length : 0;
 
     /// <summary>The rotated parts, oldest first.</summary>
-    public IReadOnlyList<string> Rotated =>
-        Directory.Exists(Folder)
-            ?
-            [
-                .. Directory
-                    .EnumerateFiles(Folder, FileName + ".2*")
-                    .Where(f => !f.EndsWith(".times", StringComparison.Ordinal))
-                    .Order(StringComparer.Ordinal),
-            ]
-            : [];
-
-    private string Folder => System.IO.Path.GetDirectoryName(Path)!;
-
-    private string FileName => System.IO.Path.GetFileName(Path);
+    public IReadOnlyList<string> Rotated => RotatedLogs.Of(Path);
 
     public void Delete()
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Kubelet.Runtimes.Logs;
@@ -62,12 +61,15 @@ internal sealed class LogRotation(TimeProvider time, ILogger logger, long maxSiz
 
     private void Rotate(LogFile log)
     {
-        var part = $"{log.Path}.{time.GetUtcNow().UtcDateTime.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}";
+        var part = RotatedLogs.PathAt(log.Path, time.GetUtcNow());
         if (File.Exists(part))
             return; // Once a second will do.
         // First, because the disk may be full.
         foreach (var old in log.Rotated.SkipLast(maxFiles - 2))
             File.Delete(old);
+        // A copy that cannot fit would fill the disk each second, and etcd may share it. Some file systems report no size.
+        if (new DriveInfo(log.Path) is { TotalSize: > 0 } disk && disk.TotalFreeSpace < log.Length)
+            throw new IOException("There is no space left on the disk for a copy of the log.");
         CopyAndTruncate(log.Path, part);
         File.Delete(log.TimesPath);
         _seen[log.Path] = 0;
