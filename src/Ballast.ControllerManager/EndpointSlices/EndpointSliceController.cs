@@ -148,7 +148,7 @@ public sealed class EndpointSliceController : IController
         var desired = DesiredEndpoints.Of(service, pods.Where(p => !HasLostItsNode(service, p)), _nodes.Store);
         _hints.Add(service, desired);
         var plan = SlicePlan.For(desired, existing, _context.Options.MaxEndpointsPerSlice, type => Empty(service, type), service);
-        await WriteAsync(service, plan, _triggers.Next(service, pods), cancel);
+        await _triggers.WithTriggerAsync(service, pods, trigger => WriteAsync(service, plan, trigger, cancel));
         _changed
             .WithLabels(TopologyHints.IsAuto(service) ? "Auto" : "Disabled", DistributionOf(service) ?? "")
             .Observe(plan.Create.Count + plan.Update.Count + plan.Delete.Count);

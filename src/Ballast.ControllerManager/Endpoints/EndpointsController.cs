@@ -84,12 +84,22 @@ public sealed class EndpointsController : IController
         if (!service.SelectsPods)
             return;
         var pods = ServiceSelection.SelectedBy(_pods.Store, service).OrderBy(p => p.Metadata.Name, StringComparer.Ordinal).ToList();
-        var trigger = _triggers.Next(service, pods);
+        await _triggers.WithTriggerAsync(service, pods, trigger => ReconcileAsync(service, pods, current, trigger, cancel));
+    }
+
+    private async Task ReconcileAsync(
+        V1Service service,
+        List<V1Pod> pods,
+        V1Endpoints? current,
+        DateTime? trigger,
+        CancellationToken cancel
+    )
+    {
         var subsets = EndpointSubsets.Of(service, pods, out var truncated);
         var wanted = Compose(service, current, subsets, truncated);
         if (
             current is not null
-            && _replaced.GetValueOrDefault(key) != current.ResourceVersion()
+            && _replaced.GetValueOrDefault(ObjectKey.Of(service)) != current.ResourceVersion()
             && Json.Same(Essence(current), Essence(wanted))
         )
             return;

@@ -16,18 +16,20 @@ internal sealed class TriggerTimes
     // When the readiness of each pod had last changed, as of the previous sync.
     private readonly ConcurrentDictionary<ObjectKey, Dictionary<string, DateTime?>> _seen = [];
 
-    /// <summary>The earliest change since the previous call. Null if it has no time, like the deletion of a pod.</summary>
-    public DateTime? Next(V1Service service, IEnumerable<V1Pod> pods)
+    /// <summary>
+    /// Gives <paramref name="sync"/> the earliest change since the last sync that succeeded, so a retry is measured from there too. Null if
+    /// the change has no time, like the deletion of a pod.
+    /// </summary>
+    public async Task WithTriggerAsync(V1Service service, IEnumerable<V1Pod> pods, Func<DateTime?, Task> sync)
     {
         var key = ObjectKey.Of(service);
-        var before = _seen.GetValueOrDefault(key);
-        var now = _seen[key] = pods.ToDictionary(
-            p => p.Name(),
-            p => p.Status?.Conditions?.FirstOrDefault(c => c.Type == "Ready")?.LastTransitionTime
+        var now = pods.ToDictionary(p => p.Name(), p => p.Status?.Conditions?.FirstOrDefault(c => c.Type == "Ready")?.LastTransitionTime);
+        await sync(
+            _seen.TryGetValue(key, out var before)
+                ? now.Where(p => p.Value != before.GetValueOrDefault(p.Key)).Min(p => p.Value)
+                : service.Metadata.CreationTimestamp
         );
-        return before is null
-            ? service.Metadata.CreationTimestamp
-            : now.Where(p => p.Value != before.GetValueOrDefault(p.Key)).Min(p => p.Value);
+        _seen[key] = now;
     }
 
     public void Forget(ObjectKey service) => _seen.TryRemove(service, out _);

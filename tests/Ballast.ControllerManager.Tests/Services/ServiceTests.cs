@@ -65,6 +65,8 @@ public sealed class ServiceTests : IAsyncDisposable
         _cluster.BecomesReady = _ => false;
         await StartAsync(1);
         await BothSayAsync(time => time is not null);
+        // A later binding would be a change without a time.
+        await _cluster.UntilAsync(async () => await _cluster.ListAsync<V1Pod>() is [{ Spec.NodeName.Length: > 0 }], "the binding");
         var (pods, name) = (_cluster.Client.Resources<V1Pod>(), (await _cluster.ListAsync<V1Pod>()).Single().Name());
         const string Ready =
             $$"""{"status": {"podIP": "10.0.0.9", "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": "{{Then}}"}]} }""";

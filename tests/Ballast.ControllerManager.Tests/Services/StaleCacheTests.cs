@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Objects;
 using Ballast.ControllerManager.Endpoints;
 using Ballast.ControllerManager.EndpointSlices;
 using k8s;
@@ -27,10 +28,7 @@ public sealed class StaleCacheTests : IAsyncDisposable
     [InlineData(1, true)]
     public async Task The_pod_gets_traffic_again_when_the_watch_catches_up(int seconds, bool losesAnswers)
     {
-        await _cluster.Client.Resources<V1Service>().CreateAsync(KubernetesYaml.Deserialize<V1Service>(Service), Cluster.Cancel);
-        await _cluster.Client.Resources<V1Pod>().CreateAsync(KubernetesYaml.Deserialize<V1Pod>(Pod), Cluster.Cancel);
-        await _cluster.RunAsync(c => new EndpointsController(c), c => new EndpointSliceController(c));
-        await ReportAsync(isReady: true);
+        await StartAsync();
         var release = _cluster.Server.HoldWatches("endpoints", "endpointslices");
         _cluster.Server.AfterRequest = request =>
         {
@@ -49,9 +47,42 @@ public sealed class StaleCacheTests : IAsyncDisposable
         Assert.Equal((true, true), await ReadinessAsync());
     }
 
+    [Fact]
+    public async Task A_write_that_is_retried_keeps_its_trigger_time()
+    {
+        const string Trigger = "endpoints.kubernetes.io/last-change-trigger-time";
+        await StartAsync();
+        _cluster.Server.Intercept = (request, _) =>
+            request.Method == HttpMethod.Put
+                ? throw new HttpRequestException("connection refused")
+                : Task.FromResult<HttpResponseMessage?>(null);
+
+        var then = KubernetesTime.Format(_time.GetUtcNow().UtcDateTime);
+        await ReportAsync(isReady: false);
+        _cluster.Server.Intercept = null;
+        await PassAsync(30);
+
+        Assert.Equal(then, (await _cluster.GetAsync<V1Endpoints>("web")).GetAnnotation(Trigger));
+        Assert.Equal(then, Assert.Single(await _cluster.ListAsync<V1EndpointSlice>()).GetAnnotation(Trigger));
+    }
+
+    private async Task StartAsync()
+    {
+        await _cluster.Client.Resources<V1Service>().CreateAsync(KubernetesYaml.Deserialize<V1Service>(Service), Cluster.Cancel);
+        await _cluster.Client.Resources<V1Pod>().CreateAsync(KubernetesYaml.Deserialize<V1Pod>(Pod), Cluster.Cancel);
+        await _cluster.RunAsync(c => new EndpointsController(c), c => new EndpointSliceController(c));
+        await ReportAsync(isReady: true);
+    }
+
     private async Task ReportAsync(bool isReady)
     {
-        var status = new { podIP = "10.0.0.9", conditions = new[] { new { type = "Ready", status = $"{isReady}" } } };
+        var ready = new
+        {
+            type = "Ready",
+            status = $"{isReady}",
+            lastTransitionTime = _time.GetUtcNow().UtcDateTime,
+        };
+        var status = new { podIP = "10.0.0.9", conditions = new[] { ready } };
         await _cluster.Client.Resources<V1Pod>().MergePatchAsync("default", "web", new { status }, Cluster.Cancel, "status");
         await PassAsync(1);
     }
