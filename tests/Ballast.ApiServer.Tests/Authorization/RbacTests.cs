@@ -2,6 +2,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Authorization.Rbac;
+using Ballast.ApiServer.Storage;
 using Ballast.Testing;
 using Ballast.Testing.ApiServer;
 using CsCheck;
@@ -166,6 +167,11 @@ public sealed class RbacTests : IAsyncDisposable
         _catalog["clusterrolebindings", Group].Memory.BreakWatches();
         await BindAsync("", "again", "ClusterRole", "all", """{"kind":"User","name":"jane"}""");
         _ = await SettleAsync(Ask("list", "pods", ""), AuthorizationDecision.Allow);
+
+        _catalog["clusterrolebindings", Group].Memory.BreakWatches();
+        var again = await _catalog["clusterrolebindings", Group].Memory.GetAsync("again", ReadConsistency.Any, _stop.Token);
+        await _catalog["clusterrolebindings", Group].Memory.DeleteAsync("again", again!.Version, _stop.Token);
+        _ = await SettleAsync(Ask("list", "pods", ""), AuthorizationDecision.NoOpinion);
     }
 
     [Fact]
@@ -192,7 +198,7 @@ public sealed class RbacTests : IAsyncDisposable
         );
 
     [Fact]
-    public void Compiled_decisions_equal_a_naive_evaluation()
+    public void Decisions_after_any_changes_equal_a_naive_evaluation()
     {
         var word = Gen.OneOf("a", "b", "c");
         var orAll = Gen.OneOf("a", "b", "*");
@@ -209,7 +215,10 @@ public sealed class RbacTests : IAsyncDisposable
         var binding = Gen.Select(Gen.OneOf("", "a", "b"), word, word, subject.List[0, 3], (ns, name, role, subjects) =>
             new RoleBinding(ns, name, "ClusterRole", role, subjects)
         );
-        var world = Gen.Select(Gen.Select(word, rule.List[0, 3]).List[0, 3], binding.List[0, 4]);
+        var world = Gen.Select(
+            Gen.Select(word, rule.List[0, 3]).List[0, 3],
+            Gen.Select(binding, Gen.Int[0, 3], (b, n) => (Binding: b, IsDeleted: n == 0)).List[0, 12]
+        );
         var asked = Gen.Select(word, Gen.Select(word, word, Gen.OneOf("", "s")), Gen.OneOf("", "a", "b"), Gen.OneOf("", "a", "b"), word);
 
         Gen.Select(world, asked.List[1, 6])
@@ -219,7 +228,13 @@ public sealed class RbacTests : IAsyncDisposable
                     var roles = given
                         .Item1.GroupBy(r => r.Item1)
                         .ToDictionary(r => r.Key, IReadOnlyList<PolicyRule> (r) => r.First().Item2);
-                    var snapshot = new RbacSnapshot(roles, given.Item2);
+                    var snapshot = roles.Aggregate(RbacSnapshot.Empty, (earlier, role) => earlier.WithRole(role.Key, role.Value));
+                    var bindings = new Dictionary<string, RoleBinding?>();
+                    foreach (var (written, isDeleted) in given.Item2)
+                    {
+                        var key = $"{written.Namespace}/{written.Name}";
+                        snapshot = snapshot.WithBinding(key, bindings[key] = isDeleted ? null : written);
+                    }
                     var user = new UserInfo("a", ["a", "b"]);
                     foreach (var (verb, (group, main, sub), ns, name, _) in requests)
                     {
@@ -232,8 +247,9 @@ public sealed class RbacTests : IAsyncDisposable
                             Namespace = ns,
                             Name = name,
                         };
-                        var naive = given
-                            .Item2.Where(b => b.Namespace.Length == 0 || b.Namespace == ns)
+                        var naive = bindings
+                            .Values.OfType<RoleBinding>()
+                            .Where(b => b.Namespace.Length == 0 || b.Namespace == ns)
                             .Where(b => b.Subjects.Any(s => s.Kind == "User" ? s.Name == user.Name : user.Groups.Contains(s.Name)))
                             .SelectMany(b => roles.GetValueOrDefault(b.RoleName, []))
                             .Any(r =>

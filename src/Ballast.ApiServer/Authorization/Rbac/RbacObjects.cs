@@ -7,10 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Authorization.Rbac;
 
-/// <summary>
-/// The RBAC objects as this server last saw them. A change only marks the snapshot stale; the next decision compiles the new one, so that
-/// many changes in a row cost one.
-/// </summary>
+/// <summary>The RBAC objects as this server last saw them.</summary>
 internal sealed class RbacObjects : IRuleResolver
 {
     public const string Group = "rbac.authorization.k8s.io";
@@ -18,25 +15,26 @@ internal sealed class RbacObjects : IRuleResolver
     private readonly ObjectFeed[] _feeds;
     private readonly Task _synced;
 
-    // Guards the two dictionaries and the compiling.
-    private readonly Lock _lock = new();
-    private readonly Dictionary<string, IReadOnlyList<PolicyRule>> _roles = [];
-    private readonly Dictionary<string, RoleBinding> _bindings = [];
-    private volatile RbacSnapshot? _snapshot;
+    private readonly Lock _lock = new(); // lets one feed at a time replace the snapshot
+    private volatile RbacSnapshot _snapshot = RbacSnapshot.Empty;
 
     public RbacObjects(IResourceCatalog catalog, TimeProvider time, ILogger log)
     {
-        _feeds =
-        [
-            Feed("clusterroles", new Table<IReadOnlyList<PolicyRule>>(this, _roles, namespaced: false, PolicyRule.AllOf)),
-            Feed("roles", new Table<IReadOnlyList<PolicyRule>>(this, _roles, namespaced: true, PolicyRule.AllOf)),
-            Feed("clusterrolebindings", new Table<RoleBinding>(this, _bindings, namespaced: false, RoleBinding.From)),
-            Feed("rolebindings", new Table<RoleBinding>(this, _bindings, namespaced: true, RoleBinding.From)),
-        ];
+        _feeds = [Feed("clusterroles", Role), Feed("roles", Role), Feed("clusterrolebindings", Binding), Feed("rolebindings", Binding)];
         _synced = Task.WhenAll(_feeds.Select(f => f.Synced));
 
-        ObjectFeed Feed(string resource, IFeedConsumer consumer) => new(catalog, new GroupResource(Group, resource), consumer, time, log);
+        ObjectFeed Feed(string resource, Change change) =>
+            new(catalog, new GroupResource(Group, resource), new Consumer(this, change), time, log);
+
+        static RbacSnapshot Role(RbacSnapshot snapshot, string key, StoredObject? role) =>
+            snapshot.WithRole(key, role is null ? null : PolicyRule.AllOf(role.ToDocument()));
+
+        static RbacSnapshot Binding(RbacSnapshot snapshot, string key, StoredObject? binding) =>
+            snapshot.WithBinding(key, binding is null ? null : RoleBinding.From(binding.ToDocument()));
     }
+
+    /// <param name="stored">Null if it is gone.</param>
+    private delegate RbacSnapshot Change(RbacSnapshot snapshot, string key, StoredObject? stored);
 
     /// <summary>Done once all four resources were read for the first time.</summary>
     public Task Synced => _synced;
@@ -46,7 +44,7 @@ internal sealed class RbacObjects : IRuleResolver
 
     /// <summary>Waits for the first complete read: an answer before that would refuse what a role allows.</summary>
     public ValueTask<RbacSnapshot> CurrentAsync(CancellationToken cancel) =>
-        _snapshot is { } snapshot ? new(snapshot) : new(CompileAsync(cancel));
+        _synced.IsCompletedSuccessfully ? new(_snapshot) : new(FirstAsync(cancel));
 
     public async ValueTask<UserRules> RulesForAsync(UserInfo user, string ns, CancellationToken cancel)
     {
@@ -54,51 +52,47 @@ internal sealed class RbacObjects : IRuleResolver
         return new UserRules(rules, errors, Incomplete: errors.Count > 0);
     }
 
-    private async Task<RbacSnapshot> CompileAsync(CancellationToken cancel)
+    private async Task<RbacSnapshot> FirstAsync(CancellationToken cancel)
     {
         await _synced.WaitAsync(cancel);
-        lock (_lock)
-            return _snapshot ??= new RbacSnapshot(_roles, _bindings.Values);
+        return _snapshot;
     }
 
-    /// <summary>One resource's part of a dictionary that it shares with its cluster-scoped or namespaced sibling.</summary>
-    private sealed class Table<T>(
-        RbacObjects owner,
-        Dictionary<string, T> table,
-        bool namespaced,
-        Func<System.Text.Json.Nodes.JsonObject, T> read
-    ) : IFeedConsumer
+    private void Update(Func<RbacSnapshot, RbacSnapshot> update)
     {
+        lock (_lock)
+            _snapshot = update(_snapshot);
+    }
+
+    private sealed class Consumer(RbacObjects owner, Change change) : IFeedConsumer
+    {
+        private HashSet<string> _keys = [];
+
+        /// <summary>In one update, so that no decision sees half of the list.</summary>
         public void Replace(IReadOnlyList<StoredObject> objects)
         {
-            var fresh = objects.Select(o => (o.Key, Value: read(o.ToDocument()))).ToArray();
-            lock (owner._lock)
+            HashSet<string> listed = [.. objects.Select(o => o.Key)];
+            owner.Update(snapshot =>
             {
-                foreach (var key in table.Keys.Where(key => key.Contains('/', StringComparison.Ordinal) == namespaced).ToArray())
-                    _ = table.Remove(key);
-                foreach (var (key, value) in fresh)
-                    table[key] = value;
-                owner._snapshot = null;
-            }
+                foreach (var gone in _keys.Except(listed))
+                    snapshot = change(snapshot, gone, null);
+                foreach (var stored in objects)
+                    snapshot = change(snapshot, stored.Key, stored);
+                return snapshot;
+            });
+            _keys = listed;
         }
 
         public void Set(StoredObject changed)
         {
-            var value = read(changed.ToDocument());
-            lock (owner._lock)
-            {
-                table[changed.Key] = value;
-                owner._snapshot = null;
-            }
+            _keys.Add(changed.Key);
+            owner.Update(snapshot => change(snapshot, changed.Key, changed));
         }
 
         public void Remove(StoredObject gone)
         {
-            lock (owner._lock)
-            {
-                _ = table.Remove(gone.Key);
-                owner._snapshot = null;
-            }
+            _keys.Remove(gone.Key);
+            owner.Update(snapshot => change(snapshot, gone.Key, null));
         }
     }
 }
