@@ -24,6 +24,9 @@ internal sealed record Release(string Format)
     /// <summary>Whether it has installed the chart of <c>cluster.yaml</c>.</summary>
     public bool HasChart => Formats.SkipWhile(format => format != "6-0.10.0").Contains(Format);
 
+    /// <summary>Whether it has rotated all keys, and revoked a certificate. The credentials are in <see cref="Home"/>.</summary>
+    public bool HasRotations => Formats.SkipWhile(format => format != "7").Contains(Format);
+
     public string FileOf(string name) => Path.Combine(Records, $"format-{Format}", name);
 
     /// <summary>The lines <c>COMMAND: WORDS</c> of a record.</summary>

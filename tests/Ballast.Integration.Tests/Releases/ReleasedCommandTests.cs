@@ -26,8 +26,8 @@ public sealed class ReleasedCommandTests
     }
 
     private static Command? Find(Command root, string words) =>
-        words
-            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        CommandTree
+            .WithoutAlias(words.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Aggregate<string, Command?>(root, (parent, word) =>
                 parent?.Subcommands.FirstOrDefault(c => IsCalled(c.Name, c.Aliases, word))
             );

@@ -30,14 +30,6 @@ public sealed class StoredFormatTests
     [MemberData(nameof(Earlier))]
     public Task An_earlier_release_upgrades_and_is_restored(string format) => StartUpgradeAndRestoreAsync(format);
 
-    /// <summary>So a cluster that prints the fields of the newest release prints those of all.</summary>
-    [Theory]
-    [MemberData(nameof(Earlier))]
-    public void The_newest_release_has_the_JSON_fields_of_an_earlier_one(string format) =>
-        Assert.Empty(RecordedFields(format).Except(RecordedFields(Release.Formats.Last())));
-
-    private static string[] RecordedFields(string format) => File.ReadAllLines(new Release(format).FileOf("json.txt"));
-
     private static async Task StartUpgradeAndRestoreAsync(string format)
     {
         var release = new Release(format);
@@ -46,12 +38,11 @@ public sealed class StoredFormatTests
 
         (await cluster.BallastAsync(Timeout, "upgrade", "apply", "--yes")).MustSucceed();
         var (backups, key) = ($"{release.Home}/backups", $"{release.Home}/backup.key");
-        var snapshot = Assert.Single(Directory.GetFiles(backups, "*.db*"));
-        var pki = $"{release.Home}/pki";
-        string[] open = ["etcd", "snapshot", "pki", Assert.Single(Directory.GetFiles(backups, "*.pki")), "--key", key, "--to", pki];
-        (await Shell.RunAsync(TestCluster.Program, open)).MustSucceed();
-        const string CaKey = "etc/kubernetes/pki/ca.key";
-        Assert.Equal(File.ReadAllText($"{cluster.HostFolder("control-plane-1")}/{CaKey}"), File.ReadAllText($"{pki}/{CaKey}"));
+        var snapshots = Directory.GetFiles(backups, "*.db*");
+        // One with each key of the backups.
+        Assert.Equal(release.HasRotations ? 2 : 1, snapshots.Length);
+        var snapshot = snapshots.Max(StringComparer.Ordinal)!;
+        await OpensEachPkiAsync(cluster, release, backups, key);
 
         await cluster.KubectlAsync("delete", "configmap/settings", "thing/first");
         if (Directory.GetFiles(backups, "changes-*") is [])
@@ -65,6 +56,37 @@ public sealed class StoredFormatTests
 
         (await cluster.BallastAsync("etcd", "snapshot", "schedule", "0 0 1 1 *", "--target", backups, "--key", key)).MustSucceed();
         await PrintsAllReleasedFieldsAsync(cluster, release);
+    }
+
+    private static async Task OpensEachPkiAsync(TestCluster cluster, Release release, string backups, string key)
+    {
+        const string CaKey = "etc/kubernetes/pki/ca.key";
+        var archives = Directory.GetFiles(backups, "*.pki");
+        Assert.NotEmpty(archives);
+        foreach (var archive in archives)
+        {
+            var pki = $"{release.Home}/{Path.GetFileName(archive)}";
+            (await Shell.RunAsync(TestCluster.Program, ["etcd", "snapshot", "pki", archive, "--key", key, "--to", pki])).MustSucceed();
+            Assert.Equal(File.ReadAllText($"{cluster.HostFolder("control-plane-1")}/{CaKey}"), File.ReadAllText($"{pki}/{CaKey}"));
+        }
+    }
+
+    private static async Task RefusesOnlyWhatWasEndedAsync(TestCluster cluster, Release release)
+    {
+        var server = await cluster.KubectlAsync("config", "view", "-o", "jsonpath={.clusters[0].cluster.server}");
+        var ca = $"{cluster.HostFolder("control-plane-1")}/etc/kubernetes/pki/ca.crt";
+        Assert.Equal(("200", "401"), (await CodeAsync(Certificate("valid")), await CodeAsync(Certificate("revoked"))));
+        Assert.Equal(("200", "401"), (await CodeAsync(Token("current")), await CodeAsync(Token("retired"))));
+
+        string[] Certificate(string name) => ["--cert", $"{release.Home}/{name}.crt", "--key", $"{release.Home}/{name}.key"];
+
+        string[] Token(string name) => ["--oauth2-bearer", File.ReadAllText($"{release.Home}/{name}.token").Trim()];
+
+        async Task<string> CodeAsync(string[] credential)
+        {
+            string[] options = ["-sS", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}", "--cacert", ca];
+            return (await Shell.RunAsync("curl", [.. options, .. credential, $"{server}/api"])).MustSucceed().Output.Trim();
+        }
     }
 
     /// <summary>A release that this build took for another's, or for changed, would be refused or run its hooks again.</summary>
@@ -124,13 +146,18 @@ public sealed class StoredFormatTests
         Assert.Single((await cluster.KubectlAsync("get", "replicasets", "-o", "name")).Trim().Split('\n'));
         if (release.UndoneUid is { } uid)
             Assert.Equal($"{uid} back", await GetAsync("configmap/undone", "{.metadata.uid} {.data.state}"));
+        if (release.HasRotations)
+            await RefusesOnlyWhatWasEndedAsync(cluster, release);
 
         Task<string> GetAsync(string name, string fields) => cluster.KubectlAsync("get", name, "-o", $"jsonpath={fields}");
     }
 
     private static async Task PrintsAllReleasedFieldsAsync(TestCluster cluster, Release release)
     {
-        foreach (var command in release.Read("json.txt").GroupBy(line => line.Command, line => string.Join(' ', line.Words)))
+        // A record lacks the fields of a list that happened to be empty, so those of the earlier releases count too.
+        var formats = Release.Formats.TakeWhile(format => format != release.Format).Append(release.Format);
+        var recorded = formats.SelectMany(format => new Release(format).Read("json.txt"));
+        foreach (var command in recorded.GroupBy(line => line.Command, line => string.Join(' ', line.Words)))
         {
             // Lists are empty while components start.
             await TestCluster.EventuallyAsync(
