@@ -131,12 +131,7 @@ internal sealed class SchedulingLoop(
             nominator.Withdraw(pod.Uid);
         queued.UnschedulablePlugins.UnionWith(error.Plugins);
         var message = error.Message;
-        queue.AddUnschedulable(queued);
-        Emit(pod, message);
-        await background.StartAsync(
-            () => statuses.WriteNotScheduledAsync(pod, "Unschedulable", message, result.NominatedNode, cancel),
-            cancel
-        );
+        await background.StartAsync(() => ReportAndRequeueAsync(queued, "Unschedulable", message, result.NominatedNode, cancel), cancel);
     }
 
     private async Task FailAsync(SchedulingProfile profile, QueuedPod queued, Exception error, CancellationToken cancel)
@@ -305,11 +300,28 @@ internal sealed class SchedulingLoop(
     /// <summary>Ends a failed attempt, and the pod's nomination with it.</summary>
     private Task RequeueAsync(QueuedPod queued, string reason, string message, CancellationToken cancel)
     {
-        var pod = queued.Info; // back in the queue, a watch that lags may replace it with an older one
-        queue.AddUnschedulable(queued);
-        Emit(pod, message);
-        nominator.Withdraw(pod.Uid);
-        return statuses.WriteNotScheduledAsync(pod, reason, message, "", cancel);
+        nominator.Withdraw(queued.Info.Uid);
+        return ReportAndRequeueAsync(queued, reason, message, "", cancel);
+    }
+
+    /// <summary>In this order, or a slow write would undo the next attempt's nomination, or call a bound pod unschedulable.</summary>
+    private async Task ReportAndRequeueAsync(
+        QueuedPod queued,
+        string reason,
+        string message,
+        string? nominatedNode,
+        CancellationToken cancel
+    )
+    {
+        try
+        {
+            Emit(queued.Info, message);
+            await statuses.WriteNotScheduledAsync(queued.Info, reason, message, nominatedNode, cancel);
+        }
+        finally
+        {
+            queue.AddUnschedulable(queued);
+        }
     }
 
     // What it held is free again, which may help others.
