@@ -91,7 +91,9 @@ internal sealed class LocalVolumes(ApiClient api, string root, HostPaths paths, 
 
     /// <summary>All volumes are set up before the first container. Earlier releases have left no other record.</summary>
     private static bool HasRun(V1Pod pod) =>
-        (pod.Status?.InitContainerStatuses ?? []).Concat(pod.Status?.ContainerStatuses ?? []).Any(c => c.ContainerID is { Length: > 0 });
+        (pod.Status?.InitContainerStatuses ?? [])
+            .Concat(pod.Status?.ContainerStatuses ?? [])
+            .Any(c => c.ContainerID is { Length: > 0 } || c.LastState?.Terminated is not null);
 
     /// <summary>Makes the folder once. The record of that is in the API, because the disk may be what is lost.</summary>
     private async Task<string> FolderOfAsync(V1Pod pod, V1PersistentVolume volume, CancellationToken cancel)
@@ -100,7 +102,7 @@ internal sealed class LocalVolumes(ApiClient api, string root, HostPaths paths, 
         using var locked = await _busy.EnterAsync(folder, cancel);
         if (!Directory.Exists(folder))
         {
-            // The pod's status forgets its containers if the node has lost them too.
+            // The record outlasts this pod.
             if (HasRun(pod) && volume.GetAnnotation(LocalPath.CreatedAnnotation) is null)
                 await RecordAsync([volume.Name()], cancel);
             if (await IsRecordedAsync(volume.Name(), cancel))
