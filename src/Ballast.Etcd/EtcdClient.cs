@@ -21,7 +21,8 @@ public sealed class EtcdClient : IDisposable
         Endpoints = options.Endpoints;
         var calls = new Calls(_pool, options, time);
         KeyValues = new KeyValueCalls(calls);
-        Watches = new WatchCalls(_pool, options, time);
+        var watches = new WatchCalls(_pool, options, time);
+        Watches = options.DecorateWatches?.Invoke(watches) ?? watches;
         Leases = new LeaseCalls(calls);
         Members = new MemberCalls(calls);
         Maintenance = new MaintenanceCalls(calls, _pool, options);

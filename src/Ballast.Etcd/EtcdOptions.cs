@@ -15,6 +15,9 @@ public sealed record EtcdOptions(IReadOnlyList<Uri> Endpoints)
     /// <summary>Opens the connection to a member. Null for TCP from this machine.</summary>
     public Func<Uri, CancellationToken, Task<Stream>>? Dial { get; init; }
 
+    /// <summary>Lets tests delay what is watched.</summary>
+    public Func<IWatches, IWatches>? DecorateWatches { get; init; }
+
     /// <summary>Makes the calls to a member in place of gRPC, for the simulation.</summary>
     internal Func<Uri, Grpc.Core.CallInvoker>? Invoker { get; init; }
 

@@ -1,11 +1,11 @@
 using Ballast.Client;
-using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.ComponentBase.Flags;
 using Ballast.ControllerManager.DaemonSets;
 using Ballast.ControllerManager.Options;
 using Ballast.Testing;
 using Ballast.Testing.Api;
+using Ballast.Testing.Events;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -183,26 +183,5 @@ public sealed class Cluster : IAsyncDisposable
             }
         }
         catch (k8s.Autorest.HttpOperationException e) when (e.IsNotFound || e.IsConflict) { }
-    }
-}
-
-/// <summary>Events as the controllers gave them.</summary>
-public sealed class RecordedEvents : IEventRecorder
-{
-    private readonly List<string> _events = [];
-
-    public IReadOnlyList<string> All
-    {
-        get
-        {
-            lock (_events)
-                return [.. _events];
-        }
-    }
-
-    public void Event(V1ObjectReference about, string type, string reason, string message, string? action = null)
-    {
-        lock (_events)
-            _events.Add($"{type} {reason} {message}");
     }
 }

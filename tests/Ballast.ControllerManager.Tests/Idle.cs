@@ -34,10 +34,12 @@ public sealed class Idle
         return idle.Task;
     }
 
-    /// <summary>Work is queued, running or completed, so it cannot slip between these reads.</summary>
+    /// <summary>Work is delayed, queued, running or completed, so it cannot slip between these reads.</summary>
     private static bool IsIdle()
     {
         var (completed, queued) = (ThreadPool.CompletedWorkItemCount, ThreadPool.PendingWorkItemCount);
+        if (Delays.AnyPending)
+            return false;
         ThreadPool.GetMaxThreads(out var all, out _);
         ThreadPool.GetAvailableThreads(out var free, out _);
         return queued == 0 && free == all && ThreadPool.CompletedWorkItemCount == completed;

@@ -44,11 +44,7 @@ public sealed class DeadWebhookTests
             "the webhook's own pod runs"
         );
         await BlockedAsync();
-        Assert.Contains(
-            "guard.example.com",
-            await cluster.KubectlAsync("get", "events", "--field-selector=reason=WebhookBypassed"),
-            StringComparison.Ordinal
-        );
+        await cluster.UntilEventAsync("WebhookBypassed", "guard.example.com");
         await cluster.KubectlAsync("delete", "namespace", "policy");
 
         Task BlockedAsync() =>

@@ -4,6 +4,7 @@ using Ballast.Client.Events;
 using Ballast.Scheduler.Configuration;
 using Ballast.Testing;
 using Ballast.Testing.Api;
+using Ballast.Testing.Events;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -402,17 +403,5 @@ public sealed class KubeSchedulerTests : IAsyncDisposable
     private Task<V1Pod?> PodAsync(string name) =>
         _client.Resources<V1Pod>().FindAsync("default", name, TestContext.Current.CancellationToken);
 
-    private async Task EventAsync(string reason, string message)
-    {
-        var seen = new List<string>();
-        await Eventually.TrueAsync(
-            async () =>
-            {
-                var events = (await _client.Resources<Corev1Event>().ListAsync(ListScope.All, TestContext.Current.CancellationToken)).Items;
-                seen = [.. events.Select(e => $"{e.Reason}: {e.Message}")];
-                return seen.Contains($"{reason}: {message}");
-            },
-            $"an event {reason}: {message}; there are {string.Join("; ", seen)}"
-        );
-    }
+    private async Task EventAsync(string reason, string message) => await ExpectedEvents.In(_client).UntilAsync($"* {reason} {message}");
 }

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
-using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Scheduler.Configuration;
 using Ballast.Scheduler.Tests.Plugins;
 using Ballast.Scheduler.Tests.Plugins.DynamicResources;
 using Ballast.Scheduler.Tests.Plugins.Volumes;
 using Ballast.Testing;
+using Ballast.Testing.Events;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -81,6 +81,34 @@ public sealed class PreparationTests : IAsyncDisposable
         await WaitOnHalfOfBAsync();
         await GetsBAsync(Make.Pod("q", "2"));
         Assert.Null((await GetAsync<V1Pod>("p")).Spec.NodeName);
+    }
+
+    [Fact]
+    public async Task A_refusal_that_is_written_slowly_does_not_undo_the_nomination_that_follows_it()
+    {
+        var (held, released) = (new TaskCompletionSource<HttpRequestMessage>(), new TaskCompletionSource());
+        var written = new ConcurrentQueue<HttpRequestMessage>();
+        _cluster.Api.AfterRequest = written.Enqueue;
+        _cluster.Api.Intercept = async (request, cancel) =>
+        {
+            if (request.RequestUri!.AbsolutePath.EndsWith("/p/status", StringComparison.Ordinal) && held.TrySetResult(request))
+                await released.Task.WaitAsync(cancel);
+            return null;
+        };
+        await _cluster.CreateAsync(Storage.Class("local"));
+        await _cluster.CreateAsync(Storage.Claim("c"));
+        await _cluster.CreateAsync(Storage.Pod("p", "c"));
+        await StartAsync();
+        await Eventually.TrueAsync(() => held.Task.IsCompleted, "the refusal is sent");
+        await _cluster.CreateAsync(Storage.Volume("v", node: "b"));
+        // Meanwhile others are scheduled, and p would have had its turn.
+        foreach (var name in (string[])["q", "r", "s"])
+            await GetsBAsync(Make.Pod(name));
+
+        released.SetResult();
+
+        await Eventually.TrueAsync(async () => written.Contains(await held.Task), "the refusal is written");
+        await Eventually.TrueAsync(async () => (await GetAsync<V1Pod>("p")).Status.NominatedNodeName == "b", "the pod is nominated");
     }
 
     [Fact]
@@ -167,8 +195,7 @@ public sealed class PreparationTests : IAsyncDisposable
         Assert.Equal("b", Assert.Single(claim.Status.Allocation.Devices.Results).Pool);
         Assert.Equal("p", Assert.Single(claim.Status.ReservedFor).Name);
         // It was no failure that the pod had to wait.
-        var events = await _cluster.Client.Resources<Corev1Event>().ListAsync(ListScope.All, TestContext.Current.CancellationToken);
-        Assert.DoesNotContain(events.Items, e => e.Reason == "FailedScheduling");
+        await ExpectedEvents.In(_cluster.Client).NoneAsync("Warning FailedScheduling *", before: "Normal Scheduled *");
     }
 
     public async ValueTask DisposeAsync()
@@ -229,12 +256,6 @@ public sealed class PreparationTests : IAsyncDisposable
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         _cluster.Client.Resources<T>().GetAsync(ns, name, TestContext.Current.CancellationToken);
 
-    private Task ToldAsync(string reason, string message) =>
-        Eventually.TrueAsync(
-            async () =>
-                (await _cluster.Client.Resources<Corev1Event>().ListAsync(ListScope.All, TestContext.Current.CancellationToken)).Items.Any(
-                    e => e.Reason == reason && e.Message == message
-                ),
-            $"an event {reason}: {message}"
-        );
+    private async Task ToldAsync(string reason, string message) =>
+        await ExpectedEvents.In(_cluster.Client).UntilAsync($"* {reason} {message}");
 }

@@ -16,13 +16,17 @@ public static class Eventually
         TrueAsync(() => Task.FromResult(holds()), what, timeout);
 
     /// <inheritdoc cref="TrueAsync(Func{bool}, string, TimeSpan?)"/>
-    public static async Task TrueAsync(Func<Task<bool>> holds, string what = "the condition", TimeSpan? timeout = null)
+    public static Task TrueAsync(Func<Task<bool>> holds, string what = "the condition", TimeSpan? timeout = null) =>
+        TrueAsync(holds, () => what, timeout);
+
+    /// <summary>With a message that can tell what was seen last.</summary>
+    public static async Task TrueAsync(Func<Task<bool>> holds, Func<string> what, TimeSpan? timeout = null)
     {
         var watch = Stopwatch.StartNew();
         while (!await holds())
         {
             if (watch.Elapsed > Patience.Of(timeout ?? Timeout))
-                Assert.Fail($"{what} did not come true within {watch.Elapsed.TotalSeconds:0} s");
+                Assert.Fail($"{what()} did not come true within {watch.Elapsed.TotalSeconds:0} s");
             await Task.Delay(5);
         }
     }

@@ -4,6 +4,7 @@ using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Serving;
+using Ballast.Etcd;
 
 namespace Ballast.ApiServer.Server;
 
@@ -19,6 +20,9 @@ public sealed record ApiServerOptions
     public string EtcdCertFile { get; init; } = "";
 
     public string EtcdKeyFile { get; init; } = "";
+
+    /// <summary>For tests that let the watch cache lag. No flag leads here.</summary>
+    public Func<IWatches, IWatches>? DecorateEtcdWatches { get; init; }
 
     public string EtcdPrefix { get; init; } = "/registry";
 

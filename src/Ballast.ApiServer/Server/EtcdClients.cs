@@ -29,6 +29,7 @@ internal static class EtcdClients
         return new EtcdOptions(endpoints)
         {
             Tls = tls,
+            DecorateWatches = options.DecorateEtcdWatches,
             StartSpan = options.TracingConfigFile.Length == 0 ? null : method => Tracer.StartChild(method, ActivityKind.Client),
         }.ForServer();
     }

@@ -151,13 +151,17 @@ public abstract class ExtensionTest(ExtensionFixture fixture) : IAsyncLifetime
     protected static string Rules(string resources, string version = "*") =>
         $"[{{apiGroups: ['*'], apiVersions: ['{version}'], operations: ['*'], resources: [{resources}]}}]";
 
-    /// <summary>The webhook <c>NAME.example.com</c> at <c>/NAME</c> of the backend.</summary>
+    /// <summary>
+    /// The webhook <c>NAME.example.com</c> at <c>/NAME</c> of the backend. The server's own writes come at any time, so it gets them only
+    /// with <c>matchConditions: null</c>.
+    /// </summary>
     protected JsonObject Hook(string name, string resources = "configmaps", string changes = "{}") =>
         Merged(
             $$"""
             name: {{name}}.example.com
             clientConfig: {caBundle: $CA, service: {namespace: hooks, name: backend, path: /{{name}} } }
             rules: {{Rules(resources)}}
+            matchConditions: [{name: not-the-server, expression: "request.userInfo.username != 'system:apiserver'"}]
             sideEffects: None
             timeoutSeconds: 30
             admissionReviewVersions: [v1]

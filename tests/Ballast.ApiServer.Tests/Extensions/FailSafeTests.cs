@@ -129,6 +129,9 @@ public sealed class FailSafeTests(ExtensionFixture fixture) : ExtensionTest(fixt
     private async Task DeadWebhookAsync(params int[] ports)
     {
         await ServiceAsync(Namespace, "dead", ports);
-        await WebhooksAsync("mutating", Hook("all", "'*/*'", "clientConfig: {service: {namespace: $NS, name: dead}}"));
+        await WebhooksAsync(
+            "mutating",
+            Hook("all", "'*/*'", "{matchConditions: null, clientConfig: {service: {namespace: $NS, name: dead}}}")
+        );
     }
 }

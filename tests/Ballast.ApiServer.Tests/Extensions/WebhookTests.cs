@@ -39,6 +39,19 @@ public sealed class WebhookTests(ExtensionFixture fixture) : ExtensionTest(fixtu
         (await SendAsync("DELETE", ConfigMaps + "/map")).Succeeded();
     }
 
+    [Theory]
+    [InlineData("{}", "kubernetes-admin")]
+    [InlineData("matchConditions: null", "kubernetes-admin system:apiserver")]
+    public async Task A_test_sees_the_servers_own_writes_only_if_it_asks(string changes, string users)
+    {
+        Serve("see", Allowed);
+        await WebhooksAsync("validating", Hook("see", "services, ipaddresses", changes));
+
+        await ServiceAsync(Namespace, "web");
+
+        Assert.Equal(users.Split(' '), Reviews.Select(r => r.Text("userInfo", "username")).Distinct().Order(StringComparer.Ordinal));
+    }
+
     [Fact]
     public async Task A_webhook_sees_what_those_before_it_did_and_is_called_again_only_if_it_asks()
     {

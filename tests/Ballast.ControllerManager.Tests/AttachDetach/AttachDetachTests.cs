@@ -72,7 +72,7 @@ public sealed class AttachDetachTests : IAsyncDisposable
         await _cluster.RunAsync(c => new AttachDetachController(c));
         await SyncAsync("node-1");
         await SyncAsync("node-2");
-        Assert.Contains(_cluster.Events.All, e => e.Contains("Multi-Attach", StringComparison.Ordinal));
+        await _cluster.Events.UntilAsync("*Multi-Attach*");
         Assert.Equal("node-1", await HoldersAsync());
 
         await SetInUseAsync("node-1");
@@ -108,13 +108,7 @@ public sealed class AttachDetachTests : IAsyncDisposable
         await _cluster.Client.Resources<V1Pod>().DeleteAsync("default", "old", new() { GracePeriodSeconds = 0 }, Cluster.Cancel);
         await AddPodAsync("new", "node-2");
 
-        await _cluster.UntilAsync(
-            () =>
-                Task.FromResult(
-                    _cluster.Events.All.Any(e => e.StartsWith("Warning FailedAttachVolume Multi-Attach error", StringComparison.Ordinal))
-                ),
-            "the event"
-        );
+        await _cluster.Events.UntilAsync("Warning FailedAttachVolume Multi-Attach error*");
         for (var minute = 0; minute < 5; minute++)
         {
             _time.Advance(TimeSpan.FromMinutes(1));

@@ -50,10 +50,7 @@ public sealed class ReferenceLeadsElsewhereTests : IAsyncDisposable
                 Cluster.Cancel
             );
         await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
-        await _cluster.UntilAsync(
-            () => Task.FromResult(_cluster.Events.All.Any(e => e.Contains("FailedGetScale") || e.Contains("Rescale"))),
-            "the controller's answer"
-        );
+        await _cluster.Events.UntilAsync("Warning FailedGetScale *");
         Assert.Empty(strayed);
     }
 

@@ -29,7 +29,7 @@ public sealed class CronJobTests : IAsyncDisposable
         Assert.Equal(Start.AddSeconds(30).UtcDateTime, status.LastScheduleTime);
         await FinishAsync(job.Metadata.Name, "Complete");
         Assert.Equal(_time.GetUtcNow().UtcDateTime, (await StatusAsync(s => s.Active is null)).LastSuccessfulTime);
-        Assert.Contains($"Normal SawCompletedJob Saw completed job: {job.Metadata.Name}, condition: Complete", _cluster.Events.All);
+        await _cluster.Events.UntilAsync($"Normal SawCompletedJob Saw completed job: {job.Metadata.Name}, condition: Complete");
     }
 
     [Theory]
@@ -44,7 +44,7 @@ public sealed class CronJobTests : IAsyncDisposable
         var first = (await JobsAsync())[0].Metadata.Name;
         _time.Advance(TimeSpan.FromSeconds(60));
         if (policy == "Forbid")
-            await EventAsync(
+            await _cluster.Events.UntilAsync(
                 "Normal JobAlreadyActive Not starting job because prior execution is running and concurrency policy is Forbid"
             );
         else
@@ -63,10 +63,10 @@ public sealed class CronJobTests : IAsyncDisposable
         _time.Advance(TimeSpan.FromDays(1)); // nobody leads meanwhile
         await _cluster.RunAsync(c => new CronJobController(c));
         await StatusAsync(s => s.LastScheduleTime == Start.AddDays(1).AddSeconds(-30).UtcDateTime);
-        await EventAsync(
+        await _cluster.Events.UntilAsync(
             "Warning TooManyMissedTimes too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew"
         );
-        await EventAsync("Warning MissSchedule Missed scheduled time to start a job: Wed, 11 Mar 2026 09:30:00 +0000");
+        await _cluster.Events.UntilAsync("Warning MissSchedule Missed scheduled time to start a job: Wed, 11 Mar 2026 09:30:00 +0000");
         Assert.Single(await JobsAsync());
     }
 
@@ -78,7 +78,7 @@ public sealed class CronJobTests : IAsyncDisposable
         _time.Advance(TimeSpan.FromHours(2)); // 11:59:30
         var change = new { spec = new { schedule = "TZ=UTC 0 * * * *" } }; // this form has an event, which shows that it was seen
         await _cluster.Client.Resources<V1CronJob>().MergePatchAsync("default", "tick", change, Cluster.Cancel);
-        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Any(e => e.Contains("UnsupportedSchedule"))), "the event");
+        await _cluster.Events.UntilAsync("*UnsupportedSchedule*");
 
         await _cluster.UntilAsync(
             async () =>
@@ -143,7 +143,7 @@ public sealed class CronJobTests : IAsyncDisposable
         await _cluster.RunAsync(c => new CronJobController(c));
         var job = (await StatusAsync(s => s.Active?.Count == 1)).Active[0].Name;
         await _cluster.Client.Resources<V1Job>().DeleteAsync("default", job, new() { PropagationPolicy = "Background" }, Cluster.Cancel);
-        await EventAsync($"Normal MissingJob Active job went missing: {job}");
+        await _cluster.Events.UntilAsync($"Normal MissingJob Active job went missing: {job}");
         await StatusAsync(s => s.Active is null);
         Assert.Empty(await JobsAsync());
     }
@@ -156,7 +156,7 @@ public sealed class CronJobTests : IAsyncDisposable
         manual.Metadata.Name = "by-hand";
         manual.Metadata.Annotations = new Dictionary<string, string> { ["cronjob.kubernetes.io/instantiate"] = "manual" };
         await _cluster.Client.Resources<V1Job>().CreateAsync(manual, Cluster.Cancel);
-        await EventAsync("Warning UnexpectedJob Saw a job that the controller did not create or forgot: by-hand");
+        await _cluster.Events.UntilAsync("Warning UnexpectedJob Saw a job that the controller did not create or forgot: by-hand");
         Assert.Null((await _cluster.GetAsync<V1CronJob>("tick")).Status?.Active);
     }
 
@@ -169,16 +169,8 @@ public sealed class CronJobTests : IAsyncDisposable
         absurd.Spec.StartingDeadlineSeconds = long.MaxValue;
         await _cluster.Client.Resources<V1CronJob>().CreateAsync(absurd, Cluster.Cancel);
         await _cluster.Client.Resources<V1CronJob>().CreateAsync(Cron("* * * * *"), Cluster.Cancel);
-        await EventAsync("Warning UnknownTimeZone invalid timeZone: \"Mars/Olympus\": unknown time zone Mars/Olympus");
-        await _cluster.UntilAsync(
-            () =>
-                Task.FromResult(
-                    _cluster.Events.All.Any(e =>
-                        e.StartsWith("Warning UnparseableSchedule unparseable schedule: \"never\" : ", StringComparison.Ordinal)
-                    )
-                ),
-            "the event"
-        );
+        await _cluster.Events.UntilAsync("Warning UnknownTimeZone invalid timeZone: \"Mars/Olympus\": unknown time zone Mars/Olympus");
+        await _cluster.Events.UntilAsync("Warning UnparseableSchedule unparseable schedule: \"never\" : *");
         await QuietAsync();
         _time.Advance(TimeSpan.FromSeconds(31));
         await StatusAsync(s => s.Active?.Count == 1);
@@ -209,16 +201,11 @@ public sealed class CronJobTests : IAsyncDisposable
     private async Task QuietAsync()
     {
         var probe = await _cluster.Client.Resources<V1CronJob>().CreateAsync(Cron("probe", name: "probe"), Cluster.Cancel);
-        await _cluster.UntilAsync(
-            () => Task.FromResult(_cluster.Events.All.Any(e => e.Contains("\"probe\"", StringComparison.Ordinal))),
-            "the probe's event"
-        );
+        await _cluster.Events.UntilAsync("*\"probe\"*");
         await _cluster.Client.Resources<V1CronJob>().TryDeleteAsync("default", "probe", probe.Metadata.Uid, Cluster.Cancel);
     }
 
     private Task<IReadOnlyList<V1Job>> JobsAsync() => _cluster.ListAsync<V1Job>();
-
-    private Task EventAsync(string text) => _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains(text)), text);
 
     private Task FinishAsync(string name, string type, DateTimeOffset? started = null)
     {

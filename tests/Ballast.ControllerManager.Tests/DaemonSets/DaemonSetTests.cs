@@ -31,10 +31,7 @@ public sealed class DaemonSetTests : IAsyncDisposable
         );
         Assert.Equal(1, status.ObservedGeneration);
         Assert.Equal(["a", "b"], await NodesAsync());
-        Assert.Equal(
-            2,
-            _cluster.Events.All.Count(e => e.StartsWith("Normal SuccessfulCreate Created pod: agent-", StringComparison.Ordinal))
-        );
+        Assert.Equal(2, (await _cluster.Events.UntilAsync("Normal SuccessfulCreate Created pod: agent-*", 2)).Count);
 
         await _cluster.Client.Resources<V1Node>().CreateAsync(Make.Node("c", "here"), Cluster.Cancel);
         await StatusAsync(s => s.NumberAvailable == 3);
@@ -106,15 +103,13 @@ public sealed class DaemonSetTests : IAsyncDisposable
         await FailAsync(2);
         await UntilAsync(async () => (await _cluster.ListAsync<V1Pod>()) is [{ Status.Phase: "Failed" }], "the second failure");
         await SettledAsync();
-        Assert.Equal(1, Kills());
-        await UntilAsync(
-            () =>
-            {
-                _time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(Kills() == 2);
-            },
-            "its deletion after a second"
-        );
+        const string Killed = "Warning FailedDaemonPod Found failed daemon pod default/agent-*";
+        await _cluster.Events.SingleAsync(Killed);
+        await _cluster.Events.UntilAsync(Killed, 2, meanwhile: () =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return Task.CompletedTask;
+        });
     }
 
     [Fact]
@@ -128,9 +123,8 @@ public sealed class DaemonSetTests : IAsyncDisposable
             .Client.Resources<V1Pod>()
             .MergePatchAsync("default", name, new { status = new { phase = "Succeeded" } }, Cluster.Cancel, "status");
         await UntilAsync(async () => await _cluster.ListAsync<V1Pod>() is [var only] && only.Metadata.Name != name, "another pod");
-        Assert.Contains(
-            $"Normal SucceededDaemonPod Found succeeded daemon pod default/{name} on node a, will try to delete it",
-            _cluster.Events.All
+        await _cluster.Events.UntilAsync(
+            $"Normal SucceededDaemonPod Found succeeded daemon pod default/{name} on node a, will try to delete it"
         );
     }
 
@@ -147,19 +141,8 @@ public sealed class DaemonSetTests : IAsyncDisposable
         forever.Spec.MinReadySeconds = int.MaxValue;
         foreach (var bad in (V1DaemonSet[])[selector, everything, forever, Make.DaemonSet("refused"), Make.DaemonSet("share", "many%")])
             await CreateAsync(bad);
-        await UntilAsync(
-            () => Task.FromResult(_cluster.Events.All.Contains("Warning FailedCreate Error creating: exceeded quota")),
-            "the refusal"
-        );
-        await UntilAsync(
-            () =>
-                Task.FromResult(
-                    _cluster.Events.All.Contains(
-                        "Warning SelectingAll This daemon set is selecting all pods. A non-empty selector is required."
-                    )
-                ),
-            "the warning"
-        );
+        await _cluster.Events.UntilAsync("Warning FailedCreate Error creating: exceeded quota");
+        await _cluster.Events.UntilAsync("Warning SelectingAll This daemon set is selecting all pods. A non-empty selector is required.");
         await CreateAsync(Make.DaemonSet("agent"));
         await StatusAsync(s => s.NumberAvailable == 1);
     }
@@ -208,18 +191,10 @@ public sealed class DaemonSetTests : IAsyncDisposable
             .Select(p => p.Spec.NodeName)
             .Order(StringComparer.Ordinal);
 
-    private int Kills() =>
-        _cluster.Events.All.Count(e =>
-            e.StartsWith("Warning FailedDaemonPod Found failed daemon pod default/agent-", StringComparison.Ordinal)
-        );
-
     /// <summary>Lets the node refuse the pod, once the set has made as many.</summary>
     private async Task FailAsync(int created)
     {
-        await UntilAsync(
-            () => Task.FromResult(_cluster.Events.All.Count(e => e.Contains("SuccessfulCreate", StringComparison.Ordinal)) == created),
-            $"pod {created}"
-        );
+        await _cluster.Events.UntilAsync("Normal SuccessfulCreate *", created);
         var pod = Assert.Single(await _cluster.ListAsync<V1Pod>());
         await _cluster
             .Client.Resources<V1Pod>()

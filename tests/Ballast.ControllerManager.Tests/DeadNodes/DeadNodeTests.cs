@@ -162,7 +162,7 @@ public sealed class DeadNodeTests : IAsyncDisposable
         await StartAsync();
         Hosts.Gone = [.. lost.Split()];
         await _nodes.PassAsync(20);
-        Assert.Contains(_nodes.Cluster.Events.All, e => e.StartsWith("Warning RemediationDisrupted", StringComparison.Ordinal));
+        await _nodes.Cluster.Events.UntilAsync("Warning RemediationDisrupted*");
         Hosts.Gone = ["w1-a"];
         await _nodes.PassAsync(25);
         Assert.Empty(Hosts.Remediations);
@@ -229,7 +229,7 @@ public sealed class DeadNodeTests : IAsyncDisposable
         _nodes.Overloaded.Add("w1-a");
         await _nodes.PassAsync(25);
         Assert.Empty(Hosts.Remediations);
-        Assert.Contains(_nodes.Cluster.Events.All, e => e.StartsWith("Warning DeadNodeDetectionOff", StringComparison.Ordinal));
+        await _nodes.Cluster.Events.UntilAsync("Warning DeadNodeDetectionOff*");
     }
 
     [Fact]

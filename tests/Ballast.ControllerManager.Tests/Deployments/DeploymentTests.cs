@@ -26,7 +26,7 @@ public sealed class DeploymentTests : IAsyncDisposable
         Assert.Equal("1", done.Metadata.Annotations[Revision]);
         Assert.Equal(("True", "MinimumReplicasAvailable"), Condition(done, "Available"));
         Assert.Equal(("True", "NewReplicaSetAvailable"), Condition(done, "Progressing"));
-        Assert.Contains($"Normal ScalingReplicaSet Scaled up replica set {set.Metadata.Name} from 0 to 3", _cluster.Events.All);
+        await _cluster.Events.UntilAsync($"Normal ScalingReplicaSet Scaled up replica set {set.Metadata.Name} from 0 to 3");
     }
 
     [Fact]
@@ -236,13 +236,7 @@ public sealed class DeploymentTests : IAsyncDisposable
             );
         await StartAsync();
         await CreateAsync(Make.Deployment("web", 1));
-        await _cluster.UntilAsync(
-            () =>
-                Task.FromResult(
-                    _cluster.Events.All.Any(e => e.StartsWith("Warning ReplicaSetCreateError Failed", StringComparison.Ordinal))
-                ),
-            "the event"
-        );
+        await _cluster.Events.UntilAsync("Warning ReplicaSetCreateError Failed*");
     }
 
     [Fact]

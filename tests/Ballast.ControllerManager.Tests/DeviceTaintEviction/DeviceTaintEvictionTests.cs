@@ -26,7 +26,7 @@ public sealed class DeviceTaintEvictionTests : IAsyncDisposable
             ("DeletionByDeviceTaintManager", "Device Taint manager: deleting due to NoExecute taint"),
             (condition.Reason, condition.Message)
         );
-        Assert.Equal(["Normal DeviceTaintManagerEviction Marking for deletion Pod default/trainer"], _cluster.Events.All);
+        Assert.Equal("Normal DeviceTaintManagerEviction Marking for deletion Pod default/trainer", await _cluster.Events.SingleAsync("*"));
     }
 
     [Fact]
@@ -38,20 +38,8 @@ public sealed class DeviceTaintEvictionTests : IAsyncDisposable
         await Idle.WaitAsync();
         Assert.Null((await PodAsync()).Metadata.DeletionTimestamp);
 
-        const string told = "Normal DeviceTaintManagerEviction Cancelling deletion of Pod default/trainer";
-        await _cluster.UntilAsync(
-            async () =>
-            {
-                await TaintAsync("gpu-0", null);
-                await Idle.WaitAsync();
-                if (_cluster.Events.All.Contains(told))
-                    return true;
-                await TaintAsync("gpu-0", "NoExecute"); // the controller saw nothing of the last one
-                await Idle.WaitAsync();
-                return false;
-            },
-            "the event"
-        );
+        await TaintAsync("gpu-0", null);
+        await _cluster.Events.UntilAsync("Normal DeviceTaintManagerEviction Cancelling deletion of Pod default/trainer");
         _time.Advance(TimeSpan.FromSeconds(50));
         await Idle.WaitAsync();
         Assert.Null((await PodAsync()).Metadata.DeletionTimestamp);

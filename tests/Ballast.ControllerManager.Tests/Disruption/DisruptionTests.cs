@@ -42,7 +42,7 @@ public sealed class DisruptionTests : IAsyncDisposable
         await _cluster.Client.Resources<V1Pod>().CreateAsync(Make.Pod("bare", "web"), Cluster.Cancel);
         await BudgetAsync("1", null);
         await StatusAsync(s => s.DisruptionsAllowed == 0 && s is { CurrentHealthy: 1, ExpectedPods: 0 });
-        Assert.Contains(_cluster.Events.All, e => e.StartsWith("Warning UnmanagedPods", StringComparison.Ordinal));
+        await _cluster.Events.UntilAsync("Warning UnmanagedPods*");
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();

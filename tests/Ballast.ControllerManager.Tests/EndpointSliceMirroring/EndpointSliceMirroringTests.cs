@@ -17,7 +17,7 @@ public sealed class EndpointSliceMirroringTests : IAsyncDisposable
         var slice = (await SlicesAsync()).Single(s => s.AddressType == "IPv4");
         Assert.Equal(["10.0.0.1"], slice.Endpoints.Single().Addresses);
         Assert.Equal("db", slice.Metadata.Labels["kubernetes.io/service-name"]);
-        Assert.Contains("Warning InvalidIPAddress Skipped 1 invalid IP addresses when mirroring to EndpointSlices", _cluster.Events.All);
+        await _cluster.Events.UntilAsync("Warning InvalidIPAddress Skipped 1 invalid IP addresses when mirroring to EndpointSlices");
 
         var changed = await _cluster.GetAsync<V1Endpoints>("db");
         changed.Subsets = Endpoints("db", "10.0.0.2").Subsets;

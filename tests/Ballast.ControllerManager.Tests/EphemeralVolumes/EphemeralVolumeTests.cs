@@ -44,7 +44,7 @@ public sealed class EphemeralVolumeTests : IAsyncDisposable
         const string told =
             "Warning FailedBinding ephemeral volume scratch: "
             + "PVC default/app-scratch was not created for pod default/app (pod is not owner)";
-        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains(told)), "the event");
+        await _cluster.Events.UntilAsync(told);
         Assert.Null((await ClaimAsync()).Metadata.OwnerReferences);
     }
 

@@ -94,7 +94,7 @@ public sealed class FencingTests : IAsyncDisposable
         await _nodes.AddPodAsync("apart", "w2-b", change: OptIn);
         await StartAsync("true");
         await PassUntilAsync(node => FencingMarks.PeersOf(node).Count > 0);
-        Assert.Single(_nodes.Cluster.Events.All, e => e.StartsWith("Warning FencingBesideEtcd", StringComparison.Ordinal));
+        await _nodes.Cluster.Events.SingleAsync("Warning FencingBesideEtcd*");
     }
 
     [Fact]
@@ -149,7 +149,9 @@ public sealed class FencingTests : IAsyncDisposable
         File.SetUnixFileMode(command, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         await StartAsync("command: 'off'");
         Hosts.Gone = [Node];
-        await PassUntilAsync(_ => _nodes.Cluster.Events.All.Contains($"Warning PowerOffFailed Node {Node} is not fenced: no BMC"));
+        await _nodes.Cluster.Events.UntilAsync($"Warning PowerOffFailed Node {Node} is not fenced: no BMC", meanwhile: () =>
+            _nodes.PassAsync(2)
+        );
         Assert.Null(await FenceAsync());
 
         await File.WriteAllTextAsync($"{_folder}/works", "", Cluster.Cancel);

@@ -50,9 +50,8 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
 
         await _cluster.UntilAsync(() => Task.FromResult(_replicas == 4), "four replicas"); // 50 % where 25 % are wanted
         await _cluster.UntilAsync(async () => (await StatusAsync())?.DesiredReplicas == 4, "the status");
-        Assert.Contains(
-            "Normal SuccessfulRescale New size: 4; reason: cpu resource utilization (percentage of request) above target",
-            _cluster.Events.All
+        await _cluster.Events.UntilAsync(
+            "Normal SuccessfulRescale New size: 4; reason: cpu resource utilization (percentage of request) above target"
         );
         var status = (await StatusAsync())!;
         Assert.Equal((2, 50), (status.CurrentReplicas, status.CurrentMetrics[0].Resource.Current.AverageUtilization));
@@ -82,12 +81,9 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
             async () => (await StatusAsync())!.Conditions.Single(c => c.Type == "ScalingActive").Reason == "FailedGetExternalMetric",
             "the condition"
         );
-        Assert.Contains(_cluster.Events.All, e =>
-            e.StartsWith(
-                "Warning FailedComputeMetricsReplicas invalid metrics (1 invalid out of 2), first error is: failed to get queue external "
-                    + "metric value: failed to get queue external metric: unable to get external metric default/queue/nil: unable to fetch",
-                StringComparison.Ordinal
-            )
+        await _cluster.Events.UntilAsync(
+            "Warning FailedComputeMetricsReplicas invalid metrics (1 invalid out of 2), first error is: failed to get queue external "
+                + "metric value: failed to get queue external metric: unable to get external metric default/queue/nil: unable to fetch*"
         );
     }
 
@@ -123,7 +119,7 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         await CreateAsync(Cpu(target: 25));
         _meanwhile = () => _replicas = 0;
         await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
-        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Any(e => e.Contains("FailedRescale"))), "the refusal");
+        await _cluster.Events.UntilAsync("*FailedRescale*");
         Assert.Equal(0, _replicas);
     }
 
@@ -234,9 +230,9 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
 
         const string told = "Warning FailedGetScale no matches for kind \"Nothing\" in group \"apps\"";
-        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains(told)), "the event");
+        await _cluster.Events.UntilAsync(told);
         await PassAsync(TimeSpan.FromSeconds(40));
-        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Count(e => e == told) > 1), "another try");
+        await _cluster.Events.UntilAsync(told, 2);
     }
 
     [Fact]
@@ -276,7 +272,7 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         );
 
         Assert.Equal((3, "15"), (_replicas, status.CurrentMetrics[0].Pods.Current.AverageValue.ToString()));
-        Assert.Contains("Normal SuccessfulRescale New size: 3; reason: pods metric requests above target", _cluster.Events.All);
+        await _cluster.Events.UntilAsync("Normal SuccessfulRescale New size: 3; reason: pods metric requests above target");
     }
 
     [Theory]
@@ -356,9 +352,8 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         );
 
         Assert.Equal((2, "False AmbiguousSelector"), (_replicas, Condition(second.Status, "ScalingActive")));
-        Assert.Contains(
-            "Warning AmbiguousSelector pods by selector app=web are controlled by more than one HPA (e.g. default/second and default/web)",
-            _cluster.Events.All
+        await _cluster.Events.UntilAsync(
+            "Warning AmbiguousSelector pods by selector app=web are controlled by more than one HPA (e.g. default/second and default/web)"
         );
     }
 

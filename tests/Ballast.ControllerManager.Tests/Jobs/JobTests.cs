@@ -28,7 +28,7 @@ public sealed class JobTests : IAsyncDisposable
         Assert.Equal(["SuccessCriteriaMet CompletionsReached", "Complete CompletionsReached"], Conditions(done));
         Assert.Equal(3, (await PodsAsync()).Count);
         Assert.All(await PodsAsync(), p => Assert.Empty(p.Metadata.Finalizers ?? []));
-        Assert.Single(_cluster.Events.All, "Normal Completed Job completed");
+        await _cluster.Events.SingleAsync("Normal Completed Job completed");
     }
 
     [Theory]
@@ -39,11 +39,9 @@ public sealed class JobTests : IAsyncDisposable
         var job = await _cluster.Client.Resources<V1Job>().CreateAsync(Make.Job("sum", completions: 2), Cluster.Cancel);
         await _cluster.Client.Resources<V1Job>().UpdateStatusAsync(job with { Status = new() { Succeeded = succeeded } }, Cluster.Cancel);
         await _cluster.RunAsync(c => new JobController(c));
-        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains("Normal Completed Job completed")), "the end");
-        Assert.Equal(
-            isWarned,
-            _cluster.Events.All.Contains("Warning TooManySucceededPods Too many succeeded pods running after completion count reached")
-        );
+        const string Warning = "Warning TooManySucceededPods Too many succeeded pods running after completion count reached";
+        await _cluster.Events.UntilAsync("Normal Completed Job completed");
+        await (isWarned ? _cluster.Events.UntilAsync(Warning) : _cluster.Events.NoneAsync(Warning, before: "Normal Completed *"));
     }
 
     [Fact]
@@ -87,7 +85,7 @@ public sealed class JobTests : IAsyncDisposable
         var status = await StatusAsync(s => s.Conditions?.Any(c => c.Type == "Failed") == true);
         Assert.Equal(["FailureTarget BackoffLimitExceeded", "Failed BackoffLimitExceeded"], Conditions(status));
         Assert.Equal((3, null), (status.Failed, status.CompletionTime));
-        Assert.Single(_cluster.Events.All, "Warning BackoffLimitExceeded Job has reached the specified backoff limit");
+        await _cluster.Events.SingleAsync("Warning BackoffLimitExceeded Job has reached the specified backoff limit");
     }
 
     [Fact]
@@ -251,9 +249,7 @@ public sealed class JobTests : IAsyncDisposable
         Assert.Equal(2, failed.Failed);
         Assert.Equal(
             ["Normal Suspended Job suspended", "Normal Resumed Job resumed"],
-            _cluster.Events.All.Where(e =>
-                e.StartsWith("Normal Suspended", StringComparison.Ordinal) || e.StartsWith("Normal Resumed", StringComparison.Ordinal)
-            )
+            await _cluster.Events.UntilAsync("Normal *ed Job *ed", 2)
         );
     }
 
@@ -392,10 +388,7 @@ public sealed class JobTests : IAsyncDisposable
         await _cluster.Client.Resources<V1Job>().CreateAsync(Make.Job("sum"), Cluster.Cancel);
         await StatusAsync(s => s is { Active: 1, Ready: 1 });
         await _cluster.UntilAsync(async () => (await _cluster.GetAsync<V1Job>("huge")).Status?.Active == 1, "the huge job's first pod");
-        await _cluster.UntilAsync(
-            () => Task.FromResult(_cluster.Events.All.Contains("Warning FailedCreate Error creating: no")),
-            "the event"
-        );
+        await _cluster.Events.UntilAsync("Warning FailedCreate Error creating: no");
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
@@ -470,7 +463,7 @@ public sealed class JobTests : IAsyncDisposable
         }
         catch (Exception e)
         {
-            throw new InvalidOperationException(k8s.KubernetesJson.Serialize(status) + string.Join('\n', _cluster.Events.All), e);
+            throw new InvalidOperationException(k8s.KubernetesJson.Serialize(status) + _cluster.Events, e);
         }
         return status!;
     }

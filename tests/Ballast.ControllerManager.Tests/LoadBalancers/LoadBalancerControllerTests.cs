@@ -31,8 +31,8 @@ public sealed class LoadBalancerControllerTests : IAsyncDisposable
         await HasAsync("third", "192.0.2.2");
         await HasAsync("both", "");
         Assert.Null(AssignedAddresses.ConditionOf(await _cluster.GetAsync<V1Service>("both")));
-        Assert.Contains("Normal EnsuredLoadBalancer Ensured load balancer at 192.0.2.3", _cluster.Events.All);
-        Assert.Single(_cluster.Events.All, e => e.StartsWith("Warning SyncLoadBalancerFailed All addresses of", StringComparison.Ordinal));
+        await _cluster.Events.UntilAsync("Normal EnsuredLoadBalancer Ensured load balancer at 192.0.2.3");
+        await _cluster.Events.SingleAsync("Warning SyncLoadBalancerFailed All addresses of*");
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class LoadBalancerControllerTests : IAsyncDisposable
             async () => (await _cluster.ListAsync<V1Service>()).SelectMany(AssignedAddresses.Of).Distinct().Count() == 40,
             "40 addresses"
         );
-        Assert.DoesNotContain(_cluster.Events.All.CountBy(text => text), given => given.Value > 1);
+        Assert.Distinct(await _cluster.Events.UntilAsync("*", 40));
     }
 
     [Fact]
@@ -201,8 +201,8 @@ public sealed class LoadBalancerControllerTests : IAsyncDisposable
         await ServiceAsync("later", "ipFamilies: [IPv6]");
         await HasAsync("later", "2001:db8::10");
         await HasAsync("old", "192.0.2.1");
-        Assert.Single(_cluster.Events.All, e => e.StartsWith("Warning AddressKept", StringComparison.Ordinal));
-        Assert.Single(_cluster.Events.All, e => e.StartsWith("Warning UnsupportedAnnotation", StringComparison.Ordinal));
+        await _cluster.Events.SingleAsync("Warning AddressKept*");
+        await _cluster.Events.SingleAsync("Warning UnsupportedAnnotation*");
 
         const string Patch = """{"metadata":{"annotations":{"metallb.io/loadBalancerIPs":"192.0.2.3"}}}""";
         await Services.MergePatchAsync("default", "old", Patch, Cluster.Cancel);

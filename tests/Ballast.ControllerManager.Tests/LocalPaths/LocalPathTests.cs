@@ -55,10 +55,7 @@ public sealed class LocalPathTests : IAsyncDisposable
     public async Task A_claim_that_a_folder_cannot_satisfy_is_told_why()
     {
         await ClaimAsync(mode: "ReadWriteMany");
-        await _cluster.UntilAsync(
-            () => Task.FromResult(_cluster.Events.All.Any(e => e.Contains("must be ReadWriteOnce", StringComparison.Ordinal))),
-            "the event"
-        );
+        await _cluster.Events.UntilAsync("*must be ReadWriteOnce*");
         Assert.Empty(await _cluster.ListAsync<V1PersistentVolume>(null));
     }
 

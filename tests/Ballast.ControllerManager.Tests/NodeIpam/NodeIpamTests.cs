@@ -95,10 +95,7 @@ public sealed class NodeIpamTests : IAsyncDisposable
         await _cluster.RunAsync(c => new NodeIpamController(c, two));
         foreach (var name in (string[])["a", "b", "c"])
             await Nodes.CreateAsync(Make.Node(name), Cluster.Cancel);
-        await _cluster.UntilAsync(
-            () => Task.FromResult(_cluster.Events.All.Any(e => e.EndsWith("status is now: CIDRNotAvailable", StringComparison.Ordinal))),
-            "the event"
-        );
+        await _cluster.Events.UntilAsync("*status is now: CIDRNotAvailable");
 
         await Nodes.DeleteAsync(
             null,

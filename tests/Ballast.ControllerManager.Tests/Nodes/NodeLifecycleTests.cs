@@ -69,7 +69,7 @@ public sealed class NodeLifecycleTests : IAsyncDisposable
         await AddNodeAsync("new");
         await _cluster.RunAsync(c => new NodeLifecycleController(c));
         await PassAsync(TimeSpan.FromSeconds(10));
-        Assert.StartsWith("Normal RegisteredNode Node new ", Assert.Single(_cluster.Events.All), StringComparison.Ordinal);
+        Assert.StartsWith("Normal RegisteredNode Node new ", await _cluster.Events.SingleAsync("*"), StringComparison.Ordinal);
     }
 
     [Fact]

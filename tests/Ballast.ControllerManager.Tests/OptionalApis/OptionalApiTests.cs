@@ -11,6 +11,7 @@ using Ballast.Testing;
 using Ballast.Testing.Api;
 using Ballast.Testing.ApiServer;
 using Ballast.Testing.Etcd;
+using Ballast.Testing.Events;
 using Ballast.Testing.Scenarios;
 using Microsoft.Extensions.Logging.Abstractions;
 

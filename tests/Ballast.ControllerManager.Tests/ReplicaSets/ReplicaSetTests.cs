@@ -117,7 +117,7 @@ public sealed class ReplicaSetTests : IAsyncDisposable
                     is [{ Type: "ReplicaFailure", Reason: "FailedCreate", Message: "exceeded quota" }],
             "the failure"
         );
-        Assert.Contains("Warning FailedCreate Error creating: exceeded quota", _cluster.Events.All);
+        await _cluster.Events.UntilAsync("Warning FailedCreate Error creating: exceeded quota");
         refuse = false;
         await _cluster.UntilAsync(
             async () =>
@@ -160,10 +160,7 @@ public sealed class ReplicaSetTests : IAsyncDisposable
         await _cluster.UntilAsync(async () => (await _cluster.GetAsync<V1ReplicaSet>("web")).Status?.AvailableReplicas == 1, "the pod");
         await _cluster.Client.Resources<V1Pod>().CreateAsync(Make.Pod("stray", "web"), Cluster.Cancel);
         // Adopted, it is one too many.
-        await _cluster.UntilAsync(
-            () => Task.FromResult(_cluster.Events.All.Any(e => e.Contains("SuccessfulDelete", StringComparison.Ordinal))),
-            "the adoption"
-        );
+        await _cluster.Events.UntilAsync("*SuccessfulDelete*");
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();

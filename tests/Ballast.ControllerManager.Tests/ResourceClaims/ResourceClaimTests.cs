@@ -34,7 +34,7 @@ public sealed class ResourceClaimTests : IAsyncDisposable
         const string told =
             "Warning FailedResourceClaimCreation PodResourceClaim device: "
             + "resource claim template \"gpu\": resourceclaimtemplate.resource.k8s.io \"gpu\" not found";
-        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains(told)), "the event");
+        await _cluster.Events.UntilAsync(told);
 
         await CreateTemplateAsync();
 

@@ -146,15 +146,16 @@ public sealed class LeaderDeathTests : IDisposable
     {
         foreach (var line in Texts(scenario["reports"]))
         {
-            await Eventually.TrueAsync(
-                async () =>
-                {
-                    await tick();
-                    return cluster.Events.All.Any(e => e.StartsWith(line, StringComparison.Ordinal))
-                        || (await leader.ScrapeAsync()).Split('\n').Contains(line);
-                },
-                line
-            );
+            if (line.Split(' ')[0] is "Normal" or "Warning")
+                await cluster.Events.UntilAsync($"{line}*", meanwhile: tick);
+            else
+                await Eventually.TrueAsync(() => HasMetricAsync(line), line);
+        }
+
+        async Task<bool> HasMetricAsync(string line)
+        {
+            await tick();
+            return (await leader.ScrapeAsync()).Split('\n').Contains(line);
         }
     }
 

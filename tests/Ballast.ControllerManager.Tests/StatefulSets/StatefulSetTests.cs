@@ -42,8 +42,8 @@ public sealed class StatefulSetTests : IAsyncDisposable
             ["data-web-0", "data-web-1", "data-web-2"],
             (await _cluster.ListAsync<V1PersistentVolumeClaim>()).Select(c => c.Metadata.Name)
         );
-        Assert.Contains("Normal SuccessfulCreate Create Claim data-web-1 Pod web-1 in StatefulSet web success", _cluster.Events.All);
-        Assert.Single(_cluster.Events.All, "Normal SuccessfulCreate Create Pod web-1 in StatefulSet web successful");
+        await _cluster.Events.UntilAsync("Normal SuccessfulCreate Create Claim data-web-1 Pod web-1 in StatefulSet web success");
+        await _cluster.Events.SingleAsync("Normal SuccessfulCreate Create Pod web-1 in StatefulSet web successful");
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class StatefulSetTests : IAsyncDisposable
         await StartAsync();
         await CreateAsync(set);
         const string Refusal = "Warning FailedCreate Create Pod web-0 in StatefulSet web failed error: pvc c0000-web-0 is being deleted";
-        await _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains(Refusal)), "the refusal");
+        await _cluster.Events.UntilAsync(Refusal);
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class StatefulSetTests : IAsyncDisposable
         Assert.All(await _cluster.ListAsync<V1Pod>(), p => Assert.Equal("app:2", p.Spec.Containers[0].Image));
         Assert.Equal(
             ["web-2", "web-1", "web-0"],
-            _cluster.Events.All.Where(e => e.Contains("SuccessfulDelete", StringComparison.Ordinal)).Select(e => e.Split(' ')[4])
+            (await _cluster.Events.UntilAsync("Normal SuccessfulDelete *", 3)).Select(e => e.Split(' ')[4])
         );
         await SetImageAsync("app:1");
         await StatusAsync(s => s.ObservedGeneration == 3 && s.CurrentRevision == first && s.UpdatedReplicas == 3);
@@ -287,9 +287,7 @@ public sealed class StatefulSetTests : IAsyncDisposable
         set.Spec.PersistentVolumeClaimRetentionPolicy = new() { WhenDeleted = "Delete", WhenScaled = "Retain" };
         await CreateAsync(set);
         await StatusAsync(s => s.AvailableReplicas == 1);
-        Assert.Contains(_cluster.Events.All, e =>
-            e.StartsWith("Warning ConflictingController PersistentVolumeClaim data-web-0 ", StringComparison.Ordinal)
-        );
+        await _cluster.Events.UntilAsync("Warning ConflictingController PersistentVolumeClaim data-web-0 *");
         Assert.Equal(["Database db"], await OwnersAsync("data-web-0"));
     }
 
@@ -309,15 +307,7 @@ public sealed class StatefulSetTests : IAsyncDisposable
                 [forever, selector, share, Make.StatefulSet("billions", int.MaxValue), Make.StatefulSet("refused", 1)]
         )
             await CreateAsync(bad);
-        await UntilAsync(
-            () =>
-                Task.FromResult(
-                    _cluster.Events.All.Contains(
-                        "Warning FailedCreate Create Pod refused-0 in StatefulSet refused failed error: exceeded quota"
-                    )
-                ),
-            "the refusal"
-        );
+        await _cluster.Events.UntilAsync("Warning FailedCreate Create Pod refused-0 in StatefulSet refused failed error: exceeded quota");
         await UntilAsync(async () => (await NamesAsync()).Contains("forever-0"), "the first of forever");
         await CreateAsync(Make.StatefulSet("web", 2));
         await StatusAsync(s => s.AvailableReplicas == 2);

@@ -163,12 +163,11 @@ public sealed class EarlyEvictionTests : IAsyncDisposable
         await _nodes.Cluster.Client.Resources<V1Node>().UpdateStatusAsync(dead, Cluster.Cancel);
         await _nodes.Cluster.RunAsync(c => new TaintEvictionController(c));
 
-        await _nodes.Cluster.UntilAsync(() => Task.FromResult(_nodes.Cluster.Events.All.Count > 0), "a decision");
         Assert.Equal(
             obstacle is null
                 ? "Normal TaintManagerEviction Marking for deletion Pod default/web"
                 : $"Normal NoEarlyEviction The pod waits for its dead node {Dead}: {obstacle}",
-            _nodes.Cluster.Events.All[0]
+            (await _nodes.Cluster.Events.UntilAsync("*"))[0]
         );
         await _nodes.UntilLeavingAsync(obstacle is null ? ["web"] : []);
     }

@@ -94,7 +94,7 @@ public sealed class VolumeBinderTests : IAsyncDisposable
         await UntilPhasesAsync("Available", "disk");
 
         await CreateAsync(Make.Claim("data", storageClass: "local"));
-        await UntilToldAsync("Normal WaitForFirstConsumer waiting for first consumer to be created before binding");
+        await _cluster.Events.UntilAsync("Normal WaitForFirstConsumer waiting for first consumer to be created before binding");
         Assert.Null((await _cluster.GetAsync<V1PersistentVolumeClaim>("data")).Spec.VolumeName);
 
         await Claims.MergePatchAsync(
@@ -119,7 +119,7 @@ public sealed class VolumeBinderTests : IAsyncDisposable
     {
         await _cluster.RunAsync(c => new VolumeBinder(c));
         await CreateAsync(Make.Claim("data", storageClass: null));
-        await UntilToldAsync("Normal FailedBinding no persistent volumes available for this claim and no storage class is set");
+        await _cluster.Events.UntilAsync("Normal FailedBinding no persistent volumes available for this claim and no storage class is set");
 
         var standard = Make.Class("standard", "csi.example.com", "Immediate");
         await CreateAsync(
@@ -179,7 +179,7 @@ public sealed class VolumeBinderTests : IAsyncDisposable
         await UntilPhasesAsync(phase, "disk");
         Assert.NotNull((await _cluster.GetAsync<V1PersistentVolume>("disk", null)).Spec.ClaimRef); // nobody else gets its data
         if (warning is not null)
-            await UntilToldAsync($"Warning {warning}");
+            await _cluster.Events.UntilAsync($"Warning {warning}");
     }
 
     [Fact]
@@ -193,7 +193,7 @@ public sealed class VolumeBinderTests : IAsyncDisposable
         await Volumes.DeleteAsync(null, "disk", null, Cluster.Cancel);
 
         await UntilPhaseAsync("data", "Lost");
-        await UntilToldAsync("Warning ClaimLost Bound claim has lost its PersistentVolume. Data on the volume is lost!");
+        await _cluster.Events.UntilAsync("Warning ClaimLost Bound claim has lost its PersistentVolume. Data on the volume is lost!");
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class VolumeBinderTests : IAsyncDisposable
         await CreateAsync(copy);
 
         await UntilPhaseAsync("copy", "Lost");
-        await UntilToldAsync("Warning ClaimMisbound Two claims are bound to the same volume, this one is bound incorrectly");
+        await _cluster.Events.UntilAsync("Warning ClaimMisbound Two claims are bound to the same volume, this one is bound incorrectly");
         Assert.Equal("data", (await _cluster.GetAsync<V1PersistentVolume>("disk", null)).Spec.ClaimRef.Name);
     }
 
@@ -223,7 +223,7 @@ public sealed class VolumeBinderTests : IAsyncDisposable
         await CreateAsync(Make.Claim("data", storageClass: storageClass));
         await _cluster.RunAsync(c => new VolumeBinder(c));
 
-        await UntilToldAsync($"Warning ProvisioningFailed {why}");
+        await _cluster.Events.UntilAsync($"Warning ProvisioningFailed {why}");
     }
 
     [Fact]
@@ -235,7 +235,7 @@ public sealed class VolumeBinderTests : IAsyncDisposable
         await UntilPhasesAsync("Available", "small", "large");
 
         await CreateAsync(Make.Claim("data", "5Gi") with { Spec = Make.Claim("data", "5Gi").Spec with { VolumeName = "small" } });
-        await UntilToldAsync("Warning VolumeMismatch Cannot bind to requested volume \"small\": requested PV is too small");
+        await _cluster.Events.UntilAsync("Warning VolumeMismatch Cannot bind to requested volume \"small\": requested PV is too small");
 
         await CreateAsync(Make.Claim("fits", "1Gi") with { Spec = Make.Claim("fits", "1Gi").Spec with { VolumeName = "small" } });
         await UntilPhaseAsync("fits", "Bound");
@@ -261,6 +261,4 @@ public sealed class VolumeBinderTests : IAsyncDisposable
                 ) == volumes.Length,
             $"{string.Join(", ", volumes)} {phase}"
         );
-
-    private Task UntilToldAsync(string told) => _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains(told)), told);
 }

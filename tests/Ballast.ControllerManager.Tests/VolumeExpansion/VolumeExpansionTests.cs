@@ -20,8 +20,8 @@ public sealed class VolumeExpansionTests : IAsyncDisposable
 
         await GrowAsync();
 
-        await ToldAsync("Normal ExternalExpanding waiting for an external controller to expand this PVC");
-        Assert.Single(_cluster.Events.All); // and nothing of the time before it grew
+        await _cluster.Events.UntilAsync("Normal ExternalExpanding waiting for an external controller to expand this PVC");
+        await _cluster.Events.SingleAsync("*"); // and nothing of the time before it grew
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class VolumeExpansionTests : IAsyncDisposable
 
         await GrowAsync();
 
-        await ToldAsync(
+        await _cluster.Events.UntilAsync(
             "Normal ExternalExpanding CSI migration enabled for kubernetes.io/aws-ebs; waiting for external resizer to expand the pvc"
         );
         await _cluster.UntilAsync(
@@ -79,6 +79,4 @@ public sealed class VolumeExpansionTests : IAsyncDisposable
                 new { spec = new { resources = new { requests = new { storage = "2Gi" } } } },
                 Cluster.Cancel
             );
-
-    private Task ToldAsync(string told) => _cluster.UntilAsync(() => Task.FromResult(_cluster.Events.All.Contains(told)), told);
 }

@@ -22,7 +22,7 @@ public sealed class LoadBalancerServiceTests(ContainerCluster fixture, ITestOutp
         var pool = await AddressesAsync(count: 2);
         await AnswersAsync(() => web.GetAsync($"http://{pool[0]}"));
         Assert.Equal("one", await web.InPodAsync($"wget -qO- http://[{pool[1]}]"));
-        Assert.Contains("EnsuredLoadBalancer", await Cluster.KubectlAsync("events", "--for", "service/web"), StringComparison.Ordinal);
+        await Cluster.UntilEventAsync("EnsuredLoadBalancer", "service/web");
 
         await ConfigureAsync("{enabled: true}");
         var nodes = await AddressesAsync(count: 4);

@@ -206,6 +206,16 @@ public sealed class TestCluster : IAsyncDisposable
     public static Task EventuallyAsync(Func<Task<bool>> ask, TimeSpan within, string what) =>
         EventuallyAsync(async () => await ask() ? "" : null, within, what);
 
+    /// <summary>An Event comes some time after what it reports.</summary>
+    public Task UntilEventAsync(string reason, string text = "") =>
+        EventuallyAsync(
+            async () =>
+                await KubectlAsync("get", "events", "-A", "--no-headers", $"--field-selector=reason={reason}") is { Length: > 0 } events
+                && events.Contains(text, StringComparison.Ordinal),
+            TimeSpan.FromSeconds(20),
+            $"an event {reason} {text}"
+        );
+
     public async ValueTask DisposeAsync()
     {
         await KeptLogs.SaveAsync(HostsFolder);

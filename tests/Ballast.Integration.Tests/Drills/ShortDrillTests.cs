@@ -14,7 +14,7 @@ public sealed class ShortDrillTests
 
         Assert.Contains("1 passed", drill.MustSucceed().Output, StringComparison.Ordinal);
         Assert.Contains("its data is gone", (await cluster.BallastAsync("remediation", "list")).Output, StringComparison.Ordinal);
-        Assert.Contains("EtcdMemberReplacement", await cluster.KubectlAsync("get", "events"), StringComparison.Ordinal);
+        await cluster.UntilEventAsync("EtcdMemberReplacement");
     }
 
     [Fact]

@@ -6,6 +6,7 @@ using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.StaticPods;
 using Ballast.Kubelet.Tests.Api;
 using Ballast.Testing;
+using Ballast.Testing.Events;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -70,13 +71,7 @@ public sealed class PodAsHostProcessTests : WholeKubelet
             },
         ];
         await Pods.CreateAsync(pod, Cancel);
-        await Eventually.TrueAsync(
-            async () =>
-                (await Client.Resources<Corev1Event>().ListAsync(new(), Cancel)).Items.Any(e =>
-                    e.Message.Contains("runs static pods only", StringComparison.Ordinal)
-                ),
-            "the refusal"
-        );
+        await ExpectedEvents.In(Client).UntilAsync("*runs static pods only*");
         Assert.Empty(Processes.ListPodSandboxes());
         Assert.False(File.Exists(Trace) || Directory.Exists(Folder["made"]));
     }

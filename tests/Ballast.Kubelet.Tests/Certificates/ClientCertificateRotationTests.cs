@@ -7,7 +7,6 @@ using Ballast.Testing;
 using Ballast.Testing.Api;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.Kubelet.Tests.Certificates;
 
@@ -16,7 +15,7 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly TempFolder _folder = new();
-    private readonly FakeTimeProvider _time = new(Start);
+    private readonly SteppedClock _time = new(Start);
     private readonly InMemoryApiServer _api = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly ApiClient _client;
@@ -49,7 +48,7 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
     public async Task Nothing_is_asked_for_before_70_percent_of_the_lifetime_and_something_by_90()
     {
         Run();
-        await AdvanceAsync(TimeSpan.FromDays(250));
+        await AdvanceUntilAsync(() => Task.FromResult(_time.GetUtcNow() >= Start.AddDays(250)), TimeSpan.FromDays(250));
         Assert.Empty(await RequestsAsync());
         await AdvanceUntilAsync(async () => (await RequestsAsync()).Count == 1, TimeSpan.FromDays(365 * 0.9 - 250 + 1));
         var csr = (await RequestsAsync())[0];
@@ -192,28 +191,16 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
             CertificateRequestLoadOptions.UnsafeLoadCertificateExtensions
         );
 
-    private async Task AdvanceAsync(TimeSpan span)
-    {
-        for (var moved = TimeSpan.Zero; moved < span; moved += TimeSpan.FromHours(6))
-        {
-            _time.Advance(TimeSpan.FromHours(6));
-            await Task.Yield();
-        }
-    }
-
-    /// <summary>Moves the clock on, a little real time with each step, until it is so; fails where the clock has to move further than
-    /// <paramref name="most"/>.</summary>
+    /// <summary>Fails where the clock has to move further than <paramref name="most"/>.</summary>
     private async Task AdvanceUntilAsync(Func<Task<bool>> isSo, TimeSpan most)
     {
-        var step = most / 100;
-        for (var moved = TimeSpan.Zero; moved <= most; moved += step)
+        var until = _time.GetUtcNow() + most;
+        while (await _time.AsleepAsync() is var sleep && !await isSo())
         {
-            if (await isSo())
-                return;
-            _time.Advance(step);
-            await Task.Delay(2, TestContext.Current.CancellationToken);
+            Assert.True(_time.GetUtcNow() < until, $"not within {most}");
+            // Its hourly looks at the certificate are too many to step through.
+            _time.Advance(sleep >= TimeSpan.FromHours(1) ? most / 100 : sleep);
         }
-        Assert.Fail($"not within {most}");
     }
 
     private void WriteKubeconfig()

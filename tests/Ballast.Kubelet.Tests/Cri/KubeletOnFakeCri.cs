@@ -1,6 +1,7 @@
 using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Tests.Api;
 using Ballast.Testing;
+using Ballast.Testing.Events;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -87,17 +88,9 @@ public abstract class KubeletOnFakeCri : WholeKubelet
     private protected async Task<global::Cri.V1.ContainerConfig> ConfigAsync(string pod, string container = "app") =>
         Fake.Containers[await RunningAsync(pod, container)].Config;
 
-    private protected Task UntilEventAsync(string reason, string text) =>
-        Eventually.TrueAsync(
-            async () =>
-                (await Client.Resources<Corev1Event>().ListAsync(new(), Cancel)).Items.Any(e =>
-                    e.Reason == reason && e.Message.Contains(text, StringComparison.Ordinal)
-                ),
-            $"{reason}: {text}"
-        );
+    private protected ExpectedEvents Events => ExpectedEvents.In(Client);
 
-    private protected async Task<List<string>> EventsAsync(string reason) =>
-        [.. (await Client.Resources<Corev1Event>().ListAsync(new(), Cancel)).Items.Where(e => e.Reason == reason).Select(e => e.Message)];
+    private protected Task UntilEventAsync(string reason, string text) => Events.UntilAsync($"* {reason} *{text}*");
 
     private protected Task UntilNodeAsync(Func<V1NodeStatus, bool> holds) =>
         Eventually.TrueAsync(

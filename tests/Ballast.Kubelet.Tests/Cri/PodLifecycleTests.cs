@@ -158,8 +158,8 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
         await CreateAsync("pod", $"{pod}\ncontainers: [{{name: app, image: image, {container}}}]");
         var status = (await UntilAsync(p => p.Status.Phase == "Failed")).Status;
         Assert.Equal(reason, status.Reason);
-        await UntilEventAsync(reason, "");
-        Assert.Equal(status.Message, $"Pod was rejected: {Assert.Single(await EventsAsync(reason))}");
+        var told = await Events.SingleAsync($"Warning {reason} *");
+        Assert.Equal(status.Message, $"Pod was rejected: {told.Split(' ', 3)[2]}");
         Assert.Null(status.ContainerStatuses);
         Assert.Single(Fake.Sandboxes);
     }

@@ -28,10 +28,7 @@ public sealed class PodSettingsTests : KubeletOnFakeCri
     {
         Run(Runtime);
         await CreateWithAsync(spec);
-        await Eventually.TrueAsync(
-            async () => (await Client.Resources<Corev1Event>().ListAsync(new(), Cancel)).Items.Any(e => e.Reason == reason),
-            reason
-        );
+        await UntilEventAsync(reason, "");
         if (reason != "FailedMount")
             await Until("default", "pod", pod => pod?.Status is { Phase: "Failed" } status && status.Reason == reason, "its rejection");
         Assert.Empty(Fake.Sandboxes);
@@ -105,7 +102,7 @@ public sealed class PodSettingsTests : KubeletOnFakeCri
         await ReconnectAsync(settings => settings with { HasSELinux = false });
         Run(Runtime);
         await CreateWithAsync("containers: [{name: app, image: image, securityContext: {seLinuxOptions: {type: spc_t}}}]");
-        await Eventually.TrueAsync(async () => await EventsAsync("SELinuxOptionsIgnored") is [_]);
+        await Events.SingleAsync("Warning SELinuxOptionsIgnored *");
     }
 
     [Fact]

@@ -144,11 +144,9 @@ public sealed class ProbedPodTests : KubeletOnFakeCri
             """
         );
 
-        await UntilEventAsync("FailedPreStopHook", "");
         await UntilEventAsync("Killing", "FailedPostStartHook");
-        await UntilEventAsync("FailedPostStartHook", "");
-        Assert.Equal(["PostStartHook failed"], await EventsAsync("FailedPostStartHook"));
-        Assert.Equal(["PreStopHook failed"], await EventsAsync("FailedPreStopHook"));
+        Assert.Equal("Warning FailedPostStartHook PostStartHook failed", await Events.SingleAsync("Warning FailedPostStartHook *"));
+        Assert.Equal("Warning FailedPreStopHook PreStopHook failed", await Events.SingleAsync("Warning FailedPreStopHook *"));
         await Until("default", "pod", pod => pod?.Status?.Phase == "Failed", "its end");
     }
 

@@ -1,5 +1,4 @@
 using Ballast.Kubelet.Tests.Cri;
-using Ballast.Testing;
 using Grpc.Core;
 
 namespace Ballast.Kubelet.Tests.Pulls;
@@ -56,8 +55,7 @@ public sealed class PullEventsTests : KubeletOnFakeCri
     {
         Run(Runtime);
         await RunPodAsync("pod", "containers: [{name: app, image: absent}]");
-        await Eventually.TrueAsync(async () => (await EventsAsync("Pulled")).Count > 0, "the event");
 
-        Assert.Matches(@" in (\d+ms|0s|[1-9][\d.]*s) \(", Assert.Single(await EventsAsync("Pulled")));
+        Assert.Matches(@" in (\d+ms|0s|[1-9][\d.]*s) \(", await Events.SingleAsync("Normal Pulled *"));
     }
 }

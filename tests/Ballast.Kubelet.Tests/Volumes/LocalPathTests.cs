@@ -109,7 +109,7 @@ public sealed class LocalPathTests : KubeletOnFakeCri
     {
         await BindAsync();
         await CreatePodAsync("pod", Spec);
-        var ran = """{"status": {"containerStatuses": [{"name": "app", "containerID": "containerd://1"}]}}""";
+        var ran = """{"status": {"containerStatuses": [{"name": "app", "containerID": "containerd://1", "state": {"running": {}}}]}}""";
         await Pods.MergePatchAsync("default", "pod", ran, Cancel, "status");
 
         Run(Runtime);
@@ -117,6 +117,19 @@ public sealed class LocalPathTests : KubeletOnFakeCri
         await RefusedAsync();
         var node = await Client.Resources<V1Node>().GetAsync(null, "node-1", Cancel);
         Assert.NotNull(node.GetAnnotation(LocalPath.CreatedOnNodeAnnotation + Volume));
+    }
+
+    [Fact]
+    public async Task A_pod_has_had_its_folder_also_if_a_first_attempt_has_reported_its_container_as_lost()
+    {
+        await BindAsync();
+        await CreatePodAsync("pod", Spec);
+        var lost = """{"name": "app", "state": {"waiting": {}}, "lastState": {"terminated": {"exitCode": 137}}}""";
+        await Pods.MergePatchAsync("default", "pod", $$"""{"status": {"containerStatuses": [{{lost}}]} }""", Cancel, "status");
+
+        Run(Runtime);
+
+        await RefusedAsync();
     }
 
     [Fact]

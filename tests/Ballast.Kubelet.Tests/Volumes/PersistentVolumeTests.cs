@@ -6,6 +6,7 @@ using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Tests.Api;
 using Ballast.Kubelet.Tests.Cri;
 using Ballast.Testing;
+using Ballast.Testing.Events;
 using Google.Protobuf;
 using Grpc.Core;
 using k8s;
@@ -399,14 +400,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
             $"in use: {wanted}"
         );
 
-    private Task RefusedAsync(string reason) =>
-        Eventually.TrueAsync(
-            async () =>
-                (await Client.Resources<Corev1Event>().ListAsync(new(), Cancel)).Items.Any(e =>
-                    e.Reason == "FailedMount" && e.Message.Contains(reason, StringComparison.Ordinal)
-                ),
-            reason
-        );
+    private async Task RefusedAsync(string reason) => await ExpectedEvents.In(Client).UntilAsync($"Warning FailedMount *{reason}*");
 
     private async Task AttachAsync()
     {

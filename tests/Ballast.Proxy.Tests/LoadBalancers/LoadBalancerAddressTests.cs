@@ -1,6 +1,7 @@
 using Ballast.Client;
 using Ballast.Proxy.Tests.Fixtures;
 using Ballast.Testing;
+using Ballast.Testing.Events;
 using k8s.Models;
 
 namespace Ballast.Proxy.Tests.LoadBalancers;
@@ -88,13 +89,9 @@ public sealed class LoadBalancerAddressTests(Lab lab) : LabTest(lab)
         Assert.Equal(Refused, await Outside.AskAsync("192.168.0.2:80"));
         foreach (var client in new[] { "outside", "node-2", "c" })
             Assert.StartsWith("node-1 sees", await Lab[client].AskAsync("192.168.0.1:9090"), StringComparison.Ordinal);
-        await Eventually.TrueAsync(
-            async () =>
-                (await Api.Client.Resources<Corev1Event>().ListAsync(ListScope.All, CancellationToken.None)).Items.Any(e =>
-                    e is { Reason: "PortInUse", Message: "Node node-1 does not serve port 9090/TCP: a process there listens on it" }
-                ),
-            "an event"
-        );
+        await ExpectedEvents
+            .In(Api.Client)
+            .UntilAsync("Warning PortInUse Node node-1 does not serve port 9090/TCP: a process there listens on it");
     }
 
     [Fact]

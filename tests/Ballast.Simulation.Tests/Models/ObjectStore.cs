@@ -21,7 +21,10 @@ internal sealed class ObjectStore
     public const string LeaderAgent = "leader/";
 
     private readonly World _world;
-    private readonly InMemoryApiServer _objects = new(new Microsoft.Extensions.Time.Testing.FakeTimeProvider());
+    private readonly InMemoryApiServer _objects = new(new Microsoft.Extensions.Time.Testing.FakeTimeProvider())
+    {
+        Delays = Testing.Delays.None,
+    };
     private readonly HttpMessageInvoker _invoker;
     private readonly HashSet<string> _deposed = [];
 

@@ -18,7 +18,7 @@ public sealed class NodeFenceTests : Scenario
     private const string Pod = "uid-1";
 
     private readonly Process _time;
-    private readonly InMemoryApiServer _server = new();
+    private readonly InMemoryApiServer _server = new() { Delays = Testing.Delays.None };
     private readonly ApiClient _api;
     private readonly Machine _host;
     private CancellationTokenSource _stop = new();

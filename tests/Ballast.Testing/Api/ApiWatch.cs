@@ -7,9 +7,10 @@ using Ballast.ApiMachinery.Objects;
 namespace Ballast.Testing.Api;
 
 /// <summary>One open watch: turns writes into the events that its selector sees.</summary>
-internal sealed class ApiWatch(GroupResource resource, Func<JsonObject, bool> matches, bool metadataOnly)
+internal sealed class ApiWatch(GroupResource resource, Func<JsonObject, bool> matches, bool metadataOnly, Delays delays)
 {
     private readonly Pipe _pipe = new(new PipeOptions(pauseWriterThreshold: 0));
+    private Task _delivered = Task.CompletedTask;
 
     public GroupResource Resource => resource;
 
@@ -43,10 +44,15 @@ internal sealed class ApiWatch(GroupResource resource, Func<JsonObject, bool> ma
                 ["type"] = type,
                 ["object"] = metadataOnly ? InMemoryApiServer.MetadataOf(item) : item.DeepClone(),
             }.ToJsonString() + "\n";
-        _pipe.Writer.Write(Encoding.UTF8.GetBytes(line));
-        IsAbandoned = _pipe.Writer.FlushAsync().AsTask() is { IsCompletedSuccessfully: true, Result.IsCompleted: true };
+        Deliver(() =>
+        {
+            _pipe.Writer.Write(Encoding.UTF8.GetBytes(line));
+            IsAbandoned = _pipe.Writer.FlushAsync().AsTask() is { IsCompletedSuccessfully: true, Result.IsCompleted: true };
+        });
     }
 
     /// <summary>Ends the body: cleanly, or as a connection that broke.</summary>
-    public void End(Exception? error = null) => _pipe.Writer.Complete(error);
+    public void End(Exception? error = null) => Deliver(() => _pipe.Writer.Complete(error));
+
+    private void Deliver(Action write) => _delivered = delays.DeliverAsync(_delivered, write);
 }

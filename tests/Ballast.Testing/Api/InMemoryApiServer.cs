@@ -32,6 +32,9 @@ public sealed class InMemoryApiServer : HttpMessageHandler
         };
     }
 
+    /// <summary>The simulation turns them off: it has its own, and no real time.</summary>
+    public Delays Delays { get; init; } = Delays.OfThisRun();
+
     /// <summary>An object as a write has left it, and whether it is deleted. Handlers must change neither it nor the store.</summary>
     public event Action<JsonObject, bool>? Written;
 
@@ -123,6 +126,7 @@ public sealed class InMemoryApiServer : HttpMessageHandler
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        await Delays.NextAsync(cancellationToken);
         if (Intercept is { } intercept && await intercept(request, cancellationToken) is { } answer)
             return answer;
         var body = request.Content is null ? null : JsonNode.Parse(await request.Content.ReadAsStringAsync(cancellationToken));
@@ -138,6 +142,7 @@ public sealed class InMemoryApiServer : HttpMessageHandler
         }
         response.RequestMessage = request;
         AfterRequest?.Invoke(request);
+        await Delays.NextAsync(CancellationToken.None);
         return response;
     }
 
@@ -181,7 +186,7 @@ public sealed class InMemoryApiServer : HttpMessageHandler
 
     private HttpResponseMessage Watch(ApiKind kind, ApiRequest asked, bool metadataOnly)
     {
-        var watch = new ApiWatch(kind.Resource.GroupResource, Selector(asked), metadataOnly);
+        var watch = new ApiWatch(kind.Resource.GroupResource, Selector(asked), metadataOnly, Delays);
         if (asked.Query["resourceVersion"] is { Length: > 0 } version and not "0")
         {
             foreach (

@@ -15,6 +15,7 @@ public sealed class InMemoryObjectStore : IObjectStore
     private readonly Lock _lock = new();
     private readonly SortedDictionary<string, StoredObject> _objects = new(StringComparer.Ordinal);
     private readonly List<ChannelWriter<WatchEvent>> _watchers = [];
+    private readonly Delays _delays = Delays.OfThisRun();
     private long _revision;
 
     public long Revision => Interlocked.Read(ref _revision);
@@ -97,7 +98,7 @@ public sealed class InMemoryObjectStore : IObjectStore
                 _ = channel.Writer.TryWrite(new WatchEvent(WatchEventType.Bookmark, null, _revision) { InitialEventsEnd = true });
             _watchers.Add(channel.Writer);
         }
-        await foreach (var change in channel.Reader.ReadAllAsync(cancel))
+        await foreach (var change in _delays.DeliverAsync(channel.Reader.ReadAllAsync(cancel), cancel))
         {
             if (change.Object is null || change.Object.Key.StartsWith(query.Prefix, StringComparison.Ordinal))
                 yield return change;

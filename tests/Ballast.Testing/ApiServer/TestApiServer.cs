@@ -60,6 +60,7 @@ public sealed class TestApiServer : IAsyncDisposable
     {
         var pki = new TestPki(Directory.CreateTempSubdirectory("ballast-apiserver-").FullName);
         var port = TestPort.Reserve();
+        var delays = Delays.OfThisRun();
         var options = new ApiServerOptions
         {
             EtcdServers = [.. etcd.Members.Select(m => m.ClientUrl.ToString())],
@@ -77,6 +78,7 @@ public sealed class TestApiServer : IAsyncDisposable
             ServiceAccountSigningKeyFile = pki.PathOf("sa.key"),
             ServiceClusterIpRanges = ["10.96.0.0/16"],
             AuthorizationModes = ["Node", "RBAC"],
+            DecorateEtcdWatches = watches => new DelayedWatches(watches, delays),
         };
         options = configure?.Invoke(options) ?? options;
         var logs = KlogLoggerFactory.Create(0);

@@ -4,11 +4,14 @@ using Ballast.Integration.Tests.Hosts.Platforms;
 
 namespace Ballast.Integration.Tests.Hosts.Apply;
 
-/// <summary>A running cluster of the last release, which is built from git once and kept in <c>~/.cache/ballast/releases</c>.</summary>
+/// <summary>A running cluster of a release, which is built from git once and kept in <c>~/.cache/ballast/releases</c>.</summary>
 [Trait("Category", "Long")]
 public sealed class ReleaseUpgradeTests
 {
-    private const string LastRelease = "ecc67d78";
+    private const string LastRelease = "d29bebf8";
+
+    /// <summary>0.10.0 can neither revoke a certificate nor rotate a key.</summary>
+    private const string BeforeRevocations = "ecc67d78";
 
     private const string Build = """
         kept=$HOME/.cache/ballast/releases/$2; echo "$kept/ballast"
@@ -21,9 +24,14 @@ public sealed class ReleaseUpgradeTests
     private const string ApiServer = "/proc/$(pgrep -f 'kube-apiserver [-]-')";
 
     [Fact]
-    public async Task It_is_upgraded_under_load_and_one_host_is_rolled_back()
+    public Task The_last_release_is_upgraded_under_load_and_one_host_is_rolled_back() => UpgradeAndRollBackAsync(LastRelease);
+
+    [Fact]
+    public Task An_older_release_is_upgraded_and_named_after_a_rollback() => UpgradeAndRollBackAsync(BeforeRevocations);
+
+    private static async Task UpgradeAndRollBackAsync(string release)
     {
-        var built = await Shell.RunAsync("sh", ["-ec", Build, "sh", ConsoleCommand.Root(), LastRelease], limit: TimeSpan.FromMinutes(20));
+        var built = await Shell.RunAsync("sh", ["-ec", Build, "sh", ConsoleCommand.Root(), release], limit: TimeSpan.FromMinutes(20));
         await using var laptop = await SshDatacenter.CreateAsync();
         var machines = await laptop.MachinesAsync("cp1 cp2 cp3 w1 w2");
         var (application, writer, last) = (new VisitedApplication(laptop), new SteadyWriter(laptop), machines[2]);
@@ -58,6 +66,13 @@ public sealed class ReleaseUpgradeTests
         await application.HasFailedNobodyAsync(handovers: 2);
 
         await last.MustAsync($"ln -sfn {old} /usr/bin/ballast");
+        if (release == BeforeRevocations)
+            await NamesTheOldHostAsync(laptop);
+        laptop.Site.HasPassed = true;
+    }
+
+    private static async Task NamesTheOldHostAsync(SshDatacenter laptop)
+    {
         var dev = (await laptop.BallastAsync("kubeconfig --user dev")).Split('\n')[0];
         foreach (
             var command in new[]
@@ -74,6 +89,5 @@ public sealed class ReleaseUpgradeTests
             Assert.Matches("cp3.* (too old|older than)", result.Output + result.Error);
             Assert.NotEqual(0, result.Code);
         }
-        laptop.Site.HasPassed = true;
     }
 }
