@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Ballast.Testing;
 
-/// <summary>For a loop that has one timer at a time. A test that moves it only while the loop sleeps cannot outrun the loop's work.</summary>
+/// <summary>For a loop that has one timer at a time. A test that moves it only while the loop sleeps cannot outrun its work.</summary>
 public sealed class SteppedClock(DateTimeOffset start) : FakeTimeProvider(start)
 {
     private readonly Channel<DateTimeOffset> _due = Channel.CreateUnbounded<DateTimeOffset>();

@@ -35,6 +35,26 @@ public sealed class PodSettingsTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task A_pod_that_comes_before_its_node_is_registered_is_checked_afterwards()
+    {
+        var registers = new TaskCompletionSource();
+        Server.Intercept = async (request, cancel) =>
+        {
+            if (request.Method == HttpMethod.Post && request.RequestUri!.AbsolutePath == "/api/v1/nodes")
+                await registers.Task.WaitAsync(cancel);
+            return null;
+        };
+        Run(Runtime);
+        await CreateWithAsync("nodeSelector: {color: blue}\n" + App);
+        await Until("default", "pod", pod => pod?.Status?.StartTime is not null, "its first status");
+
+        registers.SetResult();
+
+        await UntilEventAsync("NodeAffinity", "");
+        Assert.Empty(Fake.Sandboxes);
+    }
+
+    [Fact]
     public async Task A_mount_that_must_be_recursively_read_only_is_not_made_without()
     {
         Run(Runtime);

@@ -16,6 +16,9 @@ internal sealed class CriPod : IRuntimePod
     private readonly ImagePuller _images;
     private readonly FirstStartGate? _gate;
 
+    // As of the first check: one that could not be finished gives the pod a start time too.
+    private bool? _startedBefore;
+
     public CriPod(CriRuntime runtime, PodEnvironment environment, IProbeRunner prober, Action changed)
     {
         var logger = environment.Logs.CreateLogger<PodWorker>();
@@ -44,7 +47,7 @@ internal sealed class CriPod : IRuntimePod
     public WaitingReason? Reserve(V1Pod pod) => Resources.Cpus?.RefuseResize(pod) ?? _environment.Admission?.Resize(pod);
 
     public Task<PodFailure?> RefusalAsync(V1Pod pod, CancellationToken cancel) =>
-        PodSupport.RefusalAsync(pod, _runtime, _environment.Node, cancel);
+        PodSupport.RefusalAsync(pod, _runtime, _environment.Node, _startedBefore ??= pod.Status?.StartTime is not null, cancel);
 
     public Task PrepareAsync(V1Pod pod, CancellationToken cancel) => _volumes.PrepareAsync(pod, cancel);
 
