@@ -12,6 +12,9 @@ public interface IKubelets
     /// <summary>Has <paramref name="prober"/> probe for <see cref="KubeletClient.IndirectProbeTimeout"/>.</summary>
     Task<bool?> ReachesAsync(KubeletAddress prober, KubeletAddress node, CancellationToken cancel);
 
+    /// <summary>For the controller manager, which may be overloaded itself: it waits up to half a minute.</summary>
+    Task<ServingPods?> ServingPodsAsync(KubeletAddress node, CancellationToken cancel);
+
     /// <summary>Asks a peer to grant a permit to the caller, which is a node.</summary>
     Task<bool?> RequestPermitAsync(KubeletAddress peer, CancellationToken cancel);
 

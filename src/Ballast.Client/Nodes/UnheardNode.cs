@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Ballast.Client.Nodes;
 
-/// <summary>One of many nodes whose heartbeats do not arrive, although their hosts answer. Its pods are left alone.</summary>
+/// <summary>One of many nodes whose heartbeats do not arrive, although their kubelets vouch for their pods.</summary>
 public static class UnheardNode
 {
     /// <summary>Of its Ready condition.</summary>

@@ -17,7 +17,7 @@ namespace Ballast.ControllerManager.Nodes;
 
 /// <summary>
 /// Monitors nodes. A silent node becomes Unknown and its pods not ready. Its taints keep new pods away and evict existing ones when
-/// their tolerations expire. The pods of <see cref="UnheardNodes"/> are left alone.
+/// their tolerations expire. The pods of <see cref="UnheardNodes"/> are left alone while they serve.
 /// </summary>
 public sealed class NodeLifecycleController : IController
 {
@@ -49,7 +49,9 @@ public sealed class NodeLifecycleController : IController
         _podsByNode = context.Informers.For<V1Pod>().ByNode;
         _health = new NodeHealth(context.Time, context.Options.NodeMonitorGracePeriod);
         _zones = new ZoneEvictions(context.Options, context.Time);
-        _unheard = context.Nodes is { } access ? new(access.Kubelets, context.Options.NodeMonitorGracePeriod, context.Time) : null;
+        _unheard = context.Nodes is { } access
+            ? new(access.Kubelets, _podsByNode, context.Options.NodeMonitorGracePeriod, context.Time)
+            : null;
         _marks = new(perSecond: 20, burst: 100, context.Time);
         _unheardMarks = new(perSecond: 20, burst: 100, context.Time);
         _taints = new TaintWriter(_client);
@@ -166,6 +168,8 @@ public sealed class NodeLifecycleController : IController
         // If all nodes are silent, Services are better off with pods that may be running than with none.
         if (!node.IsReady && !node.IsUnheard && (!_zones.IsOnHold || (node.IsGivenUp && _unheard?.AreAnswering == true)))
             await MarkPodsNotReadyAsync(node, [], cancel);
+        else if (!node.IsReady && _unheard is not null)
+            await MarkPodsNotReadyAsync(node, [], cancel, only: _unheard.LostPodsOf(node));
         return node;
     }
 
@@ -269,9 +273,9 @@ public sealed class NodeLifecycleController : IController
         return _zones.TryTake(node);
     }
 
-    private async Task MarkPodsNotReadyAsync(V1Node node, HashSet<string> marked, CancellationToken cancel)
+    private async Task MarkPodsNotReadyAsync(V1Node node, HashSet<string> marked, CancellationToken cancel, IEnumerable<V1Pod>? only = null)
     {
-        foreach (var pod in _podsByNode[node.Metadata.Name].Where(p => p.IsReady && !marked.Contains(p.Metadata.Uid)))
+        foreach (var pod in (only ?? _podsByNode[node.Metadata.Name]).Where(p => p.IsReady && !marked.Contains(p.Metadata.Uid)))
         {
             if (!node.IsGivenUp && !_marks.TryTake())
                 return;

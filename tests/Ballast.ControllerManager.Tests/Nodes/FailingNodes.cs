@@ -61,7 +61,7 @@ internal sealed class FailingNodes : IAsyncDisposable
             node.Status = new()
             {
                 Conditions = [new() { Type = "Ready", Status = "True" }],
-                Addresses = [new() { Type = "InternalIP", Address = $"192.0.2.{_nodes.Count}" }],
+                Addresses = [new() { Type = "InternalIP", Address = $"198.18.{_nodes.Count / 256}.{_nodes.Count % 256}" }],
                 Allocatable = new Dictionary<string, ResourceQuantity> { ["pods"] = new("110"), ["cpu"] = new("2") },
                 DaemonEndpoints = new() { KubeletEndpoint = new() { Port = 10250 } },
             };

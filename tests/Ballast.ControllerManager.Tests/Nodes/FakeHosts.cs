@@ -22,6 +22,15 @@ internal sealed class FakeHosts(TimeProvider time) : IKubelets, IRemediationGate
     /// <summary>Only the controller manager's host does not reach these.</summary>
     public ImmutableHashSet<string> CutOff { get; set; } = [];
 
+    /// <summary>Only the kernels of these answer.</summary>
+    public ImmutableHashSet<string> WithoutKubelet { get; set; } = [];
+
+    /// <summary>The uids that a node's kubelet names. The kubelets of other nodes do not know the question.</summary>
+    public ConcurrentDictionary<string, string[]> ReadyPods { get; } = [];
+
+    /// <summary>How long they take to name them.</summary>
+    public TimeSpan AnswerDelay { get; set; }
+
     /// <summary>These say of every node that it is gone.</summary>
     public ImmutableHashSet<string> Liars { get; set; } = [];
 
@@ -48,6 +57,12 @@ internal sealed class FakeHosts(TimeProvider time) : IKubelets, IRemediationGate
             () => prober.Node.StartsWith("cp", StringComparison.Ordinal) ? Reaches(node.Node) : !IsGone(node.Node),
             cancel
         );
+
+    public async Task<ServingPods?> ServingPodsAsync(KubeletAddress node, CancellationToken cancel)
+    {
+        await Task.Delay(AnswerDelay, time, cancel);
+        return Reaches(node.Node) && !WithoutKubelet.Contains(node.Node) ? new(ReadyPods.GetValueOrDefault(node.Node)?.ToHashSet()) : null;
+    }
 
     public Task<bool?> RequestPermitAsync(KubeletAddress peer, CancellationToken cancel) =>
         throw new NotSupportedException("only nodes ask this");

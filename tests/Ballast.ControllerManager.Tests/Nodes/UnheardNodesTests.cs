@@ -20,7 +20,7 @@ public sealed class UnheardNodesTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _nodes.DisposeAsync();
 
     [Fact]
-    public async Task While_their_hosts_answer_no_pod_is_marked_or_evicted_and_nothing_is_fenced()
+    public async Task While_their_kubelets_vouch_no_pod_is_marked_or_evicted_and_nothing_is_fenced()
     {
         await MuteAsync();
         await _nodes.PassAsync(120);
@@ -29,6 +29,71 @@ public sealed class UnheardNodesTests : IAsyncDisposable
         Assert.Empty(await NodesAsync(node => node.NoExecuteTaints.Any()));
         Assert.Empty(_nodes.Hosts.Remediations);
         Assert.Equal(Muted, await NodesAsync(node => node.IsUnheard));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(12)]
+    public async Task A_host_whose_kernel_alone_answers_is_not_spared(int hosts)
+    {
+        await MuteAsync();
+        _nodes.Hosts.WithoutKubelet = [.. Muted[..hosts]];
+        await _nodes.PassAsync(65);
+
+        Assert.Equal(Muted[..hosts], await NotReadyPodsAsync());
+        Assert.Equal(Muted[hosts..], await NodesAsync(node => node.IsUnheard));
+    }
+
+    [Fact]
+    public async Task Only_the_pods_that_a_kubelet_names_are_spared_and_no_node_that_names_none()
+    {
+        await MuteAsync();
+        await _nodes.AddPodAsync("crashed", Muted[1]);
+        _nodes.Hosts.ReadyPods[Muted[0]] = [];
+        await _nodes.PassAsync(65);
+
+        Assert.Equal(["crashed", Muted[0]], await NotReadyPodsAsync());
+        Assert.Equal(Muted[1..], await NodesAsync(node => node.IsUnheard));
+    }
+
+    [Fact]
+    public async Task Kubelets_that_answer_but_are_too_old_for_the_question_are_spared()
+    {
+        await MuteAsync();
+        _nodes.Hosts.ReadyPods.Clear();
+        await _nodes.PassAsync(65);
+
+        Assert.Empty(await NotReadyPodsAsync());
+    }
+
+    [Theory]
+    [InlineData(12, 12)]
+    [InlineData(23, 0)] // One lucky node does not show that the control plane is well.
+    public async Task The_sparing_ends_if_other_workers_are_heard_all_the_while(int silent, int lost)
+    {
+        await MuteAsync();
+        _nodes.Overloaded.UnionWith(All[..silent]);
+        await _nodes.PassAsync(300);
+        Assert.Empty(await NotReadyPodsAsync());
+
+        await _nodes.PassAsync(35);
+        Assert.Equal(All[..lost], await NotReadyPodsAsync());
+    }
+
+    [Fact]
+    public async Task Three_hundred_overloaded_nodes_that_answer_slowly_lose_no_pod()
+    {
+        string[] many = [.. Enumerable.Range(0, 300).Select(i => $"w{i}-a")];
+        await _nodes.AddNodesAsync([.. many, "heard-a"]);
+        await AddPodsAsync(many);
+        _nodes.Overloaded.UnionWith(many);
+        _nodes.Hosts.AnswerDelay = TimeSpan.FromSeconds(25);
+        await _nodes.Cluster.RunAsync(c => new NodeLifecycleController(c with { Nodes = _nodes.Hosts.Access(c.Client) }));
+
+        await _nodes.PassAsync(150);
+
+        Assert.Empty(await NotReadyPodsAsync());
+        Assert.Equal(300, (await NodesAsync(node => node.IsUnheard)).Length);
     }
 
     [Theory]
@@ -112,8 +177,7 @@ public sealed class UnheardNodesTests : IAsyncDisposable
                 : _nodes.ConfigureAsync(FencingSettings.Key, "command: 'off'")
         );
         await _nodes.AddNodesAsync(All);
-        foreach (var node in All)
-            await _nodes.AddPodAsync(node, node, change: pod => pod.Metadata.Labels[FencingMarks.Label] = "true");
+        await AddPodsAsync(All);
         await _nodes.Cluster.RunAsync(
             c => new NodeLifecycleController(c with { Nodes = _nodes.Hosts.Access(c.Client) }),
             c => new DeadNodeController(c, _nodes.Hosts.Access(c.Client)),
@@ -121,6 +185,15 @@ public sealed class UnheardNodesTests : IAsyncDisposable
         );
         await _nodes.PassAsync(12);
         _nodes.Overloaded.UnionWith(Muted);
+    }
+
+    private async Task AddPodsAsync(string[] nodes)
+    {
+        await Task.WhenAll(
+            nodes.Select(node => _nodes.AddPodAsync(node, node, change: pod => pod.Metadata.Labels[FencingMarks.Label] = "true"))
+        );
+        foreach (var pod in await _nodes.Cluster.ListAsync<V1Pod>())
+            _nodes.Hosts.ReadyPods[pod.Spec.NodeName] = [pod.Uid()];
     }
 
     private async Task<string[]> NotReadyPodsAsync() =>

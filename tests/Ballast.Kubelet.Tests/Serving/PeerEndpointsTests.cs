@@ -24,7 +24,7 @@ public sealed class PeerEndpointsTests : IDisposable
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         _authority = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
         File.WriteAllText(_file, _authority.ExportCertificatePem());
-        _endpoints = new("peer", new(_file, TimeProvider.System, NullLogger.Instance), TimeProvider.System);
+        _endpoints = new("peer", new(_file, TimeProvider.System, NullLogger.Instance), () => ["uid"], TimeProvider.System);
     }
 
     [Theory]
@@ -32,6 +32,8 @@ public sealed class PeerEndpointsTests : IDisposable
     [InlineData("CN=system:node:worker-1", "peer/vouch", "403")]
     [InlineData(Node, "peer/withdraw?node=worker-2", "403")]
     [InlineData(Node, "peer/reach?node=worker-2", "403")]
+    [InlineData(Node, "peer/pods", "403")]
+    [InlineData(Manager, "peer/pods", "[\"uid\"]")]
     [InlineData(Node, "another/vouch", "404")]
     [InlineData(Manager, "peer/reach?node=worker-2", "400")]
     public async Task A_node_may_ask_only_for_itself_and_only_the_node_that_it_means(string? subject, string question, string status) =>

@@ -16,6 +16,10 @@ internal sealed class KubeletsModel(Process caller) : IKubelets
     public Task<bool?> ReachesAsync(KubeletAddress prober, KubeletAddress node, CancellationToken cancel) =>
         AskAsync(prober, (kubelet, token) => Probes.ReachesAsync(kubelet, HostOf(node), KubeletClient.IndirectProbeTimeout, token), cancel);
 
+    /// <summary>These kubelets run no pods that could fail.</summary>
+    public async Task<ServingPods?> ServingPodsAsync(KubeletAddress node, CancellationToken cancel) =>
+        await AskAsync(node, (_, _) => Task.FromResult(true), cancel) is null ? null : new(Uids: null);
+
     public Task<bool?> RequestPermitAsync(KubeletAddress peer, CancellationToken cancel) =>
         AskAsync(peer, (kubelet, _) => Task.FromResult(((PermitGrants)kubelet.Listener!).Grant(caller.Host.Name)), cancel);
 

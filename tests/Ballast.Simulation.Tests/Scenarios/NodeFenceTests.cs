@@ -225,6 +225,8 @@ public sealed class NodeFenceTests : Scenario
         public Task<bool?> RequestPermitAsync(KubeletAddress peer, CancellationToken cancel) =>
             Task.FromResult<bool?>(Grants ? true : null);
 
+        public Task<ServingPods?> ServingPodsAsync(KubeletAddress node, CancellationToken cancel) => throw new NotSupportedException();
+
         public Task<bool> ProbeAsync(KubeletAddress node, TimeSpan timeout, CancellationToken cancel) => throw new NotSupportedException();
 
         public Task<bool?> ReachesAsync(KubeletAddress prober, KubeletAddress node, CancellationToken cancel) =>
