@@ -123,7 +123,8 @@ public sealed class ResourceClient<T>
         string resourceVersion,
         TimeSpan timeout,
         Func<ArraySegment<byte>, Received<T>> decode,
-        [EnumeratorCancellation] CancellationToken cancel
+        [EnumeratorCancellation] CancellationToken cancel,
+        Action? opened = null
     )
     {
         var query = string.Create(
@@ -141,6 +142,7 @@ public sealed class ResourceClient<T>
         }
         using (response)
         {
+            opened?.Invoke();
             await using var body = await response.Content.ReadAsStreamAsync(cancel);
             await foreach (var change in WatchStream.ReadAsync(body, decode, cancel))
                 yield return change with

@@ -71,7 +71,7 @@ public sealed class ApiLoadBalancer : IDisposable
             _bgp = new(new(options.BirdSocket), time, logs.CreateLogger<BgpMonitor>());
             LoadBalancerMetrics.ExposeBgp(registry, _bgp);
         }
-        var elector = new AddressElector(time, logs.CreateLogger<AddressElector>());
+        var elector = new AddressElector(time, logs.CreateLogger<AddressElector>()) { GracePeriod = options.AddressGracePeriod };
         AddressReport.Expose(registry, elector.Reports);
         foreach (var (virtualBind, _) in options.Fronts)
         {

@@ -54,6 +54,7 @@ public static class LoadBalancerCommand
                 [],
                 "host:port by which clients know each --vip; that address with port 6443 by default. It may be one of --backends."
             );
+            var gracePeriod = VipGracePeriod.Declare(flags);
             var birdSocket = flags.String(
                 "bird-socket",
                 "",
@@ -66,6 +67,7 @@ public static class LoadBalancerCommand
                     Bind = new(Address(bindAddress.Name, bindAddress.Value), Port(securePort.Name, securePort.Value)),
                     Backends = [.. backends.Value.Select(text => Backend(backends.Name, text))],
                     Fronts = Fronts(vip.Value, vipEndpoint.Value),
+                    AddressGracePeriod = gracePeriod(),
                     BirdSocket = birdSocket.Value.Length == 0 ? "" : Path.GetFullPath(birdSocket.Value),
                     Kubeconfig = kubeconfig.Value,
                     CertificateAuthority = authority.Value,

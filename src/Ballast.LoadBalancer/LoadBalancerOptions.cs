@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.LoadBalancer.Backends;
 
 namespace Ballast.LoadBalancer;
@@ -31,6 +32,8 @@ public sealed record LoadBalancerOptions
 
     /// <summary>The control socket of the host's BIRD; empty without BGP.</summary>
     public string BirdSocket { get; init; } = "";
+
+    public TimeSpan AddressGracePeriod { get; init; } = VipGracePeriod.Default;
 
     /// <summary>An OTLP collector; null for no tracing.</summary>
     public Uri? TracingEndpoint { get; init; }

@@ -40,19 +40,37 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             ? new HostPorts(informers.For<V1Pod>(new(FieldSelector: $"spec.nodeName={options.NodeName}")))
             : null;
         var services = new ServiceProxy(options, catalog, nodes, prober, hostPorts, Interfaces, tools, repairs, events, context);
-        var pool = new PoolAddresses(new(options.NodeName, catalog, nodes, prober), tools, context);
-        AddressReport.Expose(Prometheus.Metrics.DefaultRegistry, pool.Reports);
-        services.Committed += pool.Refresh;
         var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, repairs, context) : null;
         var routes = new PodRoutes(options, nodes, tools, repairs, context);
         settings.PodInterfaces = () => routes.Interfaces;
         var forwarding = new ForwardingProber(options, routes, catalog, HasRules, tools, repairs, context);
+        var paths = new PodPathProber(options, routes, catalog, probes, forwarding, new(Condition(PodNetworkCondition.Type)), context);
+        var failures = new NetworkFailures(
+            [
+                ("BridgeNetfilterOff", () => settings.BridgeFailure),
+                ("ForwardingOff", () => settings.ForwardingFailure),
+                ("RulesRefused", () => services.Loop.Failure ?? policies?.Failure),
+                ("RoutesRefused", () => routes.Failure),
+                ("ForwardingDropped", () => forwarding.Failure),
+                (NetworkFailures.DnsDropped, () => forwarding.DnsFailure),
+            ],
+            HasRules,
+            Condition(NetworkFailures.Type),
+            repairs
+        );
+        var sizes = new PathMtuProber(options, routes, probes, Condition(PathMtuProber.Type), context);
+        var api = ContactOf(catalog, nodes, prober);
+        var fitness = new NodeFitness(nodes, services.Loop, api, failures, prober, paths, sizes, context);
+        var pool = new PoolAddresses(new(options.NodeName, catalog, nodes, prober), fitness, options.AddressGracePeriod, tools, context);
+        AddressReport.Expose(Prometheus.Metrics.DefaultRegistry, pool.Reports);
+        services.Committed += pool.Refresh;
         var status = new StatusEndpoints(
             services.Loop,
             () => policies?.IsReady != false,
             settings,
             nodes,
             prober,
+            api,
             forwarding.Serves,
             pool.Reports,
             context.Time
@@ -65,23 +83,14 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             : await PlainServer.StartAsync(options.Metrics, StatusEndpoints.MetricsAsync, context.Logs);
         using var dns = options.Dns is null ? null : DnsServer.For(options.Dns, catalog, informers, context);
 
-        List<(string, Func<CancellationToken, Task>)> parts = [("Services", services.RunAsync), ("Pool addresses", pool.RunAsync)];
+        List<(string, Func<CancellationToken, Task>)> parts =
+        [
+            ("Services", services.RunAsync),
+            ("Pool addresses", pool.RunAsync),
+            ("Fitness", fitness.RunAsync),
+        ];
         if (dns is not null)
             parts.Add(("DNS", dns.RunAsync));
-        var paths = new PodPathProber(options, routes, catalog, probes, forwarding, new(Condition(PodNetworkCondition.Type)), context);
-        var failures = new NetworkFailures(
-            [
-                ("BridgeNetfilterOff", () => settings.BridgeFailure),
-                ("ForwardingOff", () => settings.ForwardingFailure),
-                ("RulesRefused", () => services.Loop.Failure ?? policies?.Failure),
-                ("RoutesRefused", () => routes.Failure),
-                ("ForwardingDropped", () => forwarding.Failure),
-                ("DnsDropped", () => forwarding.DnsFailure),
-            ],
-            HasRules,
-            Condition(NetworkFailures.Type),
-            repairs
-        );
         parts.Add(("Sysctls", settings.RunAsync));
         parts.AddRange(
             from pods in options.ClusterCidrs
@@ -89,14 +98,16 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             select (chain.Program, (Func<CancellationToken, Task>)new ForwardPolicy(pods, chain, options, nodes, repairs).RunAsync)
         );
         if (options.ProbeNodes)
-            parts.AddRange(("Node probes", prober.RunAsync), ("Pod path probes", paths.RunAsync), ("Node condition", failures.RunAsync));
+            parts.AddRange(
+                ("Node probes", prober.RunAsync),
+                ("Pod path probes", paths.RunAsync),
+                ("Node condition", failures.RunAsync),
+                ("API contact", api.RunAsync)
+            );
         if (options.PodRoutes)
             parts.Add(("Pod routes", routes.RunAsync));
         if (options is { PodRoutes: true, ProbeNodes: true })
-            parts.AddRange(
-                ("Forwarding probes", forwarding.RunAsync),
-                ("Path MTU probes", new PathMtuProber(options, routes, probes, Condition(PathMtuProber.Type), context).RunAsync)
-            );
+            parts.AddRange(("Forwarding probes", forwarding.RunAsync), ("Path MTU probes", sizes.RunAsync));
         if (options.Cni is { } cni)
             parts.Add(("CNI configuration", new CniFile(cni, nodes, () => status.IsReady, context).RunAsync));
         // Rules that nobody keeps up to date any more would block the wrong pods.
@@ -113,4 +124,13 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             return informers.Completion;
         }
     }
+
+    private ApiContact ContactOf(ServiceCatalog catalog, ClusterNodes nodes, NodeProber prober) =>
+        new(
+            () => catalog.Services.IsInterrupted || catalog.Slices.IsInterrupted,
+            cancel => client.Resources<V1Service>().FindAsync("default", "kubernetes", cancel),
+            () => [.. nodes.Others.Where(n => !prober.Unreachable.Contains(n.Name())).SelectMany(n => ClusterNodes.AddressesOf(n).Take(1))],
+            probes,
+            context
+        );
 }

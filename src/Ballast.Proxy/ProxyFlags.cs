@@ -2,6 +2,7 @@ using System.Net;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Flags;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Proxy.Dns;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
@@ -98,6 +99,7 @@ internal sealed class ProxyFlags(FlagSet flags)
         "Probe the other nodes: avoid the endpoints on one that stops answering, and report one whose pods cannot be reached."
     );
     private readonly Flag<string> _probeState = flags.String("probe-state-file", "", "Keeps the findings of --probe-nodes for a restart.");
+    private readonly Func<TimeSpan> _gracePeriod = VipGracePeriod.Declare(flags);
     private readonly Flag<string> _balancer = flags.String(
         "load-balancer-status",
         "",
@@ -170,6 +172,7 @@ internal sealed class ProxyFlags(FlagSet flags)
             Cni = _cni.Value.Length > 0 ? new(Path.GetFullPath(_cni.Value), Path.GetFullPath(_cniState.Value)) : null,
             NetworkPolicies = _policies.Value,
             ProbeNodes = _probe.Value,
+            AddressGracePeriod = _gracePeriod(),
             ProbeStateFile = _probeState.Value.Length > 0 ? Path.GetFullPath(_probeState.Value) : null,
             BalancerStatus = EndPoint(_balancer, 8404),
             Dns = _dns.Value.Length == 0 ? null : DnsOptions() with { PodRanges = pods },

@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Proxy.Dns;
 using Ballast.Proxy.Nodes;
 
@@ -57,6 +58,8 @@ internal sealed record ProxyOptions(string NodeName)
     public TimeSpan PathProbePeriod { get; init; } = TimeSpan.FromSeconds(5);
 
     public string? ProbeStateFile { get; init; }
+
+    public TimeSpan AddressGracePeriod { get; init; } = VipGracePeriod.Default;
 
     /// <summary>Where the node's load balancer reports on the API servers; null if there is none.</summary>
     public IPEndPoint? BalancerStatus { get; init; }

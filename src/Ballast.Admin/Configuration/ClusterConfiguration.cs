@@ -52,6 +52,9 @@ public sealed record ClusterConfiguration
     /// <summary>Null if not said: it is then on in a new cluster, and one that exists stays as it is. kubeadm has no such field.</summary>
     public bool? EvictDeadNodes { get; init; }
 
+    /// <summary>Null if not said: a cluster that exists then keeps its own. kubeadm has no such field.</summary>
+    public TimeSpan? VirtualAddressGracePeriod { get; init; }
+
     /// <summary>Null if not said: it is then off in a new cluster, and one that exists stays as it is. kubeadm has no such field.</summary>
     public FencingSettings? Fencing { get; init; }
 
@@ -266,6 +269,7 @@ public sealed record ClusterConfiguration
             Bgp = null,
             LoadBalancerServices = null,
             EvictDeadNodes = null,
+            VirtualAddressGracePeriod = null,
             Fencing = null,
             EtcdSelfRepair = null,
             HasCisProfile = false,

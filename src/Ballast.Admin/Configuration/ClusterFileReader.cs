@@ -134,7 +134,7 @@ internal sealed class ClusterFileReader
         cluster = WithOwnKeys(cluster, read);
         return read with
         {
-            ClusterOfEtcdHosts = cluster with { Dns = DnsSettings.None, ForwardRules = null, Bgp = null },
+            ClusterOfEtcdHosts = cluster with { Dns = DnsSettings.None, ForwardRules = null, VirtualAddressGracePeriod = null, Bgp = null },
             BgpPasswords = _bgpPasswords,
             Cluster = _components.AddTo(WithEtcdHosts(cluster, read.Hosts), _kubeadm),
         };
@@ -156,6 +156,7 @@ internal sealed class ClusterFileReader
             "virtualAddress",
             BgpSettings.Field,
             LoadBalancerServices.Field,
+            VipGracePeriod.Field,
             DeadNodeSetting.Field,
             FencingSettings.Field,
             ClusterDocument.EtcdSelfRepair,
@@ -168,6 +169,7 @@ internal sealed class ClusterFileReader
         {
             VirtualAddress = read.VirtualAddress,
             Bgp = BgpSettings.Read(_root[BgpSettings.Field], BgpPasswordOnHosts),
+            VirtualAddressGracePeriod = VipGracePeriod.Read(_root[VipGracePeriod.Field]),
             EvictDeadNodes = _root[DeadNodeSetting.Field].Flag(),
             Fencing = FencingSettings.Read(_root[FencingSettings.Field]),
             LoadBalancerServices = _root[LoadBalancerServices.Field].IsSet

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ComponentBase.ClusterDns;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Configuration;
 
@@ -23,6 +24,7 @@ internal static class ClusterFileWriter
             ("networks", Map(("pods", cluster.PodSubnet), ("services", cluster.ServiceSubnet), ("dnsDomain", cluster.DnsDomain))),
             (DnsSettings.Field, cluster.Dns == DnsSettings.None ? null : cluster.Dns.ToJson()),
             ("loadBalancerServices", Take("loadBalancerServices")),
+            (VipGracePeriod.Field, Take(VipGracePeriod.Field)),
             ("evictDeadNodes", Take("evictDeadNodes")),
             ("fencing", Take("fencing")),
             ("backups", Backups(file.Backups)),

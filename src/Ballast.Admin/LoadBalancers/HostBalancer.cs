@@ -1,6 +1,7 @@
 using System.Net;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.LoadBalancers;
 
@@ -27,6 +28,9 @@ public sealed class HostBalancer(Host host)
 
     /// <summary>On a control plane, the virtual addresses that it competes for, each with its endpoint.</summary>
     public IReadOnlyList<(string Address, string Endpoint)> Fronts { get; init; } = [];
+
+    /// <summary>Of the <see cref="Fronts"/>; null for the default.</summary>
+    public TimeSpan? GracePeriod { get; init; }
 
     /// <summary>The control socket of the host's BIRD; null if it has none.</summary>
     public string? BirdSocket { get; init; }
@@ -55,6 +59,7 @@ public sealed class HostBalancer(Host host)
                     [
                         $"--vip={string.Join(',', Fronts.Select(front => front.Address))}",
                         $"--vip-endpoint={string.Join(',', Fronts.Select(front => front.Endpoint))}",
+                        .. VipGracePeriod.Arguments(GracePeriod),
                     ],
             ],
             "10m"

@@ -72,6 +72,8 @@ public static class ClusterObjects
             data[LoadBalancerServices.Key] = services.Render();
         if (cluster.Bgp is { } bgp)
             data[BgpSettings.Key] = bgp.Render();
+        if (VipGracePeriod.Format(cluster.VirtualAddressGracePeriod) is { } period)
+            data[VipGracePeriod.Key] = period;
         if (cluster.EvictDeadNodes is { } evicts)
             data[DeadNodeSetting.Key] = evicts ? "true" : "false";
         if (cluster.EtcdSelfRepair is { } repairs)
@@ -182,6 +184,12 @@ public static class ClusterObjects
             {
                 ProxyConfiguration = map.Data.TryGetValue(ProxyKey, out var proxy) ? proxy : null,
                 Bgp = map.Data.TryGetValue(BgpSettings.Key, out var bgp) ? BgpSettings.Parse(bgp) : null,
+                VirtualAddressGracePeriod = map.Data.TryGetValue(VipGracePeriod.Key, out var period)
+                    ? VipGracePeriod.Parse(period)
+                        ?? throw new ClusterException(
+                            $"{VipGracePeriod.Key} in the ConfigMap {ConfigurationName} {VipGracePeriod.Expected}"
+                        )
+                    : null,
                 EvictDeadNodes = DeadNodeSetting.In(map),
                 Dns = DnsSettings.In(map.Data),
                 AdditionalEndpoints = map.Data.TryGetValue(AdditionalEndpointsKey, out var endpoints) ? ParseEndpoints(endpoints) : [],

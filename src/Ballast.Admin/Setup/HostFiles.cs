@@ -132,6 +132,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     public StaticPod LoadBalancerPod(IReadOnlyList<string> seeds, bool isControlPlane) =>
         new HostBalancer(host)
         {
+            GracePeriod = cluster.VirtualAddressGracePeriod,
             BirdSocket = new HostBird(_paths) is { IsSetUp: true } bird ? bird.Socket : null,
             Fronts =
             [

@@ -7,6 +7,7 @@ using Ballast.Admin.Prerequisites;
 using Ballast.Client;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Setup;
 
@@ -37,6 +38,7 @@ public static class HostProxy
             $"--pod-routes={(cluster.PodNetworkDisabled ? "false" : "true")}",
             "--probe-nodes=true",
             $"--probe-state-file={host.Paths.ProbeState}",
+            .. VipGracePeriod.Arguments(cluster.VirtualAddressGracePeriod),
         ];
         if (hasBalancer)
             command.Add($"--load-balancer-status={new IPEndPoint(host.Loopback, HostBalancer.StatusPort)}");

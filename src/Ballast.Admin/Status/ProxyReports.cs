@@ -42,6 +42,7 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
         return
         [
             .. from said in reports where said.Report is { Healthy: false } select NotReady(said.Node, said.Report.Reason),
+            .. from said in reports where said.Report?.Stale is not null select Stale(said.Node, said.Report.Stale!),
             .. from node in nodes where witnesses.Contains(node.Address) select Unreached(node, [.. witnesses[node.Address].Distinct()]),
             .. OfPool(),
         ];
@@ -71,6 +72,13 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
             node.Name,
             NodeProblems.DaemonSummary(HostProxy.Component, node.Name, "is not ready"),
             NodeProblems.Line(reason ?? "the rules of Services and network policies are not in the kernel")
+        );
+
+    private static HostProblem Stale(HostStatus node, string why) =>
+        NodeProblems.About(
+            node.Name,
+            NodeProblems.DaemonSummary(HostProxy.Component, node.Name, "has lost the API"),
+            NodeProblems.Line(why)
         );
 
     private static HostProblem Unreached(HostStatus node, List<string> by) =>
@@ -106,5 +114,11 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
     }
 
     /// <summary>An older kube-proxy gives only the first.</summary>
-    private sealed record Report(bool? Healthy, string? Reason, List<string>? Unreachable, List<AddressReport>? VirtualAddresses = null);
+    private sealed record Report(
+        bool? Healthy,
+        string? Reason,
+        List<string>? Unreachable,
+        List<AddressReport>? VirtualAddresses = null,
+        string? Stale = null
+    );
 }

@@ -22,9 +22,14 @@ internal static class VirtualAddressProblems
             NodeProblems.Line(address.Key),
             holders.ConvertAll(h => h.Node),
             holders.TrueForAll(h => h.Report.IsReachable)
-        )
+        ) ?? OfBrokenHolder(holders[0].Node, holders[0].Report)
         where problem is not null
         select NodeProblems.About(holders.Concat(address).First().Node, problem.Value.Summary, problem.Value.Evidence);
+
+    private static (string Summary, string Evidence)? OfBrokenHolder(string node, AddressReport report) =>
+        report.Obstacle is { } why
+            ? ($"the virtual address {NodeProblems.Line(report.Address)} is on a broken node", $"{node} holds it: {NodeProblems.Line(why)}")
+            : null;
 
     private static (string Summary, string Evidence)? Describe(string address, IReadOnlyList<string> holders, bool answers) =>
         holders switch

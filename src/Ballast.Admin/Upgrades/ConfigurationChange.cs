@@ -34,6 +34,7 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
                 HasCisProfile = File.HasCisProfile,
                 ForwardRules = File.ForwardRules ?? current.ForwardRules,
                 LoadBalancerServices = File.LoadBalancerServices ?? current.LoadBalancerServices,
+                VirtualAddressGracePeriod = File.VirtualAddressGracePeriod ?? current.VirtualAddressGracePeriod,
                 EvictDeadNodes = File.EvictDeadNodes ?? current.EvictDeadNodes,
                 Fencing = File.Fencing ?? current.Fencing,
                 EtcdSelfRepair = File.EtcdSelfRepair ?? current.EtcdSelfRepair,

@@ -44,6 +44,8 @@ internal sealed class SshFaultInjector(IReadOnlyDictionary<string, SshHost> host
         _rebooting[host] = boot;
     }
 
+    public Task BootWithoutDaemonsAsync(string host) => throw new ClusterException("it needs a cluster of up");
+
     public async Task StartAsync(string host)
     {
         if (!_rebooting.TryGetValue(host, out var before))

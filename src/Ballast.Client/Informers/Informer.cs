@@ -67,6 +67,9 @@ public sealed class Informer<T> : IInformer
     /// <summary>True once the first list is in the store and its handlers have run.</summary>
     public bool HasSynced => _synced.Task.IsCompletedSuccessfully;
 
+    /// <summary>It has lost its watch, and may be missing changes.</summary>
+    public bool IsInterrupted => _reflector.IsInterrupted;
+
     /// <summary>Completes when <see cref="HasSynced"/> becomes true.</summary>
     public Task WaitForSyncAsync(CancellationToken cancel) => _synced.Task.WaitAsync(cancel);
 

@@ -34,11 +34,15 @@ internal sealed class Reflector<T>(
     private static readonly Backoff BusyRetries = new(TimeSpan.FromMilliseconds(800), TimeSpan.FromSeconds(30));
     private int _busyAnswers;
     private int _failures;
+    private volatile bool _isInterrupted;
 
     private volatile CatchUp _next = CatchUp.New();
 
     /// <summary>The version up to which everything has been passed on; null before the first list. Set it to begin without one.</summary>
     public string? Version { get; set; }
+
+    /// <summary>A list or watch has failed, and no watch has been opened since. Thread-safe.</summary>
+    public bool IsInterrupted => _isInterrupted;
 
     /// <summary>Completes when everything that was written before this call has been passed on. Thread-safe.</summary>
     public async Task CatchUpAsync(CancellationToken cancel)
@@ -92,7 +96,9 @@ internal sealed class Reflector<T>(
                 // Watches of many informers should not all end in the same second.
                 var timeout = ShortestWatch * (1 + random.NextDouble());
                 using var watch = CancellationTokenSource.CreateLinkedTokenSource(cancel, _next.Asked.Token);
-                await foreach (var change in client.WatchEachAsync(scope, Version, timeout, decode, watch.Token))
+                await foreach (
+                    var change in client.WatchEachAsync(scope, Version, timeout, decode, watch.Token, () => _isInterrupted = false)
+                )
                     Take(change);
                 if (time.GetElapsedTime(started) < TooShort)
                     await Task.Delay(Retries.After(++_failures, random), time, cancel);
@@ -120,6 +126,7 @@ internal sealed class Reflector<T>(
                             or System.Text.Json.JsonException
                 )
             {
+                _isInterrupted = true;
                 // A JSON error is a line cut short by a dying server; the version reached so far is good.
                 logger.LogInformation("List or watch of {Resource} was interrupted, retrying: {Message}", client.Resource, e.ApiMessage);
                 // A server that has just appeared may get its roles any moment. The wait for the server must not count against that.

@@ -19,6 +19,9 @@ public sealed class AddressElector(TimeProvider time, ILogger log)
     /// <summary>Runs work in the network namespace of the interfaces.</summary>
     public Action<Action> Enter { get; init; } = work => work();
 
+    /// <inheritdoc cref="VipGracePeriod"/>
+    public TimeSpan GracePeriod { get; init; } = VipGracePeriod.Default;
+
     internal Func<VirtualAddress, ILink>? OpenLink { get; init; }
 
     public IReadOnlyList<AddressReport> Reports()
@@ -39,7 +42,7 @@ public sealed class AddressElector(TimeProvider time, ILogger log)
             if (!_links.TryGetValue(key, out var election))
             {
                 var link = OpenLink?.Invoke(vip) ?? LinuxLink.Open(vip, Enter, time);
-                _links[key] = election = new(link, time, log);
+                _links[key] = election = new(link, time, log, GracePeriod);
                 _ = TickAsync(key, election, link);
             }
             return election.Join(vip, candidacy, cancel);

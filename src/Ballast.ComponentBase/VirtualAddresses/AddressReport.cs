@@ -15,6 +15,9 @@ public sealed record AddressReport(string Address, bool IsHeld, bool IsReachable
     /// <summary>Its pings of full size are lost, and those of a peer are not.</summary>
     public bool LosesPings { get; init; }
 
+    /// <summary>Why the host would not serve it, by its own account.</summary>
+    public string? Obstacle { get; init; }
+
     public static void Expose(CollectorRegistry registry, Func<IReadOnlyList<AddressReport>> reports)
     {
         var metrics = Prometheus.Metrics.WithCustomRegistry(registry);

@@ -26,6 +26,9 @@ public sealed record Candidacy(Func<Fitness> Fitness)
     /// </summary>
     public Func<bool> IsPrompt { get; init; } = () => true;
 
+    /// <summary>For how long a holder may be unfit beside a better host, if its link is as good.</summary>
+    public TimeSpan UnfitGrace { get; init; }
+
     /// <summary>Asked while no neighbour answers: whether the address would be of use to this host's own clients.</summary>
     public Func<bool> ServesItself { get; init; } = () => false;
 

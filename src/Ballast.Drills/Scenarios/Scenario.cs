@@ -53,6 +53,8 @@ public abstract class Scenario
         new NamespaceDeleted(),
         new WorkerLost(),
         new WorkerCutOff(),
+        new KubeletsNotStarted(),
+        new HolderWithoutApi(),
         new IngressLost(),
         new ZoneLost(),
         .. WriterFenced.Each,

@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
@@ -38,6 +39,9 @@ public interface IDrillTarget
 
     /// <summary>A file on this machine with the cluster's CA.</summary>
     string CaFile { get; }
+
+    /// <summary>The host to which a drill on its link sends the packets for a Service's address.</summary>
+    string? HolderOf(IPAddress address) => null;
 
     Task<ClusterStatus> StatusAsync(CancellationToken cancel);
 

@@ -9,7 +9,11 @@ public interface IFaultInjector
     /// <summary>The host stops its pods, and then the rest in a safe order.</summary>
     Task ShutDownAsync(string host);
 
-    /// <summary>Repairs either of the two.</summary>
+    /// <summary>A host that was powered off gets its network back, and nothing else.</summary>
+    /// <exception cref="Admin.ClusterException">It is a machine.</exception>
+    Task BootWithoutDaemonsAsync(string host);
+
+    /// <summary>Repairs any of the three.</summary>
     Task StartAsync(string host);
 
     /// <summary>Every process of the host hangs, with its connections open.</summary>

@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
@@ -24,6 +25,8 @@ public class LocalTarget(IHostSet hostSet, TimeProvider time) : IDrillTarget
     public virtual IReadOnlyList<string> AddressCandidates => [];
 
     public virtual string? AddressHolder => null;
+
+    public virtual string? HolderOf(IPAddress address) => null;
 
     public virtual bool? BalancersAreBuiltin => null;
 

@@ -113,6 +113,22 @@ internal sealed class Application(ApiClient api, string ns, string? image, IRead
 
     public Task AskAsync(CancellationToken cancel) => AskAsync(_entry, cancel);
 
+    /// <summary>Whether so many new connections are answered that none of the endpoints can be dead.</summary>
+    /// <param name="address">Null for the node port.</param>
+    public async Task<bool> AnswersSteadilyAsync(IPEndPoint? address, CancellationToken cancel)
+    {
+        var url = new Uri($"http://{address ?? new(IPAddress.Parse(_entry.Address), _nodePort)}/");
+        // httpd closes each connection.
+        for (var request = 0; request < 20; request++)
+        {
+            Task answer = _http.GetStringAsync(url, cancel);
+            await answer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!answer.IsCompletedSuccessfully)
+                return false;
+        }
+        return true;
+    }
+
     public async Task<IReadOnlyList<V1Pod>> ReadyPodsAsync(CancellationToken cancel) =>
         [.. (await PodsAsync(cancel)).Where(p => p.IsReady && p.Metadata.DeletionTimestamp is null)];
 

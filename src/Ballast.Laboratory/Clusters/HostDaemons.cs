@@ -1,5 +1,6 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
+using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Laboratory.Network;
 
 namespace Ballast.Laboratory.Clusters;
@@ -69,6 +70,7 @@ internal sealed class HostDaemons(ClusterSpec spec, ClusterHost host, HostPaths 
                 "vip",
                 $"--vip={address}",
                 "--interface=eth0",
+                .. VipGracePeriod.Arguments(spec.Configuration.VirtualAddressGracePeriod),
                 $"--load-balancer-status={host.Address}:{HostBalancer.StatusPort}",
             ]
         );

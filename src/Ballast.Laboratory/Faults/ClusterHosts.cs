@@ -63,6 +63,14 @@ public sealed class ClusterHosts(ClusterDirectory directory, string program, Tim
         return new HostDaemons(spec, found, directory.Paths(found), program).EnsureRunning();
     }
 
+    /// <summary>Its kernel answers again, and no process does.</summary>
+    internal void PlugIn(string host)
+    {
+        var (spec, found) = Find(host);
+        new ClusterNetwork(spec).PlugIn([(found, directory.Paths(found))]);
+        new ServiceAccess(spec).Withdraw(found);
+    }
+
     /// <summary>SIGSTOP: the host hangs, with its connections open.</summary>
     public void Pause(string host)
     {

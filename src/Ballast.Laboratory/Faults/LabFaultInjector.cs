@@ -14,6 +14,8 @@ internal sealed class LabFaultInjector(ClusterDirectory directory, string progra
 
     public Task ShutDownAsync(string host) => _hosts.StopAsync(host, CancellationToken.None);
 
+    public Task BootWithoutDaemonsAsync(string host) => Task.Run(() => _hosts.PlugIn(host));
+
     /// <summary>On the caller's thread, so that hosts are plugged in one after the other.</summary>
     public Task StartAsync(string host) => Task.FromResult(_hosts.Start(host));
 

@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.LoadBalancers;
@@ -31,15 +32,14 @@ public sealed class LabTarget(
 
     public override IReadOnlyList<string> AddressCandidates => [.. Candidates.Select(host => host.Name)];
 
-    public override string? AddressHolder =>
-        HardwareAddress(new Uri(_spec.Endpoint).Host) is { } holder and not "00:00:00:00:00:00"
-            ? Candidates.FirstOrDefault(host => HardwareAddress(host.Address) == holder)?.Name
-            : null;
+    public override string? AddressHolder => HolderOf(new Uri(_spec.Endpoint).Host, Candidates);
 
     private IEnumerable<ClusterHost> Candidates =>
         _spec.ServedEndpoints[0].VirtualAddress is not null ? (_spec.HasRoutedZones ? [] : _spec.ControlPlaneHosts)
         : _spec.VirtualAddress is not null ? _spec.Fronts
         : [];
+
+    public override string? HolderOf(IPAddress address) => HolderOf($"{address}", _spec.Hosts);
 
     public override async Task<IReadOnlyDictionary<string, string>?> BackendsAsync(string balancer, CancellationToken cancel)
     {
@@ -60,6 +60,11 @@ public sealed class LabTarget(
 
     public override Task UpdateMonitoringAsync(ISteps steps, CancellationToken cancel) =>
         _prometheus.ApplyAsync(enabled: null, steps, cancel);
+
+    private static string? HolderOf(string address, IEnumerable<ClusterHost> candidates) =>
+        HardwareAddress(address) is { } holder and not "00:00:00:00:00:00"
+            ? candidates.FirstOrDefault(host => HardwareAddress(host.Address) == holder)?.Name
+            : null;
 
     /// <summary>Where this machine sends packets for an address, which is what counts for the workload.</summary>
     private static string? HardwareAddress(string address) =>

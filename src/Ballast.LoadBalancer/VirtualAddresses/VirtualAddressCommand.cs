@@ -30,6 +30,7 @@ public static class VirtualAddressCommand
                     "ADDRESS:PORT where the load balancer on this host serves its status: only one that reaches an API server holds the "
                         + "address while there is one."
                 );
+                var gracePeriod = VipGracePeriod.Declare(flags);
                 var kubeconfig = flags.String("kubeconfig", "", "Accepted for compatibility: holding the address needs no credentials.");
                 return async (context, cancel) =>
                 {
@@ -40,7 +41,10 @@ public static class VirtualAddressCommand
                         throw new UsageException($"--load-balancer-status={status.Value} is not ADDRESS:PORT, like 127.0.0.1:8404", 2);
                     using var http = new HttpTransport().CreateClient(StatusTimeout);
                     var balancer = new LocalBalancerProbe(http, new($"http://{beside}/readyz"), context.Time);
-                    var elector = new AddressElector(context.Time, context.Logs.CreateLogger<AddressElector>());
+                    var elector = new AddressElector(context.Time, context.Logs.CreateLogger<AddressElector>())
+                    {
+                        GracePeriod = gracePeriod(),
+                    };
                     ProtectOwnAddresses(address, context.Logs.CreateLogger("vip"));
                     await HoldAsync(address, elector, balancer, context.Time, cancel);
                     return 0;

@@ -45,10 +45,6 @@ internal sealed class Candidacies(string ownName, ServiceCatalog catalog, Cluste
 
     public bool SomeNodeHangs => prober.SomeNodeHangs;
 
-    /// <summary>Most other nodes do not answer, so most endpoints are out of reach. Routers may still reach this node.</summary>
-    public bool IsCutOff =>
-        prober.Unreachable is { Count: > 0 } silent && 2 * nodes.Others.Count(node => silent.Contains(node.Name())) > nodes.Others.Count();
-
     /// <summary>The nodes that serve the most of an address's Services with the policy Local; null if it has none of those.</summary>
     private HashSet<string?>? NodesFor(IEnumerable<V1Service> sharing, IPFamily family)
     {

@@ -14,17 +14,30 @@ namespace Ballast.Proxy.LoadBalancers;
 /// settle that among themselves on the link, so an address also moves while the control plane is away. With BGP, each of
 /// them announces an address that is on none of its links.
 /// </summary>
-internal sealed class PoolAddresses(Candidacies candidacies, NetworkTools tools, ComponentContext context)
+internal sealed class PoolAddresses(
+    Candidacies candidacies,
+    NodeFitness node,
+    TimeSpan gracePeriod,
+    NetworkTools tools,
+    ComponentContext context
+)
 {
+    /// <summary>Nodes notice a fault that all of them have, and its end, a few looks apart.</summary>
+    private static readonly TimeSpan SharedFaultsShow = TimeSpan.FromSeconds(5);
+
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private readonly Dictionary<IPAddress, (CancellationTokenSource Stop, Task Run)> _running = [];
     private readonly ILogger _log = context.Logs.CreateLogger<PoolAddresses>();
-    private readonly AddressElector _elector = new(context.Time, context.Logs.CreateLogger<AddressElector>()) { Enter = tools.Enter };
+    private readonly AddressElector _elector = new(context.Time, context.Logs.CreateLogger<AddressElector>())
+    {
+        Enter = tools.Enter,
+        GracePeriod = gracePeriod,
+    };
     private readonly UplinkCheck _uplink = UplinkCheck.OfThisHost(context.Time);
     private volatile Dictionary<IPAddress, Fitness> _wanted = [];
     private volatile bool _isEnding;
 
-    public IReadOnlyList<AddressReport> Reports() => _elector.Reports();
+    public IReadOnlyList<AddressReport> Reports() => [.. _elector.Reports().Select(report => report with { Obstacle = node.Obstacle })];
 
     /// <summary>To be called when the rules are in the kernel. A node without them, as after a reboot, must attract no traffic.</summary>
     public void Refresh() => _changes.Writer.TryWrite(true);
@@ -90,8 +103,9 @@ internal sealed class PoolAddresses(Candidacies candidacies, NetworkTools tools,
     private void Start(IPAddress address)
     {
         var stop = new CancellationTokenSource();
-        var candidacy = new Candidacy(() => _wanted.GetValueOrDefault(address))
+        var candidacy = new Candidacy(() => FitnessFor(address))
         {
+            UnfitGrace = SharedFaultsShow,
             Grace = new(() => _isEnding, () => candidacies.SomeNodeHangs),
         };
         var candidate = new AddressCandidate(
@@ -105,12 +119,14 @@ internal sealed class PoolAddresses(Candidacies candidacies, NetworkTools tools,
         {
             OpenRoute = () => tools.Inside(() => RoutedAddress.For(address)),
             PrefersRoute = () =>
-                candidacy.Fitness() is not Fitness.None and var fitness
-                    ? fitness == Fitness.Fit && !_uplink.LosesLargePackets() && !candidacies.IsCutOff
-                    : null,
+                candidacy.Fitness() is not Fitness.None and var fitness ? fitness == Fitness.Fit && !_uplink.LosesLargePackets() : null,
         };
         _running[address] = (stop, Task.Run(() => candidate.RunAsync(stop.Token), CancellationToken.None));
     }
+
+    /// <summary>A broken node is still better than none: it may be wrong, and all may be broken.</summary>
+    private Fitness FitnessFor(IPAddress address) =>
+        _wanted.GetValueOrDefault(address) is var wanted && wanted > Fitness.Unfit && node.Obstacle is not null ? Fitness.Unfit : wanted;
 
     private Task StopAsync(IReadOnlyList<IPAddress> addresses) =>
         Task.WhenAll(

@@ -18,6 +18,12 @@ internal sealed class ClusterNodes(SharedInformerFactory informers, string ownNa
     /// <summary>Null until its kubelet has registered it.</summary>
     public V1Node? Own => _own.Store.Get("", ownName);
 
+    /// <summary>Load balancers should drain a node that is about to be deleted (KEP-3836).</summary>
+    public bool IsOwnEligible =>
+        Own is { } node
+            ? node.Metadata.DeletionTimestamp is null && node.Spec?.Taints?.Any(t => t.Key == "ToBeDeletedByClusterAutoscaler") != true
+            : !HasSynced; // Without the API, the last rules still work.
+
     public IEnumerable<V1Node> Others => _all.Store.List().Where(node => node.Name() != ownName);
 
     public HashSet<IPAddress> AllAddresses() => [.. _all.Store.List().SelectMany(AddressesOf)];

@@ -16,11 +16,15 @@ internal sealed class NetworkFailures(
 )
 {
     public const string Type = "PodNetworkFailing";
+    public const string DnsDropped = nameof(DnsDropped);
 
     /// <summary>Long enough for the probes to fail again, so that a restart does not withdraw a report that still holds.</summary>
     private const int LooksAfterStart = 10;
 
     private long _looks;
+
+    /// <summary>The first that also harms the traffic which only passes through this node.</summary>
+    public string? OfForwarding => causes.Where(c => c.Reason != DnsDropped).Select(c => c.Failure()).FirstOrDefault(f => f is not null);
 
     public Task RunAsync(CancellationToken cancel) => repairs.WatchAsync($"the condition {Type}", ReportAsync, cancel);
 

@@ -33,6 +33,9 @@ internal sealed record NodeProbes(
     /// <summary>Asks a kube-proxy whether its <see cref="ProbePod"/> works at an address.</summary>
     public Func<IPEndPoint, IPAddress, CancellationToken, Task<bool>> HasProbePod { get; init; } = (_, _, _) => Task.FromResult(false);
 
+    /// <summary>Asks a kube-proxy whether the API has been serving it, and does now.</summary>
+    public Func<IPEndPoint, CancellationToken, Task<bool>> HasApi { get; init; } = (_, _) => Task.FromResult(false);
+
     /// <summary>The size is that of the whole IP packet.</summary>
     public Func<IPAddress, int, CancellationToken, Task<bool>> PingOfSize { get; init; } = (_, _, _) => Task.FromResult(true);
 
@@ -45,6 +48,7 @@ internal sealed record NodeProbes(
         )
         {
             PingOfSize = (address, size, cancel) => PingAsync(address, new byte[size - (IPFamily.V4.Has(address) ? 28 : 48)], cancel),
+            HasApi = async (target, cancel) => await StatusAsync(newSocket, target, "/apiz", time, cancel) == "200",
             HasProbePod = async (target, probe, cancel) =>
                 await StatusAsync(newSocket, target, $"/probez?address={probe}", time, cancel) == "200",
         };

@@ -23,6 +23,8 @@ internal sealed class PathMtuProber(
     private const int Attempts = 5;
     private const int MostNames = 5;
 
+    public bool AreMostTooNarrow { get; private set; }
+
     public async Task RunAsync(CancellationToken cancel)
     {
         await NextRoundAsync(cancel);
@@ -35,6 +37,7 @@ internal sealed class PathMtuProber(
                 await Task.WhenAll(results, NextRoundAsync(cancel));
                 lost.AddRange((await results).OfType<string>());
             }
+            AreMostTooNarrow = 2 * lost.Count > routes.Current.DistinctBy(route => route.Address).Count();
             var links = string.Join("; ", lost.Order(StringComparer.Ordinal).Take(MostNames));
             await (
                 lost.Count == 0

@@ -21,6 +21,9 @@ internal sealed class PodPathProber(
     /// <summary>A node that has just joined needs a moment to set up its end.</summary>
     private const int Attempts = 4;
 
+    /// <summary>Of the routes that can be probed.</summary>
+    public bool AreMostBroken { get; private set; }
+
     public async Task RunAsync(CancellationToken cancel)
     {
         await catalog.WaitForSyncAsync(cancel);
@@ -29,6 +32,8 @@ internal sealed class PodPathProber(
         {
             var broken = await ProbeAllAsync(cancel);
             misses = broken.ToDictionary(b => b.Route.Range, b => Math.Min(misses.GetValueOrDefault(b.Route.Range) + 1, Attempts));
+            AreMostBroken =
+                misses.Values.Count(count => count == Attempts) is > 0 and var lasting && 2 * lasting > routes.Current.Count(HasGateway);
             // Any sooner, a restart would withdraw a report that still holds.
             if (pass > Attempts)
                 await condition.ReportAsync(broken.FindAll(b => misses[b.Route.Range] == Attempts), cancel);

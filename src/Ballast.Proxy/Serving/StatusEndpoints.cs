@@ -17,6 +17,7 @@ internal sealed class StatusEndpoints(
     KernelSettings settings,
     ClusterNodes nodes,
     NodeProber prober,
+    ApiContact api,
     Func<IPAddress, bool> hasProbePod,
     Func<IReadOnlyList<AddressReport>> virtualAddresses,
     TimeProvider time
@@ -25,12 +26,6 @@ internal sealed class StatusEndpoints(
     /// <summary>The rules of Services and policies are in the kernel, and the pods' traffic passes them.</summary>
     public bool IsReady => !rules.IsStuck && rules.Age is not null && policiesAreReady() && settings.BridgeFailure is null;
 
-    /// <summary>Load balancers ask /healthz, and should drain a node that is about to be deleted (KEP-3836).</summary>
-    private bool IsEligible =>
-        nodes.Own is { } node
-            ? node.Metadata.DeletionTimestamp is null && node.Spec?.Taints?.Any(t => t.Key == "ToBeDeletedByClusterAutoscaler") != true
-            : !nodes.HasSynced; // Without the API, the last rules still work.
-
     public Task HealthAsync(HttpContext http)
     {
         var now = time.GetUtcNow().UtcDateTime;
@@ -38,8 +33,8 @@ internal sealed class StatusEndpoints(
         switch (http.Request.Path.Value)
         {
             case "/healthz":
-                details["nodeEligible"] = IsEligible;
-                return AnswerAsync(!rules.IsStuck && IsEligible, ProxyMetrics.Healthz);
+                details["nodeEligible"] = nodes.IsOwnEligible;
+                return AnswerAsync(!rules.IsStuck && nodes.IsOwnEligible, ProxyMetrics.Healthz);
             case "/livez":
                 return AnswerAsync(!rules.IsStuck, ProxyMetrics.Livez);
             case "/readyz":
@@ -47,13 +42,18 @@ internal sealed class StatusEndpoints(
                 details["unreachable"] = new JsonArray([.. prober.Unreachable.Where(IsAddress).Select(a => JsonValue.Create(a))]);
                 if (http.Request.Query.ContainsKey("verbose"))
                     details["virtualAddresses"] = JsonSerializer.SerializeToNode(virtualAddresses(), JsonSerializerOptions.Web);
+                details["stale"] = api.Failure;
                 details["reason"] = settings.BridgeFailure;
                 return AnswerAsync(IsReady, null);
+            case "/apiz":
+                return AnswerForApiAsync();
             case "/probez":
                 return AnswerAsync(Parsed.Address(http.Request.Query["address"]) is { } address && hasProbePod(address), null);
             default:
                 return NotFoundAsync(http);
         }
+
+        async Task AnswerForApiAsync() => await AnswerAsync(await api.IsSteadyAsync(), null);
 
         Task AnswerAsync(bool healthy, Prometheus.Counter? answers)
         {

@@ -23,6 +23,18 @@ public sealed class VirtualAddressProblemsTests
         Assert.Equal(answers == false, found?.IsCritical == true);
     }
 
+    [Theory]
+    [InlineData(true, "the virtual address 192.0.2.1 is on a broken node")]
+    [InlineData(false, null)]
+    public void A_broken_node_is_named_if_it_holds_the_address(bool holds, string? summary) =>
+        Assert.Equal(
+            summary,
+            VirtualAddressProblems
+                .OfPool([("a", new("192.0.2.1", holds, true) { Obstacle = "why" }), ("b", new("192.0.2.1", !holds, true))])
+                .SingleOrDefault()
+                ?.Summary
+        );
+
     [Fact]
     public void A_node_that_alone_hears_no_holder_does_not_make_an_address_vacant() =>
         Assert.Empty(

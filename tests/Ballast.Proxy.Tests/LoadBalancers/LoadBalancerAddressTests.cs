@@ -56,6 +56,27 @@ public sealed class LoadBalancerAddressTests(Lab lab) : LabTest(lab)
     }
 
     [Fact]
+    public async Task It_leaves_a_node_whose_firewall_forwards_nothing()
+    {
+        const string Address = "192.168.0.210";
+        await Api.EndpointsAsync("firewall", $"{A}, {C}");
+        await PutAsync("firewall", "10.96.0.210", Address, AssignedAddresses.FromPool, [80], "Local");
+        var first = await HolderAsync(Address);
+
+        await Lab[first].RunAsync("nft", "table inet wall { chain forward { type filter hook forward priority 0; drop; }; }");
+        try
+        {
+            await Eventually.TrueAsync(async () => await HolderAsync(Address) != first, "another holder", TimeSpan.FromSeconds(40));
+            await Outside.GetsAsync($"{Address}:80", first == "node-1" ? "c" : "a");
+        }
+        finally
+        {
+            await Lab[first].RunAsync("nft", "delete table inet wall");
+        }
+        await Lab.ReportsAsync(first, "False", Proxy.Nodes.NetworkFailures.Type);
+    }
+
+    [Fact]
     public async Task With_the_policy_Local_it_follows_the_pod_which_sees_its_client()
     {
         const string Address = "192.168.0.203";

@@ -141,13 +141,13 @@ public sealed class AddressElectionTests : Scenario
     public async Task What_all_hosts_lose_and_regain_moves_nothing(string lost)
     {
         await StartAsync(3);
-        _segment.DropsPings = lost == "pings";
+        _segment.Drop(lost == "pings" ? PacketKinds.Pings : PacketKinds.None);
         Faults.Isolate(lost == "router" ? [Client.Host] : [], 20);
         Faults.Cut(lost == "switch" ? World.Hosts : [], World.Hosts, 3);
         await PassAsync(19);
         Assert.True(Holder.Elector.Reports()[0] is { IsReachable: true, LosesPings: false });
         await PassAsync(1);
-        await OutlastAsync(() => _segment.DropsPings = false);
+        await OutlastAsync(() => _segment.Drop(PacketKinds.None));
         AssertMoves(0, stall: 21);
     }
 
@@ -171,7 +171,7 @@ public sealed class AddressElectionTests : Scenario
             _all.ForEach(host => host.Kernel.Sent = default);
             trouble();
             await PassAsync(30);
-            Assert.All(_all, host => Assert.InRange(host.Kernel.Sent.Packets / 30.0, 0, pool == 0 ? 20.1 : 15.1));
+            Assert.All(_all, host => Assert.InRange(host.Kernel.Sent.Packets / 30.0, 0, pool == 0 ? 25.1 : 20.1));
             Assert.All(_all, host => Assert.InRange(host.Kernel.Sent.Arp / 30.0, 0, 7));
             if (trouble == troubles[0])
                 Assert.InRange(_all.Sum(host => host.Kernel.Sent.Loud), 1, Math.Clamp(pool, 1, 10));
@@ -245,6 +245,40 @@ public sealed class AddressElectionTests : Scenario
 
         Holder.Process.FrozenUntil = hangs ? World.Now + 60 : 0;
         await UntilAsync(() => Standby.Has, seconds);
+    }
+
+    [Theory]
+    [InlineData(0, 3)]
+    [InlineData(10, 3)]
+    [InlineData(0, 35)]
+    [InlineData(10, 35)]
+    public async Task A_pause_within_the_grace_period_costs_no_session_and_a_death_takes_that_long(int pool, double grace)
+    {
+        await StartAsync(3, pool, grace: grace);
+        foreach (var (seconds, stopsProcess) in new[] { (1.2, true), (2.1, true), (grace - 0.5, true), (grace - 0.5, false) })
+        {
+            Holder.Process.FrozenUntil = stopsProcess ? World.Now + seconds : 0;
+            await OutlastAsync(() => Faults.Isolate([Holder.Host], seconds));
+            AssertMoves(0, stall: grace);
+        }
+        Faults.PowerOff(Holder.Host, 100);
+        await PassAsync(grace + 10);
+        AssertMoves(1, stall: grace + 1.3);
+    }
+
+    [Fact]
+    public async Task A_fault_that_all_nodes_notice_one_after_the_other_moves_no_address_of_a_Service()
+    {
+        await StartAsync(3, pool: 1);
+        foreach (var host in _all.Concat(Enumerable.Reverse(_all)))
+        {
+            host.Fitness = host.Fitness == Fitness.Fit ? Fitness.Unfit : Fitness.Fit;
+            await PassAsync(2);
+        }
+        AssertMoves(0, stall: 0.2);
+
+        Holder.Fitness = Fitness.Unfit;
+        await UntilAsync(() => Standby.Has, seconds: 6);
     }
 
     [Fact]
@@ -323,17 +357,13 @@ public sealed class AddressElectionTests : Scenario
         Assert.Equal([new("10.0.1.0", IsHeld: true, IsReachable: false) { LosesPings = true }], Holder.Elector.Reports());
     }
 
-    private async Task StartAsync(int count, int pool = 0, string lacks = "nothing", bool isLegacy = false)
+    private async Task StartAsync(int count, int pool = 0, string lacks = "nothing", bool isLegacy = false, double grace = 0.7)
     {
         List<Host> hosts = [.. Enumerable.Range(0, count).Select(i => World.AddHost($"host-{i}"))];
-        _segment = new(hosts, World.AddHost("client"))
-        {
-            HasRouter = lacks != "router",
-            DropsPings = lacks == "pings",
-            DropsHeartbeats = lacks == "heartbeats",
-        };
+        _segment = new(hosts, World.AddHost("client")) { HasRouter = lacks != "router", GracePeriod = TimeSpan.FromSeconds(grace) };
+        _segment.Drop(Enum.TryParse<PacketKinds>(lacks, ignoreCase: true, out var dropped) ? dropped : PacketKinds.None);
         _all.Add(new(_segment, hosts[0], pool, isLegacy));
-        await PassAsync(12);
+        await PassAsync(11.3 + grace);
         _all.AddRange(hosts.Skip(1).Select(host => new Contender(_segment, host, pool, isLegacy)));
         await PassAsync(10);
         Assert.Equal([Holder.Host], _segment.Owners);

@@ -37,8 +37,32 @@ public sealed class LinkStateTests
     public async Task Clients_stay_or_move_once_in_all_states(int candidates) =>
         AssertNone(await ViolationsAsync(candidates, Enumerable.Range(0, States)));
 
+    /// <param name="ports">A bit for each host whose port filters.</param>
+    /// <param name="legacy">The host that runs 0.10.0.</param>
+    [Theory]
+    [InlineData(0b111, null)]
+    [InlineData(0b001, null)]
+    [InlineData(0b110, null)]
+    [InlineData(0b111, 1)]
+    public async Task Whatever_kinds_of_packets_are_dropped_one_holder_stays_and_is_replaced_when_it_dies(int ports, int? legacy)
+    {
+        var networks =
+            from kinds in Enumerable.Range(0, (int)PacketKinds.All + 1)
+            from pool in Enumerable.Range(0, 2)
+            from first in (int[])[0, 2]
+            select new Filter((PacketKinds)kinds, ports, pool, first, legacy);
+        List<string> violations = [];
+        foreach (var (seed, filter) in networks.Index())
+        {
+            using var world = new World(seed) { Drift = 0.01 };
+            if (await PlayAsync(world, filter) is { } violation)
+                violations.Add($"{filter}: {violation}\n{string.Join('\n', world.Trace.Last.TakeLast(8))}");
+        }
+        AssertNone(violations);
+    }
+
     [Fact]
-    public async Task The_election_of_the_last_release_fails_in_all_three_ways()
+    public async Task The_election_of_0_10_0_fails_in_all_three_ways()
     {
         var violations = await ViolationsAsync(3, Some, isLegacy: true);
 
@@ -101,4 +125,41 @@ public sealed class LinkStateTests
         return segment.Problem
             ?? (isSolvable && !isMisled && client.Moves + client.Resets > 0 ? "the client was moved after the fault" : null);
     }
+
+    private static async Task<string?> PlayAsync(World world, Filter filter)
+    {
+        List<Host> hosts = [.. Enumerable.Range(0, 3).Select(i => world.AddHost($"{i}"))];
+        var segment = new Segment(hosts, world.AddHost("router"));
+        foreach (var host in hosts.OrderBy(host => host.Index != filter.First))
+        {
+            segment[host].Drops = (filter.Ports >> host.Index & 1) == 1 ? filter.Drops : PacketKinds.None;
+            _ = new Contender(segment, host, filter.Pool, isLegacy: host.Index == filter.Legacy);
+            await world.RunAsync(world.Between(12, 13));
+        }
+        // Hosts that have heard nothing of each other meet by taking the address.
+        var most =
+            filter.Drops.HasFlag(PacketKinds.Heartbeats) || filter.Legacy is not null ? 10
+            : filter.Ports == 0b111 ? 1
+            : 2;
+        if (await SettleAsync() is { } violation)
+            return violation;
+        new Faults(world).PowerOff(segment.Client.Target!, 1000);
+        return await SettleAsync() is { } later ? $"after the holder's death, {later}" : null;
+
+        // A standby for a Service's address trusts a kernel for a minute.
+        async Task<string?> SettleAsync()
+        {
+            var (client, seconds) = (segment.Client, filter.Pool > 0 ? 70 : 15);
+            await world.RunAsync(seconds);
+            var resets = client.Resets;
+            client.StartCounting();
+            await world.RunAsync(Math.Max(35, seconds));
+            return segment.Problem
+                ?? (
+                    resets > most || client.Moves > 0 || client.LongestStall > 1 ? $"{resets} resets, and then {client.Moves} moves" : null
+                );
+        }
+    }
+
+    private sealed record Filter(PacketKinds Drops, int Ports, int Pool, int First, int? Legacy);
 }

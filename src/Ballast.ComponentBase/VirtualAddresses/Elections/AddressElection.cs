@@ -138,7 +138,10 @@ internal sealed class AddressElection
     {
         if (_view.Clock.Now - _keptAt < KeepEvery && !_view.Clock.IsBehind)
             return;
-        _view.Link.Keep(_vip, OutlivesProcess ? RestartGrace.Period : Candidacy.Lifetime);
+        _view.Link.Keep(
+            _vip,
+            OutlivesProcess ? RestartGrace.Period : Candidacy.Lifetime + TimeSpan.FromSeconds((_view.ExtraGrace + 999) / 1000)
+        );
         if (_keptAt is null)
             _log.LogInformation("Added {Address} to {Interface} on this host: {Reason}", _vip, _vip.Interface, reason);
         _keptAt = _view.Clock.Now;

@@ -45,11 +45,15 @@ internal sealed class Announcer(IReadOnlyList<AddressElection> elections, LinkVi
         return true;
     }
 
-    /// <summary>The heartbeats that 0.10.0 reads.</summary>
-    public void SendQuietly()
+    /// <summary>The heartbeats for candidates that get no others. Neighbours ignore them, unless nothing else gets through.</summary>
+    public void SendInPlaceOfHeartbeats()
     {
-        foreach (var held in elections.Where(e => e.Tenure is not null && (!e.OutlivesProcess || _clock.Since(_legacyAt) < LegacyLasts)))
-            view.Link.Announce(held.Address, held.Standing.IsFit, quietly: true);
+        foreach (var held in elections.Where(election => election.Tenure is not null))
+        {
+            var isLoud = held.Claims.Unheard.Exist && held.Standing.Reach > Reach.None;
+            if (isLoud || !held.OutlivesProcess || _clock.Since(_legacyAt) < LegacyLasts)
+                view.Link.Announce(held.Address, held.Standing.IsFit, quietly: !isLoud);
+        }
     }
 
     private void PlanReminders()

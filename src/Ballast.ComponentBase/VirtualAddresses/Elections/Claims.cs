@@ -14,6 +14,8 @@ internal sealed class Claims(LinkView view)
     private Claim? _broadcast;
     private (Announcement? Last, int Count, long At) _announced;
 
+    public UnheardRivals Unheard { get; } = new(view);
+
     public long HeardAt { get; private set; } = view.Clock.Now;
 
     public bool IsOnlyRelayed { get; private set; }
@@ -27,6 +29,9 @@ internal sealed class Claims(LinkView view)
 
     /// <summary>When another host last led the neighbours to itself.</summary>
     public long DivertedAt { get; private set; } = ElectionClock.Never;
+
+    /// <summary>The announcement that did so.</summary>
+    public Announcement? Diversion { get; private set; }
 
     /// <summary>The word of a holder that sends no heartbeats: it is of 0.10.0 or older, or the network drops them.</summary>
     public Announcement? Legacy => _announced.Count > 1 && _clock.Since(_announced.At) < ElectionClock.Late ? _announced.Last : null;
@@ -51,6 +56,7 @@ internal sealed class Claims(LinkView view)
     /// <param name="claim">Null if the heartbeat has none, or this host's own.</param>
     public void Note(Heartbeat heartbeat, Claim? claim)
     {
+        Unheard.Note(heartbeat);
         if (!heartbeat.IsRelayed && _announced.Last?.Sender == heartbeat.Sender)
             _announced = default;
         _entries.RemoveAll(entry => _clock.Since(entry.At) > OldestEcho * ElectionClock.Beat);
@@ -71,11 +77,12 @@ internal sealed class Claims(LinkView view)
 
     public void Note(Announcement announcement)
     {
+        Unheard.Note(announcement);
         var goesOn = _announced.Last is not null && _clock.Since(_announced.At) < ElectionClock.Silence;
         _announced = (announcement, goesOn && !view.Peers.Hears(announcement.Sender) ? 2 : 1, _clock.Now);
         (HeardAt, LastHolder) = (_clock.Now, announcement.Sender);
         if (!announcement.IsQuiet)
-            DivertedAt = _clock.Now;
+            (DivertedAt, Diversion) = (_clock.Now, announcement);
     }
 
     public void Note(NeighbourReply reply) => NoteKernelOf(LastHolder ??= reply.Sender);

@@ -16,9 +16,9 @@ internal sealed class LinkElection
     private readonly Question[] _questions;
     private readonly ILogger _log;
 
-    public LinkElection(ILink link, TimeProvider time, ILogger log)
+    public LinkElection(ILink link, TimeProvider time, ILogger log, TimeSpan? gracePeriod = null)
     {
-        (_view, _log) = (new(link, _elections.ContainsKey, time), log);
+        (_view, _log) = (new(link, _elections.ContainsKey, gracePeriod ?? VipGracePeriod.Default, time), log);
         (_heartbeats, _announcer) = (new(Elections, _view), new(Elections, _view));
         _questions =
         [
@@ -60,7 +60,7 @@ internal sealed class LinkElection
         {
             _heartbeats.Broadcast();
             if (_heartbeats.AreSent)
-                _announcer.SendQuietly();
+                _announcer.SendInPlaceOfHeartbeats();
         }
         _announcer.SendTakeovers();
         if (_heartbeats.IsNeeded)

@@ -5,13 +5,17 @@ namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 /// <summary>What the elections of all addresses on a link share.</summary>
 internal sealed class LinkView
 {
-    public LinkView(ILink link, Func<IPAddress, bool> isVirtual, TimeProvider time)
+    public LinkView(ILink link, Func<IPAddress, bool> isVirtual, TimeSpan gracePeriod, TimeProvider time)
     {
+        ExtraGrace = (int)(gracePeriod - VipGracePeriod.Default).TotalMilliseconds;
         (Link, Clock) = (link, new(time));
         Peers = new(link.Hardware, Clock);
         Witnesses = new(link, Peers, isVirtual, Clock);
-        Reachability = new(link, Peers, Witnesses, Clock);
+        Reachability = new(link, Peers, Witnesses, ExtraGrace, Clock);
     }
+
+    /// <summary>By how many milliseconds the <see cref="VipGracePeriod"/> is longer than its default.</summary>
+    public int ExtraGrace { get; }
 
     public ILink Link { get; }
 

@@ -37,6 +37,9 @@ internal sealed class Peers(long own, ElectionClock clock)
     /// <summary>Those that it misses would be a majority.</summary>
     public bool IsInMinority => Missing.Count > Heard.Count + 1;
 
+    /// <summary>Ever, by broadcast: so the link carries heartbeats.</summary>
+    public bool HasHeardAny { get; private set; }
+
     public IEnumerable<Peer> All => _all.Values;
 
     public bool Hears(long host) => _all.TryGetValue(host, out var peer) && clock.Since(peer.HeardAt) < ElectionClock.Silence;
@@ -65,6 +68,7 @@ internal sealed class Peers(long own, ElectionClock clock)
         foreach (var gone in Missing.Where(peer => clock.Since(peer.KnownAt) > memory))
             _all.Remove(gone.Last.Sender);
         Heard = [.. All.Where(peer => clock.Since(peer.HeardAt) < ElectionClock.Late)];
+        HasHeardAny |= Heard.Count > 0;
         Missing = [.. All.Where(peer => clock.Since(peer.HeardAt) >= ElectionClock.Late)];
     }
 

@@ -5,7 +5,7 @@ namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 /// <summary>
 /// A host's proof that traffic reaches it and is answered. Only kernels give it, so no slow process elsewhere can withhold it.
 /// </summary>
-internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses, ElectionClock clock)
+internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses, int extraGrace, ElectionClock clock)
 {
     /// <summary>Long enough to try each witness.</summary>
     private const int ProofLasts = 1500;
@@ -33,7 +33,7 @@ internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses,
     public long SteadyFor => clock.Since(_changedAt);
 
     /// <summary>So long that no client can still be waiting for this host.</summary>
-    public bool IsLongLost => Standing.Reach == Reach.None && SteadyFor >= 3000;
+    public bool IsLongLost => Standing.Reach == Reach.None && SteadyFor >= 3000 + extraGrace;
 
     /// <summary>
     /// For how long since a moment this host has been answered without a break. Only that time counts as another's silence.

@@ -66,7 +66,7 @@ internal sealed class Standby(IPAddress address, Candidacy candidacy, Claims cla
     }
 
     private bool IsVacant() =>
-        view.Reachability.AnsweredFor(SignOfLifeAt) >= Silence
+        view.Reachability.AnsweredFor(SignOfLifeAt) >= Silence + view.ExtraGrace
         && view.Reachability.IsProvenAfter(SignOfLifeAt + ElectionClock.Late)
         && (!AwaitsRestart || claims.LastHolder is not null || (ProbedAt >= 0 && _clock.Since(ProbedAt) > 0));
 
@@ -76,6 +76,12 @@ internal sealed class Standby(IPAddress address, Candidacy candidacy, Claims cla
             return null;
         if (holder.Fitness == Fitness.None)
             return "its holder hands it on";
+        // After a pause, a holder has to prove everything again.
+        var grace =
+            view.ExtraGrace
+            + (holder.Fitness == Fitness.Unfit && own.Network <= holder.Network ? candidacy.UnfitGrace.TotalMilliseconds : 0);
+        if (holder.Fitness != Fitness.Backup && _clock.Since(since) < grace)
+            return null;
         if (own.Fitness > holder.Fitness && (candidacy.IsPrompt() || _clock.Since(since) >= LongUnfit))
             return "its holder is less fit";
         return own.Network > holder.Network && view.Reachability.SteadyFor >= Steady && view.Reachability.IsProvenAfter(since)

@@ -9,10 +9,14 @@ internal sealed class Tenure(uint term, Claims claims, LinkView view)
     /// <summary>Time for a rival's claim to come, and to win, before the neighbours are told.</summary>
     private const int ClaimsMeet = 600;
 
+    /// <summary>So many announcements in a row are the heartbeats of a rival that does not hear this host's.</summary>
+    private const int Insistent = 5;
+
     private readonly ElectionClock _clock = view.Clock;
     private long _doubtedAt = term == 0 || view.Peers.AreMostlyMissing ? view.Clock.Now : ElectionClock.Never;
     private bool _isUnconfirmed = view.Peers.AreMostlyMissing;
     private int _repeats;
+    private int _diversions;
 
     /// <summary>An announcement at the takeover, or during a doubt, may have been lost.</summary>
     private long _remindAt = view.Clock.Now + 3 * DoubtLasts;
@@ -40,6 +44,15 @@ internal sealed class Tenure(uint term, Claims claims, LinkView view)
         _isUnconfirmed &= view.Peers.AreMostlyMissing;
         if (claims.Legacy is { } legacy && (_clock.HasHung || LosesTo(legacy, own)))
             return false;
+        _diversions =
+            isDiverted ? _diversions + 1
+            : _clock.Since(claims.DivertedAt) < ElectionClock.Late ? _diversions
+            : 0;
+        if (_diversions >= Insistent)
+        {
+            claims.Unheard.NoteInsistence();
+            return !LosesTo(claims.Diversion!, own);
+        }
         foreach (var rival in claims.New)
         {
             var claim = Claim(own, sequence: 0);

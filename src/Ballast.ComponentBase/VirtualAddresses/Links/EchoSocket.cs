@@ -8,7 +8,7 @@ namespace Ballast.ComponentBase.VirtualAddresses.Links;
 /// <summary>ICMP echo on one interface: pings of full size, and heartbeats inside requests, which most firewalls let in.</summary>
 internal sealed class EchoSocket(InterfaceFacts link) : IDisposable
 {
-    private const int HeaderLength = 8;
+    public const int HeaderLength = 8;
 
     private readonly RawSocket _icmp = new(link.IsIPv6 ? ProtocolType.IcmpV6 : ProtocolType.Icmp, link);
 
@@ -21,17 +21,20 @@ internal sealed class EchoSocket(InterfaceFacts link) : IDisposable
     /// <summary>An address of this host that a ping has just gone to, as after another process has taken a neighbour's.</summary>
     private IPAddress? _looped;
 
-    private (byte Request, byte Reply, byte Protocol) Icmp => link.IsIPv6 ? ((byte)128, (byte)129, (byte)58) : ((byte)8, (byte)0, (byte)1);
+    private (byte Request, byte Reply, byte Protocol) Icmp => IcmpOf(link);
+
+    private static (byte Request, byte Reply, byte Protocol) IcmpOf(InterfaceFacts link) =>
+        link.IsIPv6 ? ((byte)128, (byte)129, (byte)58) : ((byte)8, (byte)0, (byte)1);
 
     /// <summary>Jumbo frames are left out, because a neighbour that takes none is served all the same.</summary>
     public static int FullPayload(int mtu, IPAddress to) =>
         Math.Min(mtu, 1500) - HeaderLength - (to.AddressFamily == AddressFamily.InterNetworkV6 ? 40 : 20);
 
-    public void Ping(IPAddress to, int mtu) => _icmp.Send(Request(_id, new byte[FullPayload(mtu, to)]), to);
+    public void Ping(IPAddress to, int mtu) => _icmp.Send(Request(link, _id, new byte[FullPayload(mtu, to)]), to);
 
     public void Relay(byte[] heartbeat, IPAddress from, IPAddress to, IPAddress via)
     {
-        var request = Request([.. _id.Select(part => (byte)~part)], heartbeat);
+        var request = Request(link, [.. _id.Select(part => (byte)~part)], heartbeat);
         _routed.Send(IPPacket.Of(from, to, Icmp.Protocol, request, checksumAt: link.IsIPv6 ? 2 : null), via);
     }
 
@@ -43,9 +46,9 @@ internal sealed class EchoSocket(InterfaceFacts link) : IDisposable
         _routed.Dispose();
     }
 
-    private byte[] Request(byte[] id, byte[] payload)
+    public static byte[] Request(InterfaceFacts link, byte[] id, byte[] payload)
     {
-        byte[] request = [Icmp.Request, 0, 0, 0, .. id, .. payload];
+        byte[] request = [IcmpOf(link).Request, 0, 0, 0, .. id, .. payload];
         if (!link.IsIPv6)
             BigEndian.Bytes(IPPacket.Checksum(request), 2).CopyTo(request, 2);
         return request;
@@ -53,7 +56,7 @@ internal sealed class EchoSocket(InterfaceFacts link) : IDisposable
 
     private Packet? Read(ReadOnlySpan<byte> icmp, IPAddress from, IPAddress to)
     {
-        if (icmp.Length < HeaderLength)
+        if (icmp.Length < HeaderLength || icmp[4..].StartsWith(HeartbeatGroup.EchoId))
             return null;
         if (!icmp[4..HeaderLength].SequenceEqual(_id))
             return icmp[0] == Icmp.Request ? HeartbeatFormat.Read(icmp[HeaderLength..], link.AddressLength, isRelayed: true) : null;

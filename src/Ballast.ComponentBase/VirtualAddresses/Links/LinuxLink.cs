@@ -15,6 +15,7 @@ internal sealed class LinuxLink : ILink
     private readonly InterfaceFacts _facts;
     private readonly TimeProvider _time;
     private readonly PacketSocket _heartbeats;
+    private readonly HeartbeatGroup _group;
     private readonly INeighbourProtocol _neighbours;
     private readonly EchoSocket _echo;
     private readonly InterfaceTables _tables;
@@ -25,7 +26,7 @@ internal sealed class LinuxLink : ILink
 
     private LinuxLink(InterfaceFacts facts, TimeProvider time)
     {
-        (_facts, _time, _heartbeats) = (facts, time, new(HeartbeatEtherType, facts));
+        (_facts, _time, _heartbeats, _group) = (facts, time, new(HeartbeatEtherType, facts), new(facts));
         (_neighbours, _echo, _tables, _addresses) = (INeighbourProtocol.On(facts), new(facts), new(facts), new(facts.Index));
     }
 
@@ -60,14 +61,22 @@ internal sealed class LinuxLink : ILink
             Reread();
         // Read first and returned last, so that no announcement overtakes its heartbeat.
         var neighbours = _neighbours.Receive();
+        var copies = _group.Receive();
         var heartbeats = _heartbeats.Receive(frame => HeartbeatFormat.Read(frame, _facts.AddressLength, isRelayed: false));
-        return [.. heartbeats.Concat(_echo.Receive()).Where(packet => (packet as Heartbeat)?.Sender != Hardware), .. neighbours];
+        return
+        [
+            .. copies.Concat(heartbeats).Concat(_echo.Receive()).Where(packet => (packet as Heartbeat)?.Sender != Hardware),
+            .. neighbours,
+        ];
     }
 
     public void Broadcast(Heartbeat heartbeat)
     {
         foreach (var payload in HeartbeatFormat.Write(heartbeat, _facts.AddressLength))
+        {
             _heartbeats.Send(PacketSocket.Everybody, payload);
+            _group.Send(payload);
+        }
     }
 
     public void Relay(Heartbeat heartbeat, IPAddress to, IPAddress via)
@@ -101,6 +110,7 @@ internal sealed class LinuxLink : ILink
     public void Dispose()
     {
         _heartbeats.Dispose();
+        _group.Dispose();
         _neighbours.Dispose();
         _echo.Dispose();
         _tables.Dispose();

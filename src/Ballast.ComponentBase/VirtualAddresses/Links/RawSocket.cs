@@ -17,7 +17,7 @@ internal sealed class RawSocket : IDisposable
     private readonly bool _isIPv6;
 
     /// <exception cref="UsageException">The kernel refuses; most likely this process lacks CAP_NET_RAW.</exception>
-    public RawSocket(ProtocolType protocol, InterfaceFacts link)
+    public RawSocket(ProtocolType protocol, InterfaceFacts link, IPAddress? group = null)
     {
         _isIPv6 = link.IsIPv6;
         try
@@ -27,6 +27,8 @@ internal sealed class RawSocket : IDisposable
                 Blocking = false,
             };
             _socket.SetRawSocketOption(SOL_SOCKET, SO_BINDTODEVICE, Encoding.UTF8.GetBytes(link.Name));
+            if (group is not null)
+                Join(group, link.Index);
             if (!_isIPv6)
                 return;
             _socket.SetSocketOption(SocketOptionLevel.IPv6, SocketOptionName.PacketInformation, true);
@@ -88,4 +90,13 @@ internal sealed class RawSocket : IDisposable
     }
 
     public void Dispose() => _socket.Dispose();
+
+    private void Join(IPAddress group, int link)
+    {
+        _socket.MulticastLoopback = false;
+        if (_isIPv6)
+            _socket.SetSocketOption(SocketOptionLevel.IPv6, SocketOptionName.AddMembership, new IPv6MulticastOption(group, link));
+        else
+            _socket.SetSocketOption(SocketOptionLevel.IP, SocketOptionName.AddMembership, new MulticastOption(group, link));
+    }
 }

@@ -97,15 +97,28 @@ public sealed class AnnouncerTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_Services_address_is_announced_quietly_only_to_a_host_of_the_old_release(bool probes)
+    public void A_Services_address_is_announced_quietly_only_to_a_host_that_sends_no_heartbeats(bool probes)
     {
         using var link = new ScriptedLink(areOfServices: true);
         Settle(link, Peer(1), new AddressProbe(Vip, Sender: 1));
         Assert.Equal(0, link.QuietAnnouncements);
 
-        link.Run(1000, Peer(1), probes ? new AddressProbe(Vip, Sender: 2) : new Announcement(Vip, 2, IsFit: true, IsQuiet: false));
+        link.Run(1000, Peer(1), probes ? new AddressProbe(Vip, Sender: 2) : new Announcement(Vip, 2, IsFit: true, IsQuiet: true));
 
         Assert.InRange(link.QuietAnnouncements, 4, 5);
+    }
+
+    [Fact]
+    public void A_rival_of_which_only_announcements_arrive_gets_those_as_heartbeats_until_it_is_heard()
+    {
+        Settle(_link, Peer(1));
+        _link.Run(400, Peer(1), new Announcement(Vip, 2, IsFit: true, IsQuiet: false));
+        _link.Run(10_000, Peer(1));
+        Assert.InRange(_link.Announcements.Count, 50, 60);
+
+        _link.Announcements.Clear();
+        _link.Run(10_000, Peer(1), Peer(2));
+        Assert.InRange(_link.Announcements.Count, 0, 2);
     }
 
     private static void Settle(ScriptedLink link, params Packet[] heard)

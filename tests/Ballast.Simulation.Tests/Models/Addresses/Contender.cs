@@ -12,7 +12,12 @@ internal sealed class Contender
         (Process, Kernel) = (new(host, "vip"), segment[host]);
         host.LostPower += () => Process.FrozenUntil = 1e9;
         Elector = segment.ElectorIn(Process);
-        var candidacy = new Candidacy(() => Fitness) { IsPrompt = () => IsPrompt, Grace = pool > 0 ? new(() => true, () => false) : null };
+        var candidacy = new Candidacy(() => Fitness)
+        {
+            IsPrompt = () => IsPrompt,
+            UnfitGrace = TimeSpan.FromSeconds(pool > 0 ? 5 : 0),
+            Grace = pool > 0 ? new(() => true, () => false) : null,
+        };
         var runs = Enumerable.Range(0, Math.Max(1, pool)).Select(i => Elector.RunAsync(Segment.VipNumber(i), candidacy, Stop.Token));
         Run = Process.ObserveAsync(isLegacy ? new LegacyHolder(Kernel, Process, pool > 0).RunAsync(Stop.Token) : Task.WhenAll(runs));
     }

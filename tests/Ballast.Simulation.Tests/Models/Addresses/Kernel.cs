@@ -23,6 +23,9 @@ internal sealed class Kernel : ILink
 
     public Host Host { get; }
 
+    /// <summary>Of what it sends.</summary>
+    public PacketKinds Drops { get; set; }
+
     public bool HasLostRoute { get; set; }
 
     public bool LosesLargePackets { get; set; }
@@ -74,8 +77,9 @@ internal sealed class Kernel : ILink
 
     public void Broadcast(Heartbeat heartbeat)
     {
-        Count();
-        if (!_segment.DropsHeartbeats)
+        Count(); // the frame
+        Count(); // its copy
+        if (Passes(PacketKinds.Heartbeats))
             _segment.Broadcast(this, heartbeat);
     }
 
@@ -83,22 +87,23 @@ internal sealed class Kernel : ILink
     {
         Count();
         var receiver = At(to)?.Host ?? _segment.Client.Target;
-        if (via.Equals(Router) && receiver is not null && receiver != Host && !_segment.DropsPings)
+        if (via.Equals(Router) && receiver is not null && receiver != Host && Passes(PacketKinds.Pings))
             World.Network.Send(Host, _segment.Client.Host, () => _segment.Send(At(via)!, _segment[receiver], heartbeat));
     }
 
     public void Ping(IPAddress neighbour)
     {
         Count();
-        if (At(neighbour) is { LosesLargePackets: false } to && !LosesLargePackets && !_segment.DropsPings)
+        if (At(neighbour) is { LosesLargePackets: false } to && !LosesLargePackets && Passes(PacketKinds.Pings))
             World.Network.Send(Host, to.Host, () => _segment.Send(to, this, new EchoReply(neighbour)));
     }
 
     public void Solicit(IPAddress neighbour) => SendArp(new NeighbourRequest(neighbour, Host.Address));
 
-    public void Probe(IPAddress address, long? holder) => SendArp(new AddressProbe(address, Hardware));
+    public void Probe(IPAddress address, long? holder) => SendArp(new AddressProbe(address, Hardware), PacketKinds.Probes);
 
-    public void Announce(IPAddress address, bool isFit, bool quietly) => SendArp(new Announcement(address, Hardware, isFit, quietly));
+    public void Announce(IPAddress address, bool isFit, bool quietly) =>
+        SendArp(new Announcement(address, Hardware, isFit, quietly), quietly ? PacketKinds.QuietAnnouncements : PacketKinds.None);
 
     public bool Has(IPAddress address) => World.Now < _expiry.GetValueOrDefault(address);
 
@@ -115,10 +120,13 @@ internal sealed class Kernel : ILink
 
     private Kernel? At(IPAddress address) => _segment.Kernels.FirstOrDefault(kernel => kernel.Host.Address.Equals(address));
 
-    private void SendArp(Packet packet)
+    private bool Passes(PacketKinds kind) => (Drops & kind) == 0;
+
+    private void SendArp(Packet packet, PacketKinds kind = PacketKinds.None)
     {
         Count(arp: 1, loud: packet is Announcement { IsQuiet: false } ? 1 : 0);
-        _segment.Broadcast(this, packet);
+        if (Passes(kind))
+            _segment.Broadcast(this, packet);
     }
 
     private void Count(int arp = 0, int loud = 0) => Sent = (Sent.Packets + 1, Sent.Arp + arp, Sent.Loud + loud);

@@ -29,9 +29,7 @@ internal sealed class Segment
     /// <summary>The client's host is the default gateway, and forwards.</summary>
     public bool HasRouter { get; set; } = true;
 
-    public bool DropsPings { get; set; }
-
-    public bool DropsHeartbeats { get; set; }
+    public TimeSpan GracePeriod { get; init; } = VipGracePeriod.Default;
 
     /// <summary>The sabotage: a holder hears no other.</summary>
     public bool HoldersAreDeaf { get; init; }
@@ -51,9 +49,17 @@ internal sealed class Segment
 
     public static VirtualAddress VipNumber(int number) => new(new IPAddress([10, 0, 1, (byte)number]), 32, "eth0");
 
+    /// <summary>On all ports.</summary>
+    public void Drop(PacketKinds kinds)
+    {
+        foreach (var kernel in Kernels)
+            kernel.Drops = kinds;
+    }
+
     public bool Serves(Host host) => World.Network.Connects(Client.Host, host) && !this[host].LosesLargePackets;
 
-    public AddressElector ElectorIn(Process process) => new(process, process.Log) { OpenLink = _ => this[process.Host].Open() };
+    public AddressElector ElectorIn(Process process) =>
+        new(process, process.Log) { OpenLink = _ => this[process.Host].Open(), GracePeriod = GracePeriod };
 
     public void Send(Kernel from, Kernel to, Packet packet) => World.Network.Send(from.Host, to.Host, () => to.Arrive(packet, from));
 
