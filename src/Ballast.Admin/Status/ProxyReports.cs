@@ -71,7 +71,7 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
         NodeProblems.About(
             node.Name,
             NodeProblems.DaemonSummary(HostProxy.Component, node.Name, "is not ready"),
-            NodeProblems.Line(reason ?? "the rules of Services and network policies are not in the kernel")
+            NodeProblems.Line(reason ?? "the current rules of Services and network policies are not in the kernel")
         );
 
     private static HostProblem Stale(HostStatus node, string why) =>

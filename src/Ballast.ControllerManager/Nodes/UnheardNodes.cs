@@ -40,7 +40,7 @@ internal sealed class UnheardNodes(IKubelets kubelets, IIndex<V1Pod> podsByNode,
 
     /// <summary>The pods that run by the API's account, and do not serve by their kubelet's.</summary>
     public IEnumerable<V1Pod> LostPodsOf(V1Node node) =>
-        _late.GetValueOrDefault(node.Uid())?.Serving is { } serving ? RunningOn(node).Where(pod => !serving.Contains(pod.Uid())) : [];
+        _late.GetValueOrDefault(node.Uid()) is { } host ? RunningOn(node).Where(host.HasLost) : [];
 
     /// <summary>Call it in every pass. It waits for no probe: the next pass has their results.</summary>
     public void Observe(IReadOnlyList<V1Node> nodes, Func<V1Node, bool> isHeard, CancellationToken cancel)
@@ -97,12 +97,14 @@ internal sealed class UnheardNodes(IKubelets kubelets, IIndex<V1Pod> podsByNode,
 
     private sealed class LateHost(long lateSince)
     {
+        /// <summary>The overload makes pods fail their probes for a moment, and their kubelet could not take our mark back.</summary>
+        private const int AnswersForALostPod = 3;
+
+        private ServingPods[] _answers = [];
+
         public long LateSince => lateSince;
 
         public Task<ServingPods?>? Probe { get; set; }
-
-        /// <summary>Null unless the last probe was answered.</summary>
-        public ServingPods? Serving { get; private set; }
 
         public long? ProbedAt { get; set; }
 
@@ -110,12 +112,16 @@ internal sealed class UnheardNodes(IKubelets kubelets, IIndex<V1Pod> podsByNode,
 
         public int Misses { get; private set; }
 
+        public bool HasLost(V1Pod pod) => _answers.Count(answer => !answer.Contains(pod.Uid())) == AnswersForALostPod;
+
         public void TakeResult()
         {
             if (Probe is not { IsCompleted: true })
                 return;
-            Serving = Probe.GetAwaiter().GetResult();
-            (HasAnswered, Misses) = Serving is not null ? (true, 0) : (HasAnswered, Misses + 1);
+            if (Probe.GetAwaiter().GetResult() is { } answer)
+                (HasAnswered, Misses, _answers) = (true, 0, [.. _answers.TakeLast(AnswersForALostPod - 1), answer]);
+            else
+                Misses++;
             Probe = null;
         }
     }

@@ -50,7 +50,7 @@ internal sealed class KubeletServer(
     public async Task RunAsync(CancellationToken cancel)
     {
         var access = new DelegatedAccess(_authority, authentication: api, authorization: api, context);
-        var peers = new PeerEndpoints(options.NodeName, _authority, () => statuses.ServingIn(runtimes.Ordinary), context.Time);
+        var peers = new PeerEndpoints(options.NodeName, _authority, token => statuses.ServingAsync(runtimes.Ordinary, token), context.Time);
         var own = SecureServing.CertificateFrom(options.CertificateFile, options.KeyFile, options.NodeName, options.NodeIP, context);
         Func<X509Certificate2> certificate = () => signed?.Active ?? own();
         _host.ServingCertificate = certificate;

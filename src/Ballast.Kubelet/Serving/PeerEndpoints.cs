@@ -10,7 +10,12 @@ namespace Ballast.Kubelet.Serving;
 /// Answers the questions of <see cref="KubeletClient"/>. They matter most while the API is away, so callers are known by their
 /// certificates alone. A node can ask only for itself.
 /// </summary>
-internal sealed class PeerEndpoints(string nodeName, CertificateAuthorities? authority, Func<string[]> servingPods, TimeProvider time)
+internal sealed class PeerEndpoints(
+    string nodeName,
+    CertificateAuthorities? authority,
+    Func<CancellationToken, Task<string[]>> servingPods,
+    TimeProvider time
+)
 {
     public const string Path = "/peer";
 
@@ -33,7 +38,7 @@ internal sealed class PeerEndpoints(string nodeName, CertificateAuthorities? aut
         object answer = (question, caller.CommonName) switch
         {
             ("reach", ControllerManager) => await ReachesAsync(about, http.RequestAborted),
-            ("pods", ControllerManager) => servingPods(),
+            ("pods", ControllerManager) => await servingPods(http.RequestAborted),
             ("vouched" or "withdraw", ControllerManager) => _grants.SinceGranted(about, withdraw: question == "withdraw"),
             ("vouch", var name)
                 when name.StartsWith(NodePrefix, StringComparison.Ordinal) && caller.Organizations.Contains("system:nodes") =>

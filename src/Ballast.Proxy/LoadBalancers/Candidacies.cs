@@ -43,6 +43,16 @@ internal sealed class Candidacies(string ownName, ServiceCatalog catalog, Cluste
     public IEnumerable<IPAddress> All() =>
         Parsed.Addresses(catalog.WithAddresses(AssignedAddresses.FromPool).SelectMany(AssignedAddresses.Of)).Except(nodes.AllAddresses());
 
+    /// <summary>The endpoints that serve each of those.</summary>
+    public ILookup<IPAddress, string> Endpoints() =>
+        (
+            from service in catalog.WithAddresses(AssignedAddresses.FromPool)
+            from address in Parsed.Addresses(AssignedAddresses.Of(service))
+            from endpoint in catalog.SlicesOf(service).SelectMany(slice => slice.Endpoints ?? [])
+            where PortEndpoints.IsServing(endpoint) && endpoint.Addresses is [_, ..]
+            select (address, endpoint.Addresses[0])
+        ).ToLookup(pair => pair.address, pair => pair.Item2);
+
     public bool SomeNodeHangs => prober.SomeNodeHangs;
 
     /// <summary>The nodes that serve the most of an address's Services with the policy Local; null if it has none of those.</summary>

@@ -34,6 +34,7 @@ internal sealed class PoolAddresses(
         GracePeriod = gracePeriod,
     };
     private readonly UplinkCheck _uplink = UplinkCheck.OfThisHost(context.Time);
+    private readonly EndpointDepartures _departures = new(context.Time);
     private volatile Dictionary<IPAddress, Fitness> _wanted = [];
     private volatile bool _isEnding;
 
@@ -50,6 +51,7 @@ internal sealed class PoolAddresses(
             for (var isFirst = true; await _changes.Reader.ReadAsync(cancel); isFirst = false)
             {
                 _wanted = candidacies.List();
+                _departures.Observe(_wanted.Keys, candidacies.Endpoints());
                 if (isFirst)
                     Drop(candidacies.All().Except(_wanted.Keys), tools, _log);
                 await StopAsync([.. _running.Keys.Where(address => !_wanted.ContainsKey(address) || _running[address].Run.IsFaulted)]);
@@ -106,7 +108,7 @@ internal sealed class PoolAddresses(
         var candidacy = new Candidacy(() => FitnessFor(address))
         {
             UnfitGrace = SharedFaultsShow,
-            Grace = new(() => _isEnding, () => candidacies.SomeNodeHangs),
+            Grace = new(() => _isEnding, () => candidacies.SomeNodeHangs) { SinceEndpointLeft = () => _departures.Since(address) },
         };
         var candidate = new AddressCandidate(
             address,

@@ -57,6 +57,19 @@ public sealed class UnheardNodesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_pod_that_is_not_ready_for_a_moment_costs_neither_itself_nor_its_node()
+    {
+        await MuteAsync();
+        await _nodes.PassAsync(65);
+        (var ready, _nodes.Hosts.ReadyPods[Muted[0]]) = (_nodes.Hosts.ReadyPods[Muted[0]], []);
+        await _nodes.PassAsync(15);
+        _nodes.Hosts.ReadyPods[Muted[0]] = ready;
+        await _nodes.PassAsync(15);
+
+        Assert.Empty(await NotReadyPodsAsync());
+    }
+
+    [Fact]
     public async Task Kubelets_that_answer_but_are_too_old_for_the_question_are_spared()
     {
         await MuteAsync();

@@ -24,7 +24,12 @@ public sealed class PeerEndpointsTests : IDisposable
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         _authority = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
         File.WriteAllText(_file, _authority.ExportCertificatePem());
-        _endpoints = new("peer", new(_file, TimeProvider.System, NullLogger.Instance), () => ["uid"], TimeProvider.System);
+        _endpoints = new(
+            "peer",
+            new(_file, TimeProvider.System, NullLogger.Instance),
+            _ => Task.FromResult<string[]>(["uid"]),
+            TimeProvider.System
+        );
     }
 
     [Theory]

@@ -182,6 +182,28 @@ public sealed class LoadBalancerAddressTests(Lab lab) : LabTest(lab)
         await HolderAsync(address);
     }
 
+    [Fact]
+    public async Task It_does_not_wait_a_minute_for_a_kube_proxy_whose_rules_lead_to_a_pod_that_is_gone()
+    {
+        const string Address = "192.168.0.211";
+        await Api.EndpointsAsync("outdated", C);
+        await PutAsync("outdated", "10.96.0.211", Address, AssignedAddresses.FromPool, [80], "Local");
+        Assert.Equal("node-2", await HolderAsync(Address));
+        await Lab.StopAsync();
+        Lab.Start(nodes: 1);
+        await PutAsync("outdated-sentinel", "10.96.0.212", "192.168.0.212", AssignedAddresses.FromPool, [80]);
+        await HolderAsync("192.168.0.212");
+
+        await Api.EndpointsAsync("outdated", A);
+
+        // The kernel of node-2 keeps it for the whole minute.
+        await Eventually.TrueAsync(async () => (await HoldersAsync(Address)).Count == 2, "node-1 has it too");
+        await Outside.GetsAsync($"{Address}:80", "a");
+        await Lab.StopAsync();
+        Lab.Start();
+        Assert.Equal("node-1", await HolderAsync(Address));
+    }
+
     private Task PutAsync(
         string name,
         string clusterIP,

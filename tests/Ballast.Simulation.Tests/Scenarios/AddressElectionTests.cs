@@ -267,6 +267,15 @@ public sealed class AddressElectionTests : Scenario
     }
 
     [Fact]
+    public async Task The_grace_period_is_not_for_a_holder_that_says_it_is_unfit()
+    {
+        await StartAsync(2, grace: 35);
+        await PassAsync(10);
+        Holder.Fitness = Fitness.Unfit;
+        await UntilAsync(() => Standby.Has, seconds: 1);
+    }
+
+    [Fact]
     public async Task A_fault_that_all_nodes_notice_one_after_the_other_moves_no_address_of_a_Service()
     {
         await StartAsync(3, pool: 1);
@@ -363,7 +372,7 @@ public sealed class AddressElectionTests : Scenario
         _segment = new(hosts, World.AddHost("client")) { HasRouter = lacks != "router", GracePeriod = TimeSpan.FromSeconds(grace) };
         _segment.Drop(Enum.TryParse<PacketKinds>(lacks, ignoreCase: true, out var dropped) ? dropped : PacketKinds.None);
         _all.Add(new(_segment, hosts[0], pool, isLegacy));
-        await PassAsync(11.3 + grace);
+        await PassAsync(12);
         _all.AddRange(hosts.Skip(1).Select(host => new Contender(_segment, host, pool, isLegacy)));
         await PassAsync(10);
         Assert.Equal([Holder.Host], _segment.Owners);

@@ -19,6 +19,7 @@ internal sealed class Standby(IPAddress address, Candidacy candidacy, Claims cla
     private readonly ElectionClock _clock = view.Clock;
     private long? _betterSince;
     private long? _entitledSince;
+    private long _missedAt = ElectionClock.Never;
     private int _turn;
 
     /// <summary>A takeover may be near.</summary>
@@ -33,8 +34,7 @@ internal sealed class Standby(IPAddress address, Candidacy candidacy, Claims cla
     /// <summary>Later candidates have more time, and ask less often: all answers come from one port of a switch.</summary>
     public bool NeedsProbe => AwaitsRestart && _clock.Since(SignOfLifeAt) > ElectionClock.Beat + _turn;
 
-    private bool AwaitsRestart =>
-        candidacy.Grace?.HolderMayHang() == false && _clock.Since(claims.HeardAt) < RestartGrace.Period.TotalMilliseconds;
+    private bool AwaitsRestart => candidacy.Grace?.Lasts(TimeSpan.FromMilliseconds(_clock.Since(claims.HeardAt))) == true;
 
     private long SignOfLifeAt => AwaitsRestart ? Math.Max(claims.HeardAt, claims.KernelAt) : claims.HeardAt;
 
@@ -51,6 +51,7 @@ internal sealed class Standby(IPAddress address, Candidacy candidacy, Claims cla
     public string? ReasonToTake(Standing own)
     {
         var holder = HoldersStanding(own);
+        _missedAt = _clock.Since(claims.HeardAt) >= ElectionClock.Silence ? _clock.Now : _missedAt;
         _betterSince = own.Rank > holder?.Rank ? _betterSince ?? _clock.Now : null;
         _turn = IsAlert ? Skew * Math.Min(view.Peers.Ahead(address, own, claims.LastHolder), MostSkews) : 0;
         var reason =
@@ -66,7 +67,7 @@ internal sealed class Standby(IPAddress address, Candidacy candidacy, Claims cla
     }
 
     private bool IsVacant() =>
-        view.Reachability.AnsweredFor(SignOfLifeAt) >= Silence + view.ExtraGrace
+        view.Reachability.AnsweredFor(SignOfLifeAt) >= Silence + (claims.LastHolder is null ? 0 : view.ExtraGrace)
         && view.Reachability.IsProvenAfter(SignOfLifeAt + ElectionClock.Late)
         && (!AwaitsRestart || claims.LastHolder is not null || (ProbedAt >= 0 && _clock.Since(ProbedAt) > 0));
 
@@ -76,11 +77,7 @@ internal sealed class Standby(IPAddress address, Candidacy candidacy, Claims cla
             return null;
         if (holder.Fitness == Fitness.None)
             return "its holder hands it on";
-        // After a pause, a holder has to prove everything again.
-        var grace =
-            view.ExtraGrace
-            + (holder.Fitness == Fitness.Unfit && own.Network <= holder.Network ? candidacy.UnfitGrace.TotalMilliseconds : 0);
-        if (holder.Fitness != Fitness.Backup && _clock.Since(since) < grace)
+        if (IsExcused(own, holder, since))
             return null;
         if (own.Fitness > holder.Fitness && (candidacy.IsPrompt() || _clock.Since(since) >= LongUnfit))
             return "its holder is less fit";
@@ -88,6 +85,13 @@ internal sealed class Standby(IPAddress address, Candidacy candidacy, Claims cla
             ? "its holder loses packets"
             : null;
     }
+
+    /// <summary>After a pause, a holder has to prove everything again. And this host may yet notice the same trouble.</summary>
+    private bool IsExcused(Standing own, Standing holder, long since) =>
+        _clock.Since(_missedAt) < Math.Min(view.ExtraGrace, LongUnfit)
+        || (
+            holder.Fitness == Fitness.Unfit && own.Network <= holder.Network && _clock.Since(since) < candidacy.UnfitGrace.TotalMilliseconds
+        );
 
     /// <summary>An announcement only says whether its sender is as fit as can be.</summary>
     private Standing? HoldersStanding(Standing own) =>
