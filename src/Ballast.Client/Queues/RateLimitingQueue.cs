@@ -16,6 +16,9 @@ public sealed class RateLimitingQueue<T> : IDisposable
     /// <summary>Timers refuse more than 49 days, and objects may ask for decades: a timer that fires early is set again.</summary>
     private const double LongestTimerMilliseconds = 24 * 60 * 60 * 1000;
 
+    /// <summary>A century. Timestamps in nanoseconds overflow after three.</summary>
+    private const double LongestDelaySeconds = 100.0 * 365 * 24 * 60 * 60;
+
     private readonly TimeProvider _time;
     private readonly QueueMetrics _metrics;
     private readonly Lock _lock = new(); // guards everything below
@@ -75,7 +78,7 @@ public sealed class RateLimitingQueue<T> : IDisposable
             }
             if (_shutDown)
                 return;
-            var due = _time.GetTimestamp() + (long)(delay.TotalSeconds * _time.TimestampFrequency);
+            var due = _time.GetTimestamp() + (long)(Math.Min(delay.TotalSeconds, LongestDelaySeconds) * _time.TimestampFrequency);
             if (_due.TryGetValue(item, out var known) && known <= due)
                 return;
             _due[item] = due;

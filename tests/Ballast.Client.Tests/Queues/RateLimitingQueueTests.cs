@@ -26,6 +26,17 @@ public sealed class RateLimitingQueueTests : IDisposable
     }
 
     [Fact]
+    public async Task A_delay_of_centuries_holds_up_no_other()
+    {
+        using var queue = new RateLimitingQueue<string>("centuries", TimeProvider.System); // Its timestamps count nanoseconds.
+        queue.AddAfter("never", TimeSpan.FromDays(365 * 400));
+        queue.AddAfter("soon", TimeSpan.FromMilliseconds(1));
+
+        Assert.Equal((true, "soon"), await queue.GetAsync(Cancel).AsTask().WaitAsync(Testing.Patience.Seconds(10), Cancel));
+        Assert.Equal(0, queue.Length);
+    }
+
+    [Fact]
     public async Task An_item_added_while_it_is_worked_on_comes_again_after_done()
     {
         _queue.Add("a");
