@@ -34,9 +34,13 @@ internal abstract class CertificateRotation(string kind, ApiClient api, TimeProv
                     return;
                 var left = current is null ? TimeSpan.Zero : Deadline(current) - time.GetUtcNow();
                 if (left <= TimeSpan.Zero)
+                {
                     await RotateAsync(current, cancel);
+                    // The new one may be due within minutes. Not at once, or a wrong clock would flood the signer.
+                    wait = FirstRetry;
+                }
                 else if (left < wait)
-                    wait = left;
+                    wait = left + TimeSpan.FromMilliseconds(1); // Timers round down.
                 retry = FirstRetry;
             }
             catch (Exception e) when (!cancel.IsCancellationRequested)

@@ -89,6 +89,20 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_certificate_for_150_seconds_is_rotated_before_it_ends()
+    {
+        var lifetime = TimeSpan.FromSeconds(150);
+        Run();
+        await AdvanceUntilAsync(() => SignAsync(lifetime), TimeSpan.FromDays(365));
+
+        for (var round = 0; round < 3; round++)
+            await AdvanceUntilAsync(() => SignAsync(lifetime), lifetime);
+
+        using var current = _store.Current()!;
+        Assert.True(current.NotAfter > _time.GetUtcNow());
+    }
+
+    [Fact]
     public async Task A_refused_request_is_followed_by_another()
     {
         Run();
@@ -174,11 +188,12 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
             await _client.Resources<V1CertificateSigningRequest>().ListAsync(new ListScope(), TestContext.Current.CancellationToken)
         ).Items.ToList();
 
-    private async Task<bool> SignAsync()
+    private async Task<bool> SignAsync(TimeSpan? lifetime = null)
     {
         if ((await RequestsAsync()).FirstOrDefault(r => r.Status?.Certificate is null) is not { } csr)
             return false;
-        using var signed = RequestOf(csr).Create(_ca, _time.GetUtcNow().AddMinutes(-5), _time.GetUtcNow().AddDays(365), [1, 2, 3, 4]);
+        using var signed = RequestOf(csr)
+            .Create(_ca, _time.GetUtcNow().AddMinutes(-5), _time.GetUtcNow() + (lifetime ?? TimeSpan.FromDays(365)), [1, 2, 3, 4]);
         csr.Status = new() { Certificate = Encoding.ASCII.GetBytes(signed.ExportCertificatePem() + "\n") };
         await _client.Resources<V1CertificateSigningRequest>().UpdateAsync(csr, "status", TestContext.Current.CancellationToken);
         return true;
