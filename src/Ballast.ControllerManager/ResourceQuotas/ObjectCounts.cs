@@ -16,7 +16,7 @@ internal sealed class ObjectCounts(ControllerContext context, Action<string> cha
     private readonly ResourceDiscovery _discovery = new(context.Client);
     private readonly ILogger _logger = context.Logs.CreateLogger<ObjectCounts>();
     private readonly Lock _lock = new(); // guards both collections
-    private readonly Dictionary<GroupResource, Task<Informer<PartialObjectMetadata>?>> _informers = [];
+    private readonly Dictionary<GroupResource, Task<Watched?>> _informers = [];
     private readonly List<Task> _running = [];
 
     /// <summary>Null if the API does not serve the resource.</summary>
@@ -28,29 +28,41 @@ internal sealed class ObjectCounts(ControllerContext context, Action<string> cha
         return informer.Store.InNamespace(ns).Count;
     }
 
-    /// <summary>Ends with the last watch. They run as long as the controller does.</summary>
+    /// <summary>Ends with the last watch.</summary>
     public Task WaitForEndAsync()
     {
         lock (_lock)
             return Task.WhenAll(_running);
     }
 
-    /// <summary>Started on first use; null if the API does not serve the resource.</summary>
-    public Task<Informer<PartialObjectMetadata>?> InformerAsync(GroupResource resource, CancellationToken cancel)
+    /// <summary>Started on first use, and again when its version is gone; null if the API does not serve the resource.</summary>
+    public async Task<Informer<PartialObjectMetadata>?> InformerAsync(GroupResource resource, CancellationToken cancel)
+    {
+        var watched = await WatchAsync(resource, cancel);
+        if (watched is not { Informer.IsInterrupted: true } || await IsServedAsync(watched.Resource, cancel))
+            return watched?.Informer;
+        await watched.Stop.CancelAsync();
+        return (await WatchAsync(resource, cancel))?.Informer;
+    }
+
+    private async Task<bool> IsServedAsync(GroupVersionResource resource, CancellationToken cancel) =>
+        (await _discovery.ResourcesOfAsync(resource.GroupVersion, cancel)).Any(served => served.Resource == resource);
+
+    private Task<Watched?> WatchAsync(GroupResource resource, CancellationToken cancel)
     {
         lock (_lock)
         {
             // What was not served, or could not be asked for, may be by now.
             if (
                 _informers.GetValueOrDefault(resource) is { } known
-                && (!known.IsCompleted || (known.IsCompletedSuccessfully && known.Result is not null))
+                && (!known.IsCompleted || (known.IsCompletedSuccessfully && known.Result is { Stop.IsCancellationRequested: false }))
             )
                 return known;
             return _informers[resource] = Task.Run(() => StartAsync(resource, cancel), cancel);
         }
     }
 
-    private async Task<Informer<PartialObjectMetadata>?> StartAsync(GroupResource resource, CancellationToken cancel)
+    private async Task<Watched?> StartAsync(GroupResource resource, CancellationToken cancel)
     {
         var served = (await _discovery.DiscoverAsync(cancel)).Resources.FirstOrDefault(r => r.Resource.GroupResource == resource);
         if (served is null || !served.IsNamespaced || !served.Can("list", "watch"))
@@ -62,10 +74,22 @@ internal sealed class ObjectCounts(ControllerContext context, Action<string> cha
             _logger
         );
         informer.AddHandler(Changed, deleted: Changed);
+        var watched = new Watched(served.Resource, informer, new());
         lock (_lock)
-            _running.Add(Task.Run(() => informer.RunAsync(cancel), CancellationToken.None));
-        return informer;
+        {
+            _running.RemoveAll(task => task.IsCompletedSuccessfully);
+            _running.Add(Task.Run(RunAsync, CancellationToken.None));
+        }
+        return watched;
+
+        async Task RunAsync()
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, watched.Stop.Token);
+            await informer.RunAsync(either.Token);
+        }
 
         void Changed(PartialObjectMetadata item) => changed(item.Metadata.NamespaceProperty);
     }
+
+    private sealed record Watched(GroupVersionResource Resource, Informer<PartialObjectMetadata> Informer, CancellationTokenSource Stop);
 }

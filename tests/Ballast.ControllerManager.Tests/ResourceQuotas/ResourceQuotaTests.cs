@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.ResourceQuotas;
 using Ballast.ControllerManager.ResourceQuotas;
 using k8s.Models;
@@ -132,6 +133,37 @@ public sealed class ResourceQuotaTests : IAsyncDisposable
         };
 
         Assert.Equal("6250m", PodUsage.Of(pod, DateTime.UtcNow)["cpu"].ToString());
+    }
+
+    [Fact]
+    public async Task A_quota_goes_on_when_the_version_that_it_has_counted_is_no_longer_served()
+    {
+        const string Things = "count/things.example.com";
+        var (old, next) = (
+            new GroupVersion("example.com", "v1").WithResource("things"),
+            new GroupVersion("example.com", "v2").WithResource("things")
+        );
+        _cluster.Server.Serve(old, "Thing", isNamespaced: true);
+        await CreateAsync(Quota("q", "pods", Things));
+        await _cluster.RunAsync(c => new ResourceQuotaController(c));
+        await UntilUsedAsync("q", (Things, "0"));
+
+        _cluster.Server.Serve(next, "Thing", isNamespaced: true);
+        _cluster.Server.StopServing(old);
+        _cluster.Server.EndWatches();
+        await _cluster
+            .Client.MetadataOf(next)
+            .CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = "a", NamespaceProperty = "default" },
+                },
+                Cluster.Cancel
+            );
+        const string Charged = $$"""{"status": {"used": {"pods": "3", "{{Things}}": "3"} } }""";
+        await _cluster.Client.Resources<V1ResourceQuota>().MergePatchAsync("default", "q", Charged, Cluster.Cancel, "status");
+
+        await UntilUsedAsync("q", ("pods", "0"), (Things, "1"));
     }
 
     [Fact]
