@@ -108,6 +108,14 @@ public sealed record BackupProof(int Version, bool Proven, DateTimeOffset Time, 
     /// <summary>A verdict of its own: a snapshot is needed most when the log before it is damaged. Null if none leads to it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ChangeLogProof? ChangeLog { get; init; }
+
+    /// <summary>Builds up to 0.11.0 failed a sound backup with these words if a CRD had changed. No later build uses them.</summary>
+    internal bool IsVoid =>
+        !Proven
+        && (
+            Reason?.EndsWith(" is not served as it was stored", StringComparison.Ordinal) == true
+            || Reason?.Contains(" is stored, but the API has no kind ", StringComparison.Ordinal) == true
+        );
 }
 
 /// <summary>Whether the change log, replayed on the backup before, gives this one.</summary>

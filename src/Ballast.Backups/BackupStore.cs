@@ -242,7 +242,8 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     {
         if (await ReadAsync<Backup>(Backup.ManifestOf(name), b => b.Version, cancel) is not { } backup)
             return null;
-        return new(backup, mayHaveProof ? await ReadAsync<BackupProof>(Backup.ProofOf(name), p => p.Version, cancel) : null);
+        var proof = mayHaveProof ? await ReadAsync<BackupProof>(Backup.ProofOf(name), p => p.Version, cancel) : null;
+        return new(backup, proof is { IsVoid: true } ? null : proof);
     }
 
     private async Task<T?> ReadAsync<T>(string file, Func<T, int> version, CancellationToken cancel)

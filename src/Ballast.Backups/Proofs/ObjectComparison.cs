@@ -12,18 +12,31 @@ namespace Ballast.Backups.Proofs;
 /// <param name="snapshotRevision">Any later change was made by the server itself.</param>
 internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
 {
+    private const string Definitions = "apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+
     private readonly ResourceDiscovery _discovery = new(api) { RemembersMisses = true };
 
+    /// <summary>The custom resources that only their operator's webhook could convert, or of which no version is served.</summary>
+    public int Skipped { get; private set; }
+
+    /// <param name="key">Its key in etcd.</param>
     /// <param name="stored">The object as it was stored.</param>
     /// <param name="modRevision">The revision of its last change.</param>
     /// <returns>Null if they are the same; else the difference, in one clause.</returns>
-    public async Task<string?> DifferenceAsync(JsonObject stored, long modRevision, CancellationToken cancel)
+    public async Task<string?> DifferenceAsync(string key, JsonObject stored, long modRevision, CancellationToken cancel)
     {
         var (apiVersion, kind) = ((string?)stored["apiVersion"] ?? "", (string?)stored["kind"] ?? "");
         var (ns, name) = ((string?)stored["metadata"]?["namespace"], (string?)stored["metadata"]?["name"] ?? "");
         var called = $"{kind} {(ns is null ? "" : ns + "/")}{name}";
-        if (await PathAsync(apiVersion, kind, ns, name, cancel) is not { } path)
-            return $"{called} is stored, but the API has no kind {kind} in {apiVersion}";
+        var version = GroupVersion.Parse(apiVersion);
+        var definition = await DefinitionOfAsync(key, version.Group, cancel);
+        if ((definition is null ? version.Version : ReadableVersion(definition["spec"]!, version.Version)) is not { } readable)
+        {
+            Skipped++;
+            return null;
+        }
+        if (await PathAsync(new(version.Group, readable), kind, ns, name, cancel) is not { } path)
+            return $"{called} is stored, but its kind is not served in {apiVersion}";
         JsonObject? served;
         try
         {
@@ -42,12 +55,42 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
             return $"{called} has the resourceVersion {revision}, but was stored at {modRevision}";
         served!["metadata"]!.AsObject().Remove("resourceVersion");
         (stored["metadata"] as JsonObject)?.Remove("resourceVersion");
-        return JsonNode.DeepEquals(stored, served) ? null : $"{called} is not served as it was stored";
+        served["apiVersion"] = apiVersion;
+        var isSame = definition is null
+            ? JsonNode.DeepEquals(stored, served)
+            : JsonNode.DeepEquals(stored["metadata"], served["metadata"]) && Agree(stored, served);
+        return isSame ? null : $"{called} is served with other content than it was stored with";
     }
 
-    private async Task<string?> PathAsync(string apiVersion, string kind, string? ns, string name, CancellationToken cancel)
+    /// <summary>Each read applies today's schema, which adds its defaults and prunes the fields that it has lost.</summary>
+    private static bool Agree(JsonNode? stored, JsonNode? served) =>
+        (stored, served) switch
+        {
+            (null, _) or (_, null) => true,
+            (JsonObject fields, JsonObject others) => fields.All(field => Agree(field.Value, others[field.Key])),
+            (JsonArray items, JsonArray others) => items.Count == others.Count
+                && items.Zip(others).All(pair => Agree(pair.First, pair.Second)),
+            _ => JsonNode.DeepEquals(stored, served),
+        };
+
+    /// <summary>A scratch server reaches no conversion webhook.</summary>
+    private static string? ReadableVersion(JsonNode spec, string stored) =>
+        (
+            from version in spec["versions"]!.AsArray()
+            let name = (string?)version["name"]
+            where (bool?)version["served"] == true
+            where (string?)spec["conversion"]?["strategy"] != "Webhook" || (name == stored && (bool?)version["storage"] == true)
+            select name
+        ).MaxBy(name => name == stored);
+
+    /// <summary>Null for a built-in kind. The key of a custom resource has its group, and then its plural.</summary>
+    private async Task<JsonObject?> DefinitionOfAsync(string key, string group, CancellationToken cancel) =>
+        group.Contains('.', StringComparison.Ordinal) && key.Split($"/{group}/", 2) is [_, var rest]
+            ? await api.FindAsync<JsonObject>($"{Definitions}/{Uri.EscapeDataString(rest.Split('/')[0])}.{group}", cancel)
+            : null;
+
+    private async Task<string?> PathAsync(GroupVersion version, string kind, string? ns, string name, CancellationToken cancel)
     {
-        var version = GroupVersion.Parse(apiVersion);
         if (await _discovery.FindAsync(version.WithKind(kind), cancel) is not { } served)
             return null;
         var space = served.IsNamespaced ? $"namespaces/{ns}/" : "";

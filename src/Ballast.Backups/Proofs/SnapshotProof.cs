@@ -166,25 +166,27 @@ public sealed class SnapshotProof(
         );
         await using var serving = server;
         string? wrong = null;
+        var comparison = new ObjectComparison(server.Client, contents.Revision);
         await steps.RunAsync(
             "Compare objects",
             async token =>
             {
-                wrong = await ObjectDifferenceAsync(new ObjectComparison(server.Client, contents.Revision), restored.Client, sample, token);
-                return $"{sample.Count} of {contents.Count}";
+                wrong = await ObjectDifferenceAsync(comparison, restored.Client, sample, token);
+                return $"{sample.Count - comparison.Skipped} of {contents.Count}";
             },
             cancel
         );
+        var compared = sample.Count - comparison.Skipped;
         return new(
             wrong is null,
             wrong
                 ?? string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{contents.Count} keys at revision {contents.Revision}; {sample.Count} objects are served as they were stored"
+                    $"{contents.Count} keys at revision {contents.Revision}; {compared} objects are served as they were stored"
                 ),
             contents.Revision,
             contents.Count,
-            sample.Count
+            compared
         );
     }
 
@@ -213,7 +215,7 @@ public sealed class SnapshotProof(
         foreach (var (key, stored, modRevision) in sample)
         {
             if (
-                await comparison.DifferenceAsync(stored, modRevision, cancel) is { } difference
+                await comparison.DifferenceAsync(key, stored, modRevision, cancel) is { } difference
                 && (await etcd.KeyValues.GetAsync(key, cancel))?.ModRevision == modRevision
             )
                 return difference;

@@ -45,6 +45,24 @@ public sealed class BackupControllerTests : IDisposable
         Assert.Equal(["proven", "proven", "proven"], (await _store.ListAsync(Cancel)).Select(b => b.Verdict));
     }
 
+    [Theory]
+    [InlineData("Thing default/a is not served as it was stored", "proven")]
+    [InlineData("Thing default/a is stored, but the API has no kind Thing in example.com/v1", "proven")]
+    [InlineData("its checksum is wrong", "failed")]
+    public async Task A_backup_that_an_earlier_release_may_have_failed_wrongly_is_proven_again(string reason, string verdict)
+    {
+        await using (Lead())
+            await ToldAsync("stored 1");
+        var name = Assert.Single(await _store.ListAsync(Cancel)).Name;
+        await _store.RecordAsync(name, new(1, Proven: false, Noon, reason), Cancel);
+        _time.Advance(TimeSpan.FromHours(1));
+
+        await using (Lead())
+            await ToldAsync("stored 2");
+
+        Assert.Equal(verdict, (await _store.ListAsync(Cancel))[0].Verdict);
+    }
+
     [Fact]
     public async Task A_rarer_schedule_makes_up_for_no_time_before_the_newest_backup()
     {
