@@ -36,6 +36,9 @@ public static class VipGracePeriod
     /// <summary>None for the default, so that an older build starts with them.</summary>
     public static string[] Arguments(TimeSpan? period) => period > Default ? [$"--{FlagName}={Format(period)}"] : [];
 
+    public static bool IsIn(IEnumerable<string> command, TimeSpan? period) =>
+        command.Where(word => word.StartsWith($"--{FlagName}=", StringComparison.Ordinal)).SequenceEqual(Arguments(period));
+
     public static string? Format(TimeSpan? period) => period is { } set ? GoDuration.Format(set) : null;
 
     /// <summary>Null if it is not valid.</summary>

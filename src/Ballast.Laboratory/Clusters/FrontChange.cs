@@ -1,6 +1,7 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Setup;
+using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Laboratory.Clusters;
 
@@ -25,9 +26,17 @@ internal sealed class FrontChange(ClusterSpec spec, ClusterHost front, ClusterDi
         var daemon = new HostDaemons(spec, front, _paths, program).Daemon();
         var running = new HostProcesses(_paths).List().Where(p => p.Component == daemon.Name).SelectMany(p => p.Command().Take(1)).ToList();
         // Switching to another build of the same program is left to upgrades.
-        if (running.Any(r => Path.GetFileName(r) != Path.GetFileName(daemon.Command[0])))
+        if (running.Any(r => Path.GetFileName(r) != Path.GetFileName(daemon.Command[0])) || HasOtherGracePeriod())
             await daemon.RestartAsync(_paths, time, cancel);
         else
             haproxy?.ReloadOld();
     }
+
+    /// <summary>A file that says nothing changes nothing.</summary>
+    private bool HasOtherGracePeriod() =>
+        spec.Configuration.VirtualAddressGracePeriod is { } period
+        && new HostProcesses(_paths)
+            .List()
+            .Where(process => process.Component == HostBalancer.VirtualAddressHolder)
+            .Any(process => !VipGracePeriod.IsIn(process.Command(), period));
 }
