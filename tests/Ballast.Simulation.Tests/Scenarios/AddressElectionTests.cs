@@ -267,6 +267,21 @@ public sealed class AddressElectionTests : Scenario
     }
 
     [Fact]
+    public async Task A_standby_whose_link_falters_does_not_begin_the_grace_period_again()
+    {
+        await StartAsync(2, grace: 35);
+        Faults.PowerOff(Holder.Host, 200);
+
+        for (var round = 0; round < 7; round++)
+        {
+            Faults.Isolate([Standby.Host], 1);
+            await PassAsync(6);
+        }
+
+        Assert.True(Standby.Has);
+    }
+
+    [Fact]
     public async Task The_grace_period_is_not_for_a_holder_that_says_it_is_unfit()
     {
         await StartAsync(2, grace: 35);

@@ -67,7 +67,9 @@ internal sealed class Standby(IPAddress address, Candidacy candidacy, Claims cla
     }
 
     private bool IsVacant() =>
-        view.Reachability.AnsweredFor(SignOfLifeAt) >= Silence + (claims.LastHolder is null ? 0 : view.ExtraGrace)
+        view.Reachability.AnsweredFor(SignOfLifeAt) >= Silence
+        // Not all of that without a break, or a standby on an unsteady link would never take over.
+        && (claims.LastHolder is null || _clock.Since(SignOfLifeAt) >= Silence + view.ExtraGrace)
         && view.Reachability.IsProvenAfter(SignOfLifeAt + ElectionClock.Late)
         && (!AwaitsRestart || claims.LastHolder is not null || (ProbedAt >= 0 && _clock.Since(ProbedAt) > 0));
 
