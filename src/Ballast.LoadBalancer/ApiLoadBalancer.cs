@@ -34,6 +34,7 @@ public sealed class ApiLoadBalancer : IDisposable
     private readonly List<VirtualFront> _fronts = [];
     private readonly HashSet<BackendAddress> _virtualEndpoints;
     private readonly EndpointsFollower? _follower;
+    private readonly Func<CancellationToken, Task> _renew = _ => Task.CompletedTask;
     private readonly BgpMonitor? _bgp;
     private readonly StatusServer? _status;
     private readonly Tracer? _tracer;
@@ -90,6 +91,9 @@ public sealed class ApiLoadBalancer : IDisposable
                 time,
                 logs.CreateLogger<EndpointsFollower>()
             );
+        if (trust.IsRenewable)
+            _renew = stop =>
+                KubeconfigRotation.RunAsync(options.Kubeconfig, Reachable(Endpoint), time, logs.CreateLogger<KubeconfigRotation>(), stop);
         if (options.StatusBind is { } statusBind)
             _status = new StatusServer(statusBind, new(_pool, _health, policy, _listener), () => _departure.IsOver, registry, logs)
             {
@@ -131,6 +135,7 @@ public sealed class ApiLoadBalancer : IDisposable
         using var departed = new CancellationTokenSource();
         await Supervisor.RunAsync(
             [
+                _renew,
                 stop => DepartAsync(departed, stop),
                 _ => _listener.RunAsync(_options.DrainTimeout, departed.Token),
                 .. _fronts.Select<VirtualFront, Func<CancellationToken, Task>>(front =>

@@ -39,15 +39,20 @@ internal sealed class ClusterTrust
 
     public bool HasClientCertificate => _kubeconfig?.Current.ClientCertificate is not null;
 
+    public bool HasExpired => _kubeconfig?.Current.ClientCertificate?.NotAfter < _time.GetUtcNow();
+
+    public bool IsRenewable => _kubeconfig is not null && KubeconfigRotation.Renews(_kubeconfig.Current);
+
     /// <summary>Opens new connections when the client certificate changes, because a server refuses the old one once it expires.</summary>
     /// <param name="connectionLifetime">How long a connection takes new requests.</param>
     /// <param name="connect">Opens a connection; null to connect to the request's host.</param>
     public HttpMessageHandler CreateHandler(
         TimeSpan connectionLifetime,
-        Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? connect = null
+        Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? connect = null,
+        bool isAnonymous = false
     )
     {
-        return _kubeconfig is null ? Sockets(null) : new CertificateRotationHandler(_kubeconfig, Sockets, _time);
+        return _kubeconfig is null || isAnonymous ? Sockets(null) : new CertificateRotationHandler(_kubeconfig, Sockets, _time);
 
         SocketsHttpHandler Sockets(X509Certificate2? own) =>
             new HttpTransport

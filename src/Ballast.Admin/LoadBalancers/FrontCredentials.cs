@@ -1,12 +1,13 @@
 using Ballast.Admin.Kubeconfigs;
 using Ballast.Admin.Pki;
+using Ballast.Client.Certificates;
 
 namespace Ballast.Admin.LoadBalancers;
 
 /// <summary>A front load balancer's identity, which may watch the list of API servers.</summary>
 public static class FrontCredentials
 {
-    public static CertificateSpec User { get; } = new("ballast:load-balancer") { Client = true };
+    public static CertificateSpec User { get; } = new(Signer.LoadBalancerUser) { Client = true };
 
     /// <summary>A kubeconfig of one cluster and one user.</summary>
     /// <param name="server">The load balancer as its own host reaches it; its certificate is an API server's.</param>

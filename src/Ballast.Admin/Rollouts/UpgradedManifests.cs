@@ -62,6 +62,7 @@ public sealed class UpgradedManifests(
         if (api is null || !File.Exists(host.Paths.Manifest("kube-apiserver")))
             return;
         await ClusterObjects.EnsureRemediationRolesAsync(api, cancel);
+        await ClusterObjects.EnsureFrontRenewalRolesAsync(api, cancel);
         if (!File.Exists(host.Paths.Manifest(BackupSettings.Component)))
             return;
         await ClusterObjects.EnsureBackupControllerRoleAsync(api, cancel);

@@ -28,6 +28,10 @@ internal sealed record ClusterBinding(string Name, string Role, Rbacv1Subject Su
 
     public static ClusterBinding NodesGoAway { get; } = new("ballast:goaway:nodes", GoAway.Role, Nodes);
 
+    public static ClusterBinding FrontRenewal { get; } = new("ballast:load-balancer-renewal", GoAway.Subject);
+
+    public static ClusterBinding FrontSigner { get; } = OfAccount("ballast:load-balancer-signer", "certificate-controller");
+
     /// <summary>Upstream's kubelets ask the API what their caller may do.</summary>
     public static ClusterBinding KubeletClient { get; } =
         new("ballast:kubelet-client", "system:kubelet-api-admin", ClusterAccess.User("kube-apiserver-kubelet-client"))
@@ -63,6 +67,8 @@ internal sealed record ClusterBinding(string Name, string Role, Rbacv1Subject Su
         Admins,
         GoAway,
         NodesGoAway,
+        FrontRenewal,
+        FrontSigner,
         KubeletClient,
         GetNodes,
         .. OfNodeCertificates,

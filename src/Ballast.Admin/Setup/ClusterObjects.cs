@@ -3,6 +3,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Client;
+using Ballast.Client.Certificates;
 using Ballast.Client.Fencing;
 using Ballast.Client.Nodes;
 using Ballast.Client.Remediation;
@@ -51,6 +52,7 @@ public static class ClusterObjects
         await access.BindAsync(ClusterBinding.Admins, cancel);
         await access.BindAsync(ClusterBinding.KubeletClient, cancel);
         await EnsureLoadBalancerRolesAsync(access, cancel);
+        await EnsureFrontRenewalRolesAsync(client, cancel);
         await EnsureBackupControllerRoleAsync(client, cancel);
         await EnsureRemediationRolesAsync(client, cancel);
         // Only a new cluster has no such ConfigMap yet.
@@ -107,6 +109,19 @@ public static class ClusterObjects
         );
         await access.AllowAsync(ClusterBinding.GoAway, [new() { NonResourceURLs = ["/goaway"], Verbs = ["post"] }], cancel);
         await access.BindAsync(ClusterBinding.NodesGoAway, cancel);
+    }
+
+    /// <summary>A front load balancer requests its next certificate, and the controller manager issues that.</summary>
+    public static async Task EnsureFrontRenewalRolesAsync(ApiClient client, CancellationToken cancel)
+    {
+        var (access, issue) = (new ClusterAccess(client), Rule("certificates.k8s.io", "signers", "approve", "sign"));
+        issue.ResourceNames = [Signer.LoadBalancer.Name];
+        await access.AllowAsync(ClusterBinding.FrontSigner, [issue], cancel);
+        await access.AllowAsync(
+            ClusterBinding.FrontRenewal,
+            [Rule("certificates.k8s.io", "certificatesigningrequests", "create", "get")],
+            cancel
+        );
     }
 
     /// <summary>The backup controller reads etcd directly. From the API it needs its Lease, Events, and kube-system's uid.</summary>

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Ballast.Client;
+using Ballast.Client.Certificates;
 using Ballast.Client.Controllers;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
@@ -13,7 +14,8 @@ namespace Ballast.ControllerManager.CertificateApproval;
 /// <summary>
 /// Approves kubelets' requests for client certificates, if the requester may create <c>certificatesigningrequests/selfnodeclient</c>
 /// (the node that the certificate is for) or <c>/nodeclient</c> (anyone else, like the holder of a bootstrap token). It also approves
-/// their serving certificates, for the names in <see cref="NodeAddresses"/>. All other requests wait for manual approval.
+/// their serving certificates, for the names in <see cref="NodeAddresses"/>, and load balancers' renewals.
+/// All other requests wait for manual approval.
 /// </summary>
 public sealed class CertificateApprover : IController
 {
@@ -56,7 +58,14 @@ public sealed class CertificateApprover : IController
             await ApproveClientAsync(csr, asked, cancel);
         else if (csr.Spec.SignerName == SignerNames.KubeletServing)
             await ApproveServingAsync(csr, asked, cancel);
+        else if (IsLoadBalancersOwn(csr, asked))
+            await ApproveAsync(csr, "Auto approving a load balancer's renewal of its own certificate.", cancel);
     }
+
+    private static bool IsLoadBalancersOwn(V1CertificateSigningRequest csr, RequestedCertificate asked) =>
+        csr.Spec.SignerName == Signer.LoadBalancer.Name
+        && csr.Spec.Username == Signer.LoadBalancerUser
+        && SignerRules.LoadBalancer(csr, asked) is null;
 
     /// <summary>It denies nothing: an administrator or another approver may know more.</summary>
     private async Task ApproveServingAsync(V1CertificateSigningRequest csr, RequestedCertificate asked, CancellationToken cancel)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Ballast.Client;
+using Ballast.Client.Certificates;
 using Ballast.Client.Controllers;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Certificates;
@@ -8,7 +9,7 @@ using k8s.Models;
 namespace Ballast.ControllerManager.CertificateSigning;
 
 /// <summary>
-/// Issues the certificates of approved requests for Kubernetes' own signers. A request that its signer does not accept gets the condition
+/// Issues the certificates of approved requests for the built-in signers. A request that its signer does not accept gets the condition
 /// Failed, and stays so. The CA is read again for each certificate: a rotated one is used at once.
 /// </summary>
 public sealed class CertificateSigner : IController
@@ -19,7 +20,7 @@ public sealed class CertificateSigner : IController
     private readonly ResourceClient<V1CertificateSigningRequest> _client;
     private readonly Informer<V1CertificateSigningRequest> _requests;
     private readonly ControllerLoop<string> _loop;
-    private readonly IReadOnlyDictionary<string, Signer> _signers;
+    private readonly IReadOnlyDictionary<string, Issuer> _signers;
 
     public CertificateSigner(ControllerContext context)
     {
@@ -59,7 +60,7 @@ public sealed class CertificateSigner : IController
         );
     }
 
-    private static string? Refusal(V1CertificateSigningRequest csr, Signer signer)
+    private static string? Refusal(V1CertificateSigningRequest csr, Issuer signer)
     {
         try
         {
@@ -81,12 +82,13 @@ public sealed class CertificateSigner : IController
         return TimeSpan.FromSeconds(Math.Min(Math.Max(seconds, 600), most.TotalSeconds));
     }
 
-    private static Dictionary<string, Signer> Signers(SigningOptions options)
+    private static Dictionary<string, Issuer> Signers(SigningOptions options)
     {
-        var signers = new Dictionary<string, Signer>();
+        var signers = new Dictionary<string, Issuer>();
         Add(SignerNames.KubeApiServerClient, options.KubeApiServerClient, SignerRules.KubeApiServerClient);
         Add(SignerNames.KubeApiServerClientKubelet, options.KubeletClient, SignerRules.KubeletClient);
         Add(SignerNames.KubeletServing, options.KubeletServing, SignerRules.KubeletServing);
+        Add(Signer.LoadBalancer.Name, options.KubeApiServerClient, SignerRules.LoadBalancer);
         Add(SignerNames.LegacyUnknown, options.LegacyUnknown, SignerRules.LegacyUnknown);
         return signers;
 
@@ -97,5 +99,5 @@ public sealed class CertificateSigner : IController
         }
     }
 
-    private sealed record Signer(SigningFiles Ca, Func<V1CertificateSigningRequest, RequestedCertificate, string?> Rule);
+    private sealed record Issuer(SigningFiles Ca, Func<V1CertificateSigningRequest, RequestedCertificate, string?> Rule);
 }

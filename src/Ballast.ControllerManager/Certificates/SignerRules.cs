@@ -1,8 +1,9 @@
+using Ballast.Client.Certificates;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Certificates;
 
-/// <summary>What each of Kubernetes' signers accepts. Each rule gives null if the request is acceptable, else the reason why not.</summary>
+/// <summary>What each built-in signer accepts. Each rule gives null if the request is acceptable, else the reason why not.</summary>
 internal static class SignerRules
 {
     public const string NodesGroup = "system:nodes";
@@ -33,6 +34,11 @@ internal static class SignerRules
         !Usages(csr).Contains("client auth") || !Usages(csr).IsSubsetOf(["digital signature", "key encipherment", "client auth"])
             ? "usages did not match: client auth is required, and besides it only digital signature and key encipherment are allowed"
             : null;
+
+    public static string? LoadBalancer(V1CertificateSigningRequest csr, RequestedCertificate asked) =>
+        asked is { Subject: { CommonNames: [Signer.LoadBalancerUser], Organizations: [] }, AlternativeNames: null }
+            ? KubeApiServerClient(csr, asked)
+            : $"the subject must be {Signer.LoadBalancerUser}, without organizations or alternative names";
 
     public static string? LegacyUnknown(V1CertificateSigningRequest csr, RequestedCertificate asked) => null;
 

@@ -1,6 +1,7 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.Client;
+using Ballast.Client.Certificates;
+using Ballast.Kubelet.Serving;
 
 namespace Ballast.Kubelet.Certificates;
 
@@ -11,18 +12,14 @@ internal sealed class ClientCertificateRotation(
     TimeProvider time,
     Random random,
     ILogger<ClientCertificateRotation> logger
-) : CertificateRotation("client", api, time, random, logger)
+) : CertificateRotation(Signer.KubeletClient, api, time, random, logger)
 {
-    /// <summary>Someone else may have renewed it.</summary>
-    protected override TimeSpan LookEvery => TimeSpan.FromHours(1);
-
     /// <summary>Without one, it authenticates by other means.</summary>
     protected override bool IsNeeded => false;
 
     protected override X509Certificate2? Current() => store.Current();
 
-    protected override CertificateRequest Request(X509Certificate2? current, ECDsa key) =>
-        new(current!.SubjectName, key, HashAlgorithmName.SHA256);
+    protected override void OnFailure() => KubeletMetrics.RenewalErrors.Inc();
 
     protected override void Save(string certificatePem, string keyPem) => store.Save(certificatePem, keyPem);
 }

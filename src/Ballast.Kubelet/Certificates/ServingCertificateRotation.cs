@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.Client;
+using Ballast.Client.Certificates;
 
 namespace Ballast.Kubelet.Certificates;
 
@@ -14,11 +15,8 @@ internal sealed class ServingCertificateRotation(
     Func<IEnumerable<string>> names,
     TimeProvider time,
     ILogger logger
-) : CertificateRotation("server", api, time, Random.Shared, logger)
+) : CertificateRotation(Signer.KubeletServing, api, time, Random.Shared, logger)
 {
-    /// <summary>A rotation of the CAs waits this long for components to read their files.</summary>
-    protected override TimeSpan LookEvery => TimeSpan.FromSeconds(10);
-
     protected override bool IsNeeded => true;
 
     protected override X509Certificate2? Current() =>

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using Ballast.Client;
+using Ballast.Client.Certificates;
 using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Kubelet.Certificates;
@@ -45,7 +46,7 @@ internal sealed class TlsBootstrap(
                 using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
                 var request = new CertificateRequest(SigningRequests.SubjectOf(node), key, HashAlgorithmName.SHA256);
                 Save(
-                    await new SigningRequests(api, time, logger).IssueAsync(request, "client", cancel),
+                    await new SigningRequests(api, time, logger).IssueAsync(request, Signer.KubeletClient, cancel),
                     key.ExportECPrivateKeyPem() + "\n"
                 );
                 return;

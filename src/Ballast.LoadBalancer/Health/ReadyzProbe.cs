@@ -10,9 +10,13 @@ namespace Ballast.LoadBalancer.Health;
 /// <summary><c>GET /readyz</c> over TLS, the server's certificate checked against the cluster's CA.</summary>
 internal sealed class ReadyzProbe : IHealthProbe, IDisposable
 {
+    private static readonly TimeSpan Lately = TimeSpan.FromSeconds(10);
+
     private readonly ClusterTrust _trust;
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
+    private readonly HttpClient _anonymous;
+    private readonly ConcurrentDictionary<BackendAddress, long> _accepted = []; // when each last accepted our credentials
     private readonly ConcurrentDictionary<string, Socket[]> _sockets = []; // by HOST:PORT, the newest first
 
     // Connections are kept to spare the servers handshakes, but not for ever: accepting is checked too. Each balancer has its own
@@ -22,6 +26,7 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     public ReadyzProbe(ClusterTrust trust, TimeProvider time)
     {
         (_trust, _time) = (trust, time);
+        _anonymous = new(trust.CreateHandler(_lifetime, isAnonymous: true)) { Timeout = Timeout.InfiniteTimeSpan };
         _http = new(trust.CreateHandler(_lifetime, ConnectAsync))
         {
             Timeout = Timeout.InfiniteTimeSpan,
@@ -38,6 +43,31 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     public async ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel)
     {
         using var response = await _http.GetAsync(new Uri($"https://{address}/readyz"), cancel).ConfigureAwait(false);
+        if (response.StatusCode != HttpStatusCode.Unauthorized)
+            _accepted[address] = _time.GetTimestamp();
+        else if (!IsAloneInRefusing(address))
+            return await ProbeAnonymouslyAsync(address, cancel).ConfigureAwait(false);
+        return await FailureInAsync(response, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Then its CA or its clock is wrong, and it refuses our clients too. Otherwise our credentials are at fault.</summary>
+    private bool IsAloneInRefusing(BackendAddress address)
+    {
+        _accepted.TryRemove(address, out _);
+        return !_trust.HasExpired && _accepted.Any(other => _time.GetElapsedTime(other.Value) < Lately);
+    }
+
+    /// <summary>Of a server that admits no anonymous request, we only learn that it answers.</summary>
+    private async Task<string?> ProbeAnonymouslyAsync(BackendAddress address, CancellationToken cancel)
+    {
+        using var response = await _anonymous.GetAsync(new Uri($"https://{address}/readyz"), cancel).ConfigureAwait(false);
+        return response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+            ? null
+            : await FailureInAsync(response, cancel).ConfigureAwait(false);
+    }
+
+    private static async ValueTask<string?> FailureInAsync(HttpResponseMessage response, CancellationToken cancel)
+    {
         if (response.StatusCode == HttpStatusCode.OK)
             return null;
         var checks = await response.Content.ReadAsByteArrayAsync(cancel).ConfigureAwait(false);
@@ -60,7 +90,10 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
         await using var body = await response.Content.ReadAsStreamAsync(both.Token).ConfigureAwait(false);
         // Heartbeats that have piled up count as one.
         for (var buffer = new byte[256]; await body.ReadAsync(buffer, both.Token).ConfigureAwait(false) is > 0 and var read; )
+        {
+            _accepted[address] = _time.GetTimestamp();
             heartbeat(buffer[read - 1]);
+        }
     }
 
     public async Task PingAsync(BackendAddress address, CancellationToken cancel) =>
@@ -81,7 +114,11 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     public async Task<bool?> AcceptsAsync(BackendAddress address, CancellationToken cancel) =>
         IPAddress.TryParse(address.Host, out var host) ? await TcpProbe.AcceptsAsync(new(host, address.Port), _time, cancel) : null;
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        _anonymous.Dispose();
+    }
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {

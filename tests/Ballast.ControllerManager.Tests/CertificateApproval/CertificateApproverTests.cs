@@ -75,6 +75,27 @@ public sealed class CertificateApproverTests : IAsyncDisposable
         await ApprovedAsync("serving", "Auto approving kubelet serving certificate for the names in ballast-node-addresses.");
     }
 
+    [Fact]
+    public async Task A_load_balancer_gets_its_own_certificate_again_and_nothing_else()
+    {
+        var (signer, user, client) = ("ballast.dev/load-balancer", "ballast:load-balancer", new[] { "client auth" });
+        V1CertificateSigningRequest[] others =
+        [
+            Requests.Of("stranger", signer, user, "", "system:node:a", client),
+            Requests.Of("other-user", signer, "admin", "", user, client),
+            Requests.Of("two-users", signer, $"{user}, CN=admin", "", user, client),
+            Requests.Of("group", signer, user, "system:masters", user, client),
+            Requests.Of("server", signer, user, "", user, [.. client, "server auth"]),
+            Requests.Of("names", signer, user, "", user, client, dnsNames: ["a"]),
+        ];
+
+        await CreateAsync([.. others, Requests.Of("own", signer, user, "", user, client)]);
+
+        await ApprovedAsync("own", "Auto approving a load balancer's renewal of its own certificate.");
+        foreach (var other in others)
+            Assert.Null((await _cluster.GetAsync<V1CertificateSigningRequest>(other.Metadata.Name, null)).Status?.Conditions);
+    }
+
     [Theory]
     [InlineData("a", "a A.example.com", "system:node:a", null)]
     [InlineData("a", "a", "system:node:b", "the node itself did not ask")]

@@ -213,8 +213,8 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
         while (await _time.AsleepAsync() is var sleep && !await isSo())
         {
             Assert.True(_time.GetUtcNow() < until, $"not within {most}");
-            // Its hourly looks at the certificate are too many to step through.
-            _time.Advance(sleep >= TimeSpan.FromHours(1) ? most / 100 : sleep);
+            // Its looks at the certificate are too many to step through.
+            _time.Advance(sleep >= TimeSpan.FromSeconds(10) ? most / 100 : sleep);
         }
     }
 

@@ -10,6 +10,7 @@ using Ballast.LoadBalancer.Tests.Fixtures;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.LoadBalancer.Tests.Health;
 
@@ -98,6 +99,37 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
         Assert.Null(await probe.ProbeAsync(Address, _limit.Token));
 
         Assert.Equal("HTTP/1.1", (await NextRequestAsync()).Protocol);
+    }
+
+    [Theory]
+    [InlineData(200, null)]
+    [InlineData(401, null)]
+    [InlineData(500, "/readyz answers 500")]
+    public async Task With_credentials_that_no_server_accepts_it_asks_anonymously(int answer, string? failure)
+    {
+        using var probe = Probe(_authority.WriteKubeconfig());
+        _answer = http => Task.FromResult(http.Response.StatusCode = http.Request.Protocol == "HTTP/2" ? 401 : answer);
+
+        Assert.Equal(failure, await probe.ProbeAsync(Address, _limit.Token));
+    }
+
+    [Fact]
+    public async Task A_server_that_refuses_credentials_is_not_ready_while_another_accepts_them()
+    {
+        var status = 200;
+        await using var other = new SecureServing(IPAddress.Loopback, 0, () => _authority.Server).Build(NullLoggerFactory.Instance, http =>
+            Task.FromResult(http.Response.StatusCode = status)
+        );
+        await other.StartAsync(_limit.Token);
+        var (second, time) = (new BackendAddress("127.0.0.1", new Uri(other.Urls.Single()).Port), new FakeTimeProvider());
+        using var probe = new ReadyzProbe(new(_authority.CaFile, _authority.WriteKubeconfig(), time), time);
+        _answer = http => Task.FromResult(http.Response.StatusCode = 401);
+
+        Assert.Null(await probe.ProbeAsync(second, _limit.Token));
+        Assert.Equal("/readyz answers 401", await probe.ProbeAsync(Address, _limit.Token));
+        status = 401;
+        Assert.Null(await probe.ProbeAsync(second, _limit.Token));
+        Assert.Null(await probe.ProbeAsync(Address, _limit.Token));
     }
 
     [Theory]

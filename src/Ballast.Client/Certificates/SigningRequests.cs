@@ -1,13 +1,13 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
 using k8s.Models;
+using Microsoft.Extensions.Logging;
 
-namespace Ballast.Kubelet.Certificates;
+namespace Ballast.Client.Certificates;
 
-/// <summary>Has the cluster sign a certificate of the kubelet.</summary>
-internal sealed class SigningRequests(ApiClient api, TimeProvider time, ILogger logger)
+/// <summary>Has the cluster sign a certificate of a component.</summary>
+public sealed class SigningRequests(ApiClient api, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(15);
@@ -22,9 +22,8 @@ internal sealed class SigningRequests(ApiClient api, TimeProvider time, ILogger 
         return name.Build();
     }
 
-    /// <param name="kind"><c>client</c> or <c>server</c>.</param>
     /// <returns>The certificate, in PEM.</returns>
-    public async Task<string> IssueAsync(CertificateRequest request, string kind, CancellationToken cancel)
+    public async Task<string> IssueAsync(CertificateRequest request, Signer signer, CancellationToken cancel)
     {
         var csr = await _requests.CreateAsync(
             new V1CertificateSigningRequest
@@ -33,13 +32,13 @@ internal sealed class SigningRequests(ApiClient api, TimeProvider time, ILogger 
                 Spec = new V1CertificateSigningRequestSpec
                 {
                     Request = Encoding.ASCII.GetBytes(request.CreateSigningRequestPem()),
-                    SignerName = kind == "client" ? "kubernetes.io/kube-apiserver-client-kubelet" : "kubernetes.io/kubelet-serving",
-                    Usages = ["digital signature", $"{kind} auth"],
+                    SignerName = signer.Name,
+                    Usages = ["digital signature", $"{signer.Kind} auth"],
                 },
             },
             cancel
         );
-        logger.LogInformation("Waiting for a {Kind} certificate {CertificateSigningRequest}", kind, csr.Metadata.Name);
+        logger.LogInformation("Waiting for a {Kind} certificate {CertificateSigningRequest}", signer.Kind, csr.Metadata.Name);
         return await IssuedAsync(csr.Metadata.Name, cancel);
     }
 

@@ -1,25 +1,22 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
-using Ballast.Kubelet.Serving;
+using Microsoft.Extensions.Logging;
 
-namespace Ballast.Kubelet.Certificates;
+namespace Ballast.Client.Certificates;
 
 /// <summary>
-/// Long before a certificate expires, at a moment between 70 % and 90 % of its lifetime that differs for every node, the kubelet asks for
-/// the next one with a CertificateSigningRequest. The key is new and never leaves the node. Failures are retried with backoff.
+/// Long before a certificate expires, at a moment between 70 % and 90 % of its lifetime that differs for every host, its owner asks for
+/// the next one with a CertificateSigningRequest. The key is new and never leaves the host. Failures are retried with backoff.
 /// </summary>
-/// <param name="kind"><c>client</c> or <c>server</c>.</param>
-internal abstract class CertificateRotation(string kind, ApiClient api, TimeProvider time, Random random, ILogger logger)
+public abstract class CertificateRotation(Signer signer, ApiClient api, TimeProvider time, Random random, ILogger logger)
 {
+    /// <summary>Somebody else may replace it, or the clock may jump. A rotation of the CAs waits this long for files to be read.</summary>
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LastRetry = TimeSpan.FromMinutes(10);
 
     private (string Thumbprint, DateTimeOffset Deadline) _next;
-
-    /// <summary>How often the certificate is checked between its deadlines.</summary>
-    protected abstract TimeSpan LookEvery { get; }
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -34,20 +31,15 @@ internal abstract class CertificateRotation(string kind, ApiClient api, TimeProv
                     return;
                 var left = current is null ? TimeSpan.Zero : Deadline(current) - time.GetUtcNow();
                 if (left <= TimeSpan.Zero)
-                {
                     await RotateAsync(current, cancel);
-                    // The new one may be due within minutes. Not at once, or a wrong clock would flood the signer.
-                    wait = FirstRetry;
-                }
                 else if (left < wait)
                     wait = left + TimeSpan.FromMilliseconds(1); // Timers round down.
                 retry = FirstRetry;
             }
             catch (Exception e) when (!cancel.IsCancellationRequested)
             {
-                if (kind == "client")
-                    KubeletMetrics.RenewalErrors.Inc();
-                logger.LogError("The {Kind} certificate cannot be rotated, will retry: {Error}", kind, e.ApiMessage);
+                OnFailure();
+                logger.LogError("The {Kind} certificate cannot be rotated, will retry: {Error}", signer.Kind, e.ApiMessage);
                 (wait, retry) = (retry, new Backoff(FirstRetry, LastRetry).Next(retry));
             }
             await Task.Delay(wait, time, cancel);
@@ -60,7 +52,10 @@ internal abstract class CertificateRotation(string kind, ApiClient api, TimeProv
     /// <summary>Null if there is none that will do. The caller disposes of it.</summary>
     protected abstract X509Certificate2? Current();
 
-    protected abstract CertificateRequest Request(X509Certificate2? current, ECDsa key);
+    protected virtual CertificateRequest Request(X509Certificate2? current, ECDsa key) =>
+        new(current!.SubjectName, key, HashAlgorithmName.SHA256);
+
+    protected virtual void OnFailure() { }
 
     protected abstract void Save(string certificatePem, string keyPem);
 
@@ -75,7 +70,7 @@ internal abstract class CertificateRotation(string kind, ApiClient api, TimeProv
             logger.LogInformation(
                 "Rotation deadline is {Deadline:u} for the {Kind} certificate that expires {NotAfter:u}",
                 _next.Deadline,
-                kind,
+                signer.Kind,
                 until
             );
         }
@@ -86,9 +81,9 @@ internal abstract class CertificateRotation(string kind, ApiClient api, TimeProv
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         Save(
-            await new SigningRequests(api, time, logger).IssueAsync(Request(current, key), kind, cancel),
+            await new SigningRequests(api, time, logger).IssueAsync(Request(current, key), signer, cancel),
             key.ExportECPrivateKeyPem() + "\n"
         );
-        logger.LogInformation("The {Kind} certificate has been rotated", kind);
+        logger.LogInformation("The {Kind} certificate has been rotated", signer.Kind);
     }
 }
