@@ -16,7 +16,6 @@ namespace Ballast.ApiServer.Revocations;
 /// </summary>
 internal sealed class CertificateLedger : IFeedConsumer
 {
-    private static readonly TimeSpan KeptAfterExpiry = TimeSpan.FromDays(7);
     private static readonly TimeSpan CleanEvery = TimeSpan.FromHours(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
@@ -26,7 +25,10 @@ internal sealed class CertificateLedger : IFeedConsumer
     private readonly ObjectFeed _feed;
     private readonly ConcurrentDictionary<string, ClientCertificate> _known = new(); // by key
     private readonly ConcurrentDictionary<string, long> _stored = new(); // the version of each key in etcd
+    private readonly ConcurrentQueue<ClientCertificate> _unstored = new();
     private readonly Channel<bool> _news = Channel.CreateBounded<bool>(1);
+    private RevocationSet _storedRevocations = RevocationSet.Empty;
+    private bool _comparesAll; // set when etcd may have lost records, and now and then
 
     public CertificateLedger(IObjectStore store, RevocationList revocations, TimeProvider time, ILogger log)
     {
@@ -45,8 +47,10 @@ internal sealed class CertificateLedger : IFeedConsumer
 
     public void NoteUse(ClientCertificate certificate)
     {
-        if (_known.TryAdd(Known + certificate.Id, certificate))
-            _news.Writer.TryWrite(true);
+        if (!_known.TryAdd(Known + certificate.Id, certificate))
+            return;
+        _unstored.Enqueue(certificate);
+        _news.Writer.TryWrite(true);
     }
 
     /// <summary>Completes when etcd has it.</summary>
@@ -59,6 +63,7 @@ internal sealed class CertificateLedger : IFeedConsumer
     {
         _stored.Clear();
         Take(objects);
+        CompareAll();
     }
 
     public void Set(StoredObject changed) => Take([changed]);
@@ -67,6 +72,13 @@ internal sealed class CertificateLedger : IFeedConsumer
     {
         _known.TryRemove(gone.Key, out _);
         _stored.TryRemove(gone.Key, out _);
+        if (gone.Key.StartsWith(RevokedKeys, StringComparison.Ordinal))
+            CompareAll();
+    }
+
+    private void CompareAll()
+    {
+        Volatile.Write(ref _comparesAll, true);
         _news.Writer.TryWrite(true);
     }
 
@@ -102,40 +114,35 @@ internal sealed class CertificateLedger : IFeedConsumer
     private async Task KeepInEtcdAsync(CancellationToken stop)
     {
         await Synced.WaitAsync(stop);
-        await using var cleaning = _time.CreateTimer(_ => _news.Writer.TryWrite(true), null, CleanEvery, CleanEvery);
+        await using var cleaning = _time.CreateTimer(_ => CompareAll(), null, CleanEvery, CleanEvery);
         await foreach (var _ in _news.Reader.ReadAllAsync(stop))
         {
             try
             {
-                await StoreMissingAsync(stop);
-                await ForgetExpiredAsync(stop);
+                var comparesAll = Interlocked.Exchange(ref _comparesAll, false);
+                await StoreMissingAsync(comparesAll, stop);
+                if (comparesAll)
+                    await UnlessDoneAsync(new ExpiredCertificates(_store, Certificates).DeleteAsync(_time.GetUtcNow(), stop));
             }
             catch (StorageException failure)
             {
                 _log.LogInformation("Cannot store what is known of client certificates, will retry: {Error}", failure.Message);
                 await Task.Delay(RetryAfter, _time, stop);
-                _news.Writer.TryWrite(true);
+                CompareAll();
             }
         }
     }
 
-    private async Task StoreMissingAsync(CancellationToken stop)
+    private async Task StoreMissingAsync(bool comparesAll, CancellationToken stop)
     {
-        foreach (var entry in Revocations.Current.Entries)
+        var revoked = Revocations.Current;
+        foreach (var entry in comparesAll || revoked != _storedRevocations ? revoked.Entries : [])
             await StoreAsync(RevokedKeys + entry.Id, entry, stop);
-        foreach (var (key, certificate) in _known)
-            await StoreAsync(key, certificate, stop);
-    }
-
-    /// <summary>One through which another was issued stays: it links that to its own parents.</summary>
-    private async Task ForgetExpiredAsync(CancellationToken stop)
-    {
-        var (parents, limit) = (_known.Values.SelectMany(child => child.Parents).ToHashSet(), _time.GetUtcNow() - KeptAfterExpiry);
-        foreach (var (key, certificate) in _known)
-        {
-            if (certificate.NotAfter < limit && !parents.Contains(certificate.Id) && _stored.TryGetValue(key, out var version))
-                await UnlessDoneAsync(_store.DeleteAsync(key, version, stop));
-        }
+        _storedRevocations = revoked;
+        while (_unstored.TryDequeue(out var certificate))
+            await StoreAsync(Known + certificate.Id, certificate, stop);
+        foreach (var certificate in comparesAll ? Certificates : [])
+            await StoreAsync(Known + certificate.Id, certificate, stop);
     }
 
     private Task StoreAsync<T>(string key, T record, CancellationToken cancel) =>
@@ -147,7 +154,7 @@ internal sealed class CertificateLedger : IFeedConsumer
         {
             await write;
         }
-        catch (StorageException late) when (late.Error is StorageError.KeyExists or StorageError.NotFound)
+        catch (StorageException late) when (late.Error is StorageError.KeyExists or StorageError.NotFound or StorageError.Conflict)
         {
             // Another server was first.
         }

@@ -1,0 +1,36 @@
+using Ballast.ApiServer.Revocations;
+using Ballast.ApiServer.Storage;
+using Ballast.ApiServer.Tests.Storage;
+using Ballast.ComponentBase.Revocations;
+using static Ballast.ApiServer.Revocations.CertificateRecords;
+using static Ballast.ApiServer.Tests.Storage.StorageTesting;
+
+namespace Ballast.ApiServer.Tests.Revocations;
+
+public sealed class ExpiredCertificatesTests(EmbeddedFixture etcd) : IClassFixture<EmbeddedFixture>
+{
+    private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
+
+    private readonly EtcdObjectStore _store = NewEtcdStore(etcd.Client, NewPrefix());
+
+    [Theory]
+    [InlineData("admin")]
+    [InlineData("day-20")]
+    public async Task A_chain_of_renewals_is_cut_short_and_a_revocation_still_reaches_its_end(string revoked)
+    {
+        List<ClientCertificate> chain = [new("admin", "1", "admin", [], Start, Start)];
+        for (var day = 1; day <= 30; day++)
+            chain.Add(new($"day-{day}", "1", "node", [], Start, Start.AddDays(day)) { Parents = [chain[^1].Id] });
+        foreach (var certificate in chain)
+            await _store.CreateAsync(Known + certificate.Id, Encode(certificate.Id, certificate), null, Cancel);
+
+        await new ExpiredCertificates(_store, chain).DeleteAsync(Start.AddDays(37), Cancel);
+        // Another server, which has seen none of that.
+        await new ExpiredCertificates(_store, chain).DeleteAsync(Start.AddDays(37), Cancel);
+
+        var left = (await _store.ListAsync(new(""), Cancel)).Objects.Select(Decode<ClientCertificate>).ToList();
+        Assert.Equal(["admin", "day-30"], left.Select(certificate => certificate.Id));
+        Assert.Equal(1 + ExpiredCertificates.Predecessors, left[1].Parents.Count);
+        Assert.Contains(left[1], RevocationSet.Empty.With([Revocation.Of(chain.Single(c => c.Id == revoked), Start)]).Reaches(left));
+    }
+}
