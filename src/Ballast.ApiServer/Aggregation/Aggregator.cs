@@ -104,8 +104,11 @@ internal sealed class Aggregator(
             var isReported = await TryReportAsync(remote, reason, message, cancel);
             await Task.Delay(remote.IsAvailable && isReported ? CheckInterval : RetryInterval, time, cancel);
         }
-        if (!_remotes.ContainsKey(remote.Api.Version))
-            Unavailable.RemoveLabelled(remote.Document.Name);
+        if (_remotes.ContainsKey(remote.Api.Version))
+            return;
+        Unavailable.RemoveLabelled(remote.Document.Name);
+        foreach (var labels in Outages.GetAllLabelValues().Where(labels => labels[0] == remote.Document.Name))
+            Outages.RemoveLabelled(labels);
     }
 
     /// <summary>

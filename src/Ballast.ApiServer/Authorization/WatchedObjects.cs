@@ -23,6 +23,9 @@ internal sealed class WatchedObjects<T>(GroupResource resource, Func<JsonObject,
     /// <summary>Completes at the next change. Read it before <see cref="Current"/> to miss none.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
+    /// <summary>Called with all objects before and after a change, before anybody sees that.</summary>
+    public Action<T[], T[]>? Changing { get; init; }
+
     /// <summary>Waits for <see cref="Synced"/>: a server that has just started must not take "not known yet" for "none".</summary>
     public async ValueTask<IReadOnlyList<T>> GetAsync(CancellationToken cancel)
     {
@@ -56,7 +59,9 @@ internal sealed class WatchedObjects<T>(GroupResource resource, Func<JsonObject,
 
     private void Publish()
     {
-        _current = [.. _byKey.Values];
+        T[] next = [.. _byKey.Values];
+        Changing?.Invoke(_current, next);
+        _current = next;
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 }

@@ -38,8 +38,12 @@ internal sealed class CustomResourceController(
     private static readonly TimeSpan EstablishDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly ServedCustomResources _served = new(builtIn, catalog, storage, crd =>
-        CustomResourceKind.Definitions(crd, webhooks, time)
+    private readonly ServedCustomResources _served = new(
+        builtIn,
+        catalog,
+        storage,
+        crd => CustomResourceKind.Definitions(crd, webhooks, time),
+        time
     );
     private readonly SyncQueue _queue = new("crd_controller", RetryDelay, time);
     private readonly HashSet<IReadOnlyDictionary<string, StoredCrd>> _settled = [];
@@ -58,7 +62,7 @@ internal sealed class CustomResourceController(
         var feed = new ObjectFeed(catalog, Crds, _served, time, log);
         _synced = feed.Synced;
         _served.Changed += _queue.Add;
-        var removal = new InstanceRemoval(catalog, makeStore, time);
+        var removal = new InstanceRemoval(catalog, crd => _served.Open(crd, makeStore), time);
         var registration = new ApiServiceRegistration(_served, catalog, time, log);
         await Supervisor.RunAsync(
             [

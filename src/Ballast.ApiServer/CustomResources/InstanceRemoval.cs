@@ -10,7 +10,7 @@ namespace Ballast.ApiServer.CustomResources;
 /// <summary>
 /// Removes the instances of a CRD that is being deleted, then removes the CRD's finalizer. Instances with finalizers are waited for.
 /// </summary>
-internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<ResourceDefinition, IResourceStore> makeStore, TimeProvider time)
+internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<StoredCrd, IResourceStore?> open, TimeProvider time)
 {
     private static readonly GroupResource Crds = new("apiextensions.k8s.io", "customresourcedefinitions");
 
@@ -33,8 +33,10 @@ internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<ResourceDef
     private async Task<bool> RemoveAsync(StoredCrd stored, CancellationToken cancel)
     {
         var crd = stored.Outline;
-        if (InstancesOf(stored) is { } instances)
+        if (CustomResourceKind.IsServed(crd))
         {
+            if (open(stored) is not { } instances)
+                return true; // It has gone since this pass began.
             if (crd.Condition("Terminating").Text("reason") == "InstanceDeletionPending")
                 await SetConditionAsync(crd, "True", "InstanceDeletionInProgress", "CustomResource deletion is in progress", cancel);
             if (await DeleteAllAsync(instances, cancel) is var remaining and > 0)
@@ -65,10 +67,6 @@ internal sealed class InstanceRemoval(IResourceCatalog catalog, Func<ResourceDef
         );
         return true;
     }
-
-    /// <summary>Null if it was never served: then there are none.</summary>
-    private IResourceStore? InstancesOf(StoredCrd crd) =>
-        CustomResourceKind.IsServed(crd.Outline) ? makeStore(CustomResourceKind.Stored(crd)) : null;
 
     /// <returns>How many are still there.</returns>
     private static async Task<int> DeleteAllAsync(IResourceStore instances, CancellationToken cancel)

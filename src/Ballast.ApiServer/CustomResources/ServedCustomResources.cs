@@ -27,10 +27,13 @@ internal sealed class ServedCustomResources(
     IReadOnlyList<ResourceDefinition> builtIn,
     ResourceCatalog catalog,
     IStorage storage,
-    Func<StoredCrd, IReadOnlyList<ResourceDefinition>> define
+    Func<StoredCrd, IReadOnlyList<ResourceDefinition>> define,
+    TimeProvider time
 ) : IFeedConsumer
 {
     private readonly HashSet<GroupResource> _builtIn = [.. builtIn.Select(d => d.GroupResource)];
+
+    private readonly Lock _lock = new(); // guards _made, and the opening and closing of caches
 
     // In the order of discovery and OpenAPI.
     private readonly SortedDictionary<string, Made> _made = new(
@@ -60,12 +63,21 @@ internal sealed class ServedCustomResources(
 
     public void Remove(StoredObject gone) => Apply([(gone.Key, null)]);
 
+    /// <summary>Null if the CRD is no longer served: nobody would close a cache that is opened now.</summary>
+    public IResourceStore? Open(StoredCrd crd, Func<ResourceDefinition, IResourceStore> makeStore)
+    {
+        lock (_lock)
+            return _made.ContainsKey(crd.Outline.Name) ? makeStore(CustomResourceKind.Stored(crd)) : null;
+    }
+
     /// <summary>A CRD's name is its plural, a dot, and its group.</summary>
     private static ReadOnlySpan<char> GroupIn(string name) => name.AsSpan(name.IndexOf('.', StringComparison.Ordinal) + 1);
 
     /// <param name="changes">By name; null for one that is gone.</param>
     private void Apply(IReadOnlyList<(string Name, StoredCrd? Crd)> changes)
     {
+        using var held = _lock.EnterScope();
+        ResourceSeries.All.Update(changes.Select(c => c.Name), changes.Where(c => c.Crd is not null).Select(c => c.Name), time);
         var (groups, isRedefined) = (_groups, false);
         var closed = new List<string>();
         foreach (var (name, crd) in changes)

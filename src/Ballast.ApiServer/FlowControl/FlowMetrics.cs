@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Metrics;
 using Prometheus;
 
 namespace Ballast.ApiServer.FlowControl;
@@ -5,49 +6,57 @@ namespace Ballast.ApiServer.FlowControl;
 /// <summary>The metrics of one flow schema, under upstream's names.</summary>
 internal sealed class FlowMetrics(string level, string schema)
 {
+    public static readonly ObjectSeries Series = new();
+
     private const string Prefix = "apiserver_flowcontrol_";
     private static readonly string[] Labels = ["priority_level", "flow_schema"];
     private static readonly HistogramConfiguration Seconds = new() { Buckets = [0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30] };
-    private static readonly Counter Dispatches = Metrics.CreateCounter(Prefix + "dispatched_requests_total", "Requests executed.", Labels);
-    private static readonly Counter Rejections = Metrics.CreateCounter(
-        Prefix + "rejected_requests_total",
-        "Requests rejected.",
-        [.. Labels, "reason"]
+    private static readonly Counter Dispatches = Series.Of(
+        Metrics.CreateCounter(Prefix + "dispatched_requests_total", "Requests executed.", Labels),
+        "flow_schema"
     );
-    private static readonly Histogram Waits = Metrics.CreateHistogram(
-        Prefix + "request_wait_duration_seconds",
-        "Time spent in a queue.",
-        [.. Labels, "execute"],
-        Seconds
+    private static readonly Counter Rejections = Series.Of(
+        Metrics.CreateCounter(Prefix + "rejected_requests_total", "Requests rejected.", [.. Labels, "reason"]),
+        "flow_schema"
     );
-    private static readonly Histogram Executions = Metrics.CreateHistogram(
-        Prefix + "request_execution_seconds",
-        "Time for which seats were held.",
-        [.. Labels, "type"],
-        Seconds
+    private static readonly Histogram Waits = Series.Of(
+        Metrics.CreateHistogram(Prefix + "request_wait_duration_seconds", "Time spent in a queue.", [.. Labels, "execute"], Seconds),
+        "flow_schema"
     );
-    private static readonly Histogram Widths = Metrics.CreateHistogram(
-        Prefix + "work_estimated_seats",
-        "Seats per request.",
-        Labels,
-        new() { Buckets = [1, 2, 4, 8, 16, 32, 64, 100] }
+    private static readonly Histogram Executions = Series.Of(
+        Metrics.CreateHistogram(Prefix + "request_execution_seconds", "Time for which seats were held.", [.. Labels, "type"], Seconds),
+        "flow_schema"
     );
-    private static readonly Histogram QueueLengths = Metrics.CreateHistogram(
-        Prefix + "request_queue_length_after_enqueue",
-        "Length of the queue that a request joined.",
-        Labels,
-        new() { Buckets = [0, 10, 25, 50, 100, 250, 500, 1000] }
+    private static readonly Histogram Widths = Series.Of(
+        Metrics.CreateHistogram(
+            Prefix + "work_estimated_seats",
+            "Seats per request.",
+            Labels,
+            new() { Buckets = [1, 2, 4, 8, 16, 32, 64, 100] }
+        ),
+        "flow_schema"
     );
-    private static readonly Histogram WatchSamples = Metrics.CreateHistogram(
-        Prefix + "watch_count_samples",
-        "Watches that a write may wake.",
-        Labels,
-        new() { Buckets = [0, 1, 10, 100, 1000, 10000] }
+    private static readonly Histogram QueueLengths = Series.Of(
+        Metrics.CreateHistogram(
+            Prefix + "request_queue_length_after_enqueue",
+            "Length of the queue that a request joined.",
+            Labels,
+            new() { Buckets = [0, 10, 25, 50, 100, 250, 500, 1000] }
+        ),
+        "flow_schema"
     );
-    private static readonly Counter Delays = Metrics.CreateCounter(
-        Prefix + "request_dispatch_no_accommodation_total",
-        "Requests that found too few free seats.",
-        Labels
+    private static readonly Histogram WatchSamples = Series.Of(
+        Metrics.CreateHistogram(
+            Prefix + "watch_count_samples",
+            "Watches that a write may wake.",
+            Labels,
+            new() { Buckets = [0, 1, 10, 100, 1000, 10000] }
+        ),
+        "flow_schema"
+    );
+    private static readonly Counter Delays = Series.Of(
+        Metrics.CreateCounter(Prefix + "request_dispatch_no_accommodation_total", "Requests that found too few free seats.", Labels),
+        "flow_schema"
     );
 
     private readonly Counter.Child _dispatched = Dispatches.WithLabels(level, schema);
@@ -107,7 +116,8 @@ internal sealed class FlowMetrics(string level, string schema)
         Waits.WithLabels(level, schema, "false").Observe(waited.TotalSeconds);
     }
 
-    private static Gauge Current(string name, string help) => Metrics.CreateGauge($"{Prefix}current_{name}", help, Labels);
+    private static Gauge Current(string name, string help) =>
+        Series.Of(Metrics.CreateGauge($"{Prefix}current_{name}", help, Labels), "flow_schema");
 
     private static double Sum(Counter counter, Func<string[], bool> which) =>
         counter.GetAllLabelValues().Where(which).Sum(labels => counter.WithLabels(labels).Value);

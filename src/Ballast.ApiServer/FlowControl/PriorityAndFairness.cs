@@ -120,11 +120,16 @@ internal sealed class PriorityAndFairness
                 .Select(level => Updated(level.Name, LevelSettings.Read(level, _limits.Seats, shares)))
                 .ToDictionary(level => level.Name);
             ShareOutSeats();
-            _schemas =
+            schemas =
             [
                 .. schemas
                     .Where(schema => _levels.ContainsKey(FlowControlObjects.LevelOf(schema)))
-                    .UnionBy(Mandatory(FlowControlObjects.Schemas), schema => schema.Name)
+                    .UnionBy(Mandatory(FlowControlObjects.Schemas), schema => schema.Name),
+            ];
+            FlowMetrics.Series.Update(_schemas.Select(schema => schema.Name), schemas.Select(schema => schema.Name), _context.Time);
+            _schemas =
+            [
+                .. schemas
                     .Select(schema => new FlowSchema(schema, _levels[FlowControlObjects.LevelOf(schema)]))
                     .OrderBy(schema => schema.Precedence)
                     .ThenBy(schema => schema.Name, StringComparer.Ordinal),

@@ -1,3 +1,4 @@
+using Ballast.ApiServer.Storage;
 using Prometheus;
 
 namespace Ballast.ApiServer.Handlers;
@@ -6,12 +7,16 @@ namespace Ballast.ApiServer.Handlers;
 internal static class EndpointMetrics
 {
     public static Counter WatchEvents { get; } =
-        Metrics.CreateCounter("apiserver_watch_events_total", "Number of events sent in watch clients", "group", "version", "resource");
+        Metrics
+            .CreateCounter("apiserver_watch_events_total", "Number of events sent in watch clients", "group", "version", "resource")
+            .PerResource();
 
     public static Gauge RequestedDeprecatedApis { get; } =
-        Metrics.CreateGauge(
-            "apiserver_requested_deprecated_apis",
-            "1 for each deprecated API that has been requested.",
-            ["group", "version", "resource", "subresource", "removed_release"]
-        );
+        Metrics
+            .CreateGauge(
+                "apiserver_requested_deprecated_apis",
+                "1 for each deprecated API that has been requested.",
+                ["group", "version", "resource", "subresource", "removed_release"]
+            )
+            .PerResource();
 }

@@ -11,68 +11,80 @@ internal static class RequestMetrics
 {
     private const string Component = "apiserver";
 
-    private static readonly Counter Total = Metrics.CreateCounter(
-        "apiserver_request_total",
-        "Counter of apiserver requests broken out for each verb, dry run value, group, version, resource, scope, component, and HTTP "
-            + "response code.",
-        "verb",
-        "dry_run",
-        "group",
-        "version",
-        "resource",
-        "subresource",
-        "scope",
-        "component",
-        "code"
-    );
+    private static readonly Counter Total = Metrics
+        .CreateCounter(
+            "apiserver_request_total",
+            "Counter of apiserver requests broken out for each verb, dry run value, group, version, resource, scope, component, and HTTP "
+                + "response code.",
+            "verb",
+            "dry_run",
+            "group",
+            "version",
+            "resource",
+            "subresource",
+            "scope",
+            "component",
+            "code"
+        )
+        .PerResource();
 
-    private static readonly Histogram Duration = Metrics.CreateHistogram(
-        "apiserver_request_duration_seconds",
-        "Response latency distribution in seconds for each verb, dry run value, group, version, resource, subresource, scope and "
-            + "component.",
-        new HistogramConfiguration
-        {
-            Buckets = StorageMetrics.DurationBuckets,
-            SuppressInitialValue = true,
-            LabelNames = ["verb", "dry_run", "group", "version", "resource", "subresource", "scope", "component"],
-        }
-    );
+    private static readonly Histogram Duration = Metrics
+        .CreateHistogram(
+            "apiserver_request_duration_seconds",
+            "Response latency distribution in seconds for each verb, dry run value, group, version, resource, subresource, scope and "
+                + "component.",
+            new HistogramConfiguration
+            {
+                Buckets = StorageMetrics.DurationBuckets,
+                SuppressInitialValue = true,
+                LabelNames = ["verb", "dry_run", "group", "version", "resource", "subresource", "scope", "component"],
+            }
+        )
+        .PerResource();
 
-    private static readonly Histogram OwnDuration = Metrics.CreateHistogram(
-        "apiserver_request_sli_duration_seconds",
-        "Response latency in seconds, without the time spent in admission webhooks and in the queues of priority and fairness.",
-        ["verb", "group", "version", "resource", "subresource", "scope", "component"],
-        new() { Buckets = StorageMetrics.DurationBuckets[2..], SuppressInitialValue = true }
-    );
+    private static readonly Histogram OwnDuration = Metrics
+        .CreateHistogram(
+            "apiserver_request_sli_duration_seconds",
+            "Response latency in seconds, without the time spent in admission webhooks and in the queues of priority and fairness.",
+            ["verb", "group", "version", "resource", "subresource", "scope", "component"],
+            new() { Buckets = StorageMetrics.DurationBuckets[2..], SuppressInitialValue = true }
+        )
+        .PerResource();
 
-    private static readonly Counter Terminations = Metrics.CreateCounter(
-        "apiserver_request_terminations_total",
-        "Requests that the server ended to protect itself: they were shed, or they timed out.",
-        ["verb", "group", "version", "resource", "subresource", "scope", "component", "code"]
-    );
+    private static readonly Counter Terminations = Metrics
+        .CreateCounter(
+            "apiserver_request_terminations_total",
+            "Requests that the server ended to protect itself: they were shed, or they timed out.",
+            ["verb", "group", "version", "resource", "subresource", "scope", "component", "code"]
+        )
+        .PerResource();
 
-    private static readonly Histogram Sizes = Metrics.CreateHistogram(
-        "apiserver_response_sizes",
-        "Response size distribution in bytes for each group, version, verb, resource, subresource, scope and component.",
-        new HistogramConfiguration
-        {
-            Buckets = Histogram.ExponentialBuckets(1000, 10, 7),
-            LabelNames = ["verb", "group", "version", "resource", "subresource", "scope", "component"],
-        }
-    );
+    private static readonly Histogram Sizes = Metrics
+        .CreateHistogram(
+            "apiserver_response_sizes",
+            "Response size distribution in bytes for each group, version, verb, resource, subresource, scope and component.",
+            new HistogramConfiguration
+            {
+                Buckets = Histogram.ExponentialBuckets(1000, 10, 7),
+                LabelNames = ["verb", "group", "version", "resource", "subresource", "scope", "component"],
+            }
+        )
+        .PerResource();
 
-    private static readonly Gauge LongRunning = Metrics.CreateGauge(
-        "apiserver_longrunning_requests",
-        "Gauge of all active long-running apiserver requests broken out by verb, group, version, resource, scope and component. Not "
-            + "all requests are tracked this way.",
-        "verb",
-        "group",
-        "version",
-        "resource",
-        "subresource",
-        "scope",
-        "component"
-    );
+    private static readonly Gauge LongRunning = Metrics
+        .CreateGauge(
+            "apiserver_longrunning_requests",
+            "Gauge of all active long-running apiserver requests broken out by verb, group, version, resource, scope and component. Not "
+                + "all requests are tracked this way.",
+            "verb",
+            "group",
+            "version",
+            "resource",
+            "subresource",
+            "scope",
+            "component"
+        )
+        .PerResource();
 
     private static readonly Gauge Current = Metrics.CreateGauge(
         "apiserver_current_inflight_requests",
@@ -86,23 +98,26 @@ internal static class RequestMetrics
         "request_kind"
     );
 
-    private static readonly Counter Aborted = Metrics.CreateCounter(
-        "apiserver_request_aborts_total",
-        "Number of requests which apiserver aborted possibly due to a timeout, for each group, version, verb, resource, subresource "
-            + "and scope",
-        "verb",
-        "group",
-        "version",
-        "resource",
-        "subresource",
-        "scope"
-    );
+    private static readonly Counter Aborted = Metrics
+        .CreateCounter(
+            "apiserver_request_aborts_total",
+            "Number of requests which apiserver aborted possibly due to a timeout, for each group, version, verb, resource, subresource "
+                + "and scope",
+            "verb",
+            "group",
+            "version",
+            "resource",
+            "subresource",
+            "scope"
+        )
+        .PerResource();
 
     private static readonly Gauge.Child CurrentReads = Current.WithLabels("readOnly");
     private static readonly Gauge.Child CurrentWrites = Current.WithLabels("mutating");
 
-    // Looking up a child by its labels costs more than incrementing it, so children are cached.
-    private static readonly ConcurrentDictionary<Series, Children> Known = new();
+    private static readonly ConcurrentDictionary<Series, Children> Known = ResourceSeries.NewCache<Series, Children>(s =>
+        new(s.Group, s.Resource)
+    );
 
     // kubernetes-mixin adds errors to slow requests. Until there is a series of errors, its SLOs have no value and cannot alert.
     static RequestMetrics()

@@ -10,6 +10,11 @@ public sealed class StorageMetrics
 {
     private static readonly string[] ByResource = ["group", "resource"];
 
+    private static readonly ConcurrentDictionary<Call, (Histogram.Child, Counter.Child)> Calls = ResourceSeries.NewCache<
+        Call,
+        (Histogram.Child, Counter.Child)
+    >(call => call.Resource);
+
     private readonly Histogram _requestDuration;
     private readonly Counter _requests;
     private readonly Counter _requestErrors;
@@ -20,84 +25,103 @@ public sealed class StorageMetrics
     private readonly Counter _evaluated;
     private readonly Counter _returned;
 
-    // Looking up a series by its labels costs more than counting.
-    private readonly ConcurrentDictionary<(string Operation, GroupResource Resource), (Histogram.Child, Counter.Child)> _calls = new();
-
     public StorageMetrics(CollectorRegistry registry)
     {
         var factory = Metrics.WithCustomRegistry(registry);
-        _requestDuration = factory.CreateHistogram(
-            "etcd_request_duration_seconds",
-            "Etcd request latency in seconds for each operation and object type.",
-            ["operation", "group", "resource"],
-            new HistogramConfiguration { Buckets = DurationBuckets }
-        );
-        _requests = factory.CreateCounter(
-            "etcd_requests_total",
-            "Etcd request counts for each operation and object type.",
-            ["operation", "group", "resource"]
-        );
-        _requestErrors = factory.CreateCounter(
-            "etcd_request_errors_total",
-            "Etcd failed request counts for each operation and object type.",
-            ["operation", "group", "resource"]
-        );
-        _objects = factory.CreateGauge(
-            "apiserver_storage_objects",
-            "Number of stored objects at the time of last check split by kind.",
-            ["resource"]
-        );
+        _requestDuration = factory
+            .CreateHistogram(
+                "etcd_request_duration_seconds",
+                "Etcd request latency in seconds for each operation and object type.",
+                ["operation", "group", "resource"],
+                new HistogramConfiguration { Buckets = DurationBuckets }
+            )
+            .PerResource();
+        _requests = factory
+            .CreateCounter(
+                "etcd_requests_total",
+                "Etcd request counts for each operation and object type.",
+                ["operation", "group", "resource"]
+            )
+            .PerResource();
+        _requestErrors = factory
+            .CreateCounter(
+                "etcd_request_errors_total",
+                "Etcd failed request counts for each operation and object type.",
+                ["operation", "group", "resource"]
+            )
+            .PerResource();
+        _objects = factory
+            .CreateGauge("apiserver_storage_objects", "Number of stored objects at the time of last check split by kind.", ["resource"])
+            .PerResource();
         _size = factory.CreateGauge(
             "apiserver_storage_size_bytes",
             "Size of the storage database file physically allocated in bytes.",
             ["storage_cluster_id"]
         );
         string[] byStorage = [.. ByResource, "storage"];
-        _lists = factory.CreateCounter("apiserver_storage_list_total", "Lists that were served.", [.. byStorage, "index"]);
-        _fetched = factory.CreateCounter(
-            "apiserver_storage_list_fetched_objects_total",
-            "Objects read for lists.",
-            [.. byStorage, "index"]
-        );
-        _evaluated = factory.CreateCounter("apiserver_storage_list_evaluated_objects_total", "Objects tested for lists.", byStorage);
-        _returned = factory.CreateCounter("apiserver_storage_list_returned_objects_total", "Objects returned by lists.", byStorage);
-        EventsReceived = factory.CreateCounter(
-            "apiserver_watch_cache_events_received_total",
-            "Counter of events received in watch cache broken by resource type.",
-            ByResource
-        );
-        EventsDispatched = factory.CreateCounter(
-            "apiserver_watch_cache_events_dispatched_total",
-            "Counter of events dispatched in watch cache broken by resource type.",
-            ByResource
-        );
-        Initializations = factory.CreateCounter(
-            "apiserver_watch_cache_initializations_total",
-            "Counter of watch cache initializations broken by resource type.",
-            ByResource
-        );
-        Capacity = factory.CreateGauge("watch_cache_capacity", "Total capacity of watch cache broken by resource type.", ByResource);
-        CacheRevision = factory.CreateGauge(
-            "apiserver_watch_cache_resource_version",
-            "Current resource version of watch cache broken by resource type.",
-            ByResource
-        );
-        TerminatedWatchers = factory.CreateCounter(
-            "apiserver_terminated_watchers_total",
-            "Counter of watchers closed due to unresponsiveness broken by resource type.",
-            ByResource
-        );
-        ConsistentReads = factory.CreateCounter(
-            "apiserver_watch_cache_consistent_read_total",
-            "Counter for consistent reads from cache.",
-            ["group", "resource", "success", "fallback"]
-        );
-        ReadWait = factory.CreateHistogram(
-            "apiserver_watch_cache_read_wait_seconds",
-            "Histogram of time spent waiting for a watch cache to become fresh.",
-            ByResource,
-            new HistogramConfiguration { Buckets = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1.0, 1.25, 1.5, 2, 3] }
-        );
+        _lists = factory.CreateCounter("apiserver_storage_list_total", "Lists that were served.", [.. byStorage, "index"]).PerResource();
+        _fetched = factory
+            .CreateCounter("apiserver_storage_list_fetched_objects_total", "Objects read for lists.", [.. byStorage, "index"])
+            .PerResource();
+        _evaluated = factory
+            .CreateCounter("apiserver_storage_list_evaluated_objects_total", "Objects tested for lists.", byStorage)
+            .PerResource();
+        _returned = factory
+            .CreateCounter("apiserver_storage_list_returned_objects_total", "Objects returned by lists.", byStorage)
+            .PerResource();
+        EventsReceived = factory
+            .CreateCounter(
+                "apiserver_watch_cache_events_received_total",
+                "Counter of events received in watch cache broken by resource type.",
+                ByResource
+            )
+            .PerResource();
+        EventsDispatched = factory
+            .CreateCounter(
+                "apiserver_watch_cache_events_dispatched_total",
+                "Counter of events dispatched in watch cache broken by resource type.",
+                ByResource
+            )
+            .PerResource();
+        Initializations = factory
+            .CreateCounter(
+                "apiserver_watch_cache_initializations_total",
+                "Counter of watch cache initializations broken by resource type.",
+                ByResource
+            )
+            .PerResource();
+        Capacity = factory
+            .CreateGauge("watch_cache_capacity", "Total capacity of watch cache broken by resource type.", ByResource)
+            .PerResource();
+        CacheRevision = factory
+            .CreateGauge(
+                "apiserver_watch_cache_resource_version",
+                "Current resource version of watch cache broken by resource type.",
+                ByResource
+            )
+            .PerResource();
+        TerminatedWatchers = factory
+            .CreateCounter(
+                "apiserver_terminated_watchers_total",
+                "Counter of watchers closed due to unresponsiveness broken by resource type.",
+                ByResource
+            )
+            .PerResource();
+        ConsistentReads = factory
+            .CreateCounter(
+                "apiserver_watch_cache_consistent_read_total",
+                "Counter for consistent reads from cache.",
+                ["group", "resource", "success", "fallback"]
+            )
+            .PerResource();
+        ReadWait = factory
+            .CreateHistogram(
+                "apiserver_watch_cache_read_wait_seconds",
+                "Histogram of time spent waiting for a watch cache to become fresh.",
+                ByResource,
+                new HistogramConfiguration { Buckets = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1.0, 1.25, 1.5, 2, 3] }
+            )
+            .PerResource();
     }
 
     /// <summary>For requests to etcd and to the API alike, so that their latencies can be compared.</summary>
@@ -136,8 +160,8 @@ public sealed class StorageMetrics
     /// <summary>Makes a call to etcd, measured, with its failures in storage's terms.</summary>
     internal async Task<T> MeasureAsync<T>(string operation, GroupResource resource, Func<Task<T>> call)
     {
-        var (duration, count) = _calls.GetOrAdd(
-            (operation, resource),
+        var (duration, count) = Calls.GetOrAdd(
+            new(_requests, operation, resource),
             static (key, own) => own.SeriesOf(key.Operation, key.Resource),
             this
         );
@@ -161,6 +185,9 @@ public sealed class StorageMetrics
             _requestDuration.WithLabels(operation, resource.Group, resource.Resource),
             _requests.WithLabels(operation, resource.Group, resource.Resource)
         );
+
+    /// <param name="Metric">Tells registries apart.</param>
+    private readonly record struct Call(Counter Metric, string Operation, GroupResource Resource);
 }
 
 /// <summary>What the lists of one resource cost in one storage.</summary>

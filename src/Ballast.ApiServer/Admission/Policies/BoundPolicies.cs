@@ -70,7 +70,10 @@ internal sealed class BoundPolicies
         };
         (_catalog, _authorizer) = (catalog, authorizer);
         _policies = new(policies.GroupResource, policy => new(policy));
-        _bindings = new(bindings.GroupResource, binding => new(binding));
+        _bindings = new(bindings.GroupResource, binding => new(binding))
+        {
+            Changing = (old, now) => PolicyMetrics.Series.Update(old.Select(b => b.Name), now.Select(b => b.Name), context.Time),
+        };
         _manifests = new(
             policies.Kind,
             document is null ? "" : kind.Read(document).StaticManifestsDir,

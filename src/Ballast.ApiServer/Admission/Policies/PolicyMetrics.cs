@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Ballast.ComponentBase.Metrics;
 using Prometheus;
 
 namespace Ballast.ApiServer.Admission.Policies;
@@ -9,16 +10,20 @@ namespace Ballast.ApiServer.Admission.Policies;
 /// <param name="outcomeLabels">The labels after those of the policy and the binding.</param>
 internal sealed class PolicyMetrics(string kind, string help, params string[] outcomeLabels)
 {
-    private readonly Counter _checks = Metrics.CreateCounter(
-        $"apiserver_{kind}_admission_policy_check_total",
-        help,
-        ["policy", "policy_binding", .. outcomeLabels]
+    public static readonly ObjectSeries Series = new();
+
+    private readonly Counter _checks = Series.Of(
+        Metrics.CreateCounter($"apiserver_{kind}_admission_policy_check_total", help, ["policy", "policy_binding", .. outcomeLabels]),
+        "policy_binding"
     );
-    private readonly Histogram _durations = Metrics.CreateHistogram(
-        $"apiserver_{kind}_admission_policy_check_duration_seconds",
-        $"{help} Their latency in seconds.",
-        ["policy", "policy_binding", .. outcomeLabels],
-        new() { Buckets = [0.0000005, 0.001, 0.01, 0.1, 1] }
+    private readonly Histogram _durations = Series.Of(
+        Metrics.CreateHistogram(
+            $"apiserver_{kind}_admission_policy_check_duration_seconds",
+            $"{help} Their latency in seconds.",
+            ["policy", "policy_binding", .. outcomeLabels],
+            new() { Buckets = [0.0000005, 0.001, 0.01, 0.1, 1] }
+        ),
+        "policy_binding"
     );
 
     /// <summary>Records a check that began at a <see cref="Stopwatch"/> timestamp.</summary>

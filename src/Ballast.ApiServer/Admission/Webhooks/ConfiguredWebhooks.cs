@@ -44,8 +44,13 @@ internal sealed class ConfiguredWebhooks
         var settings = document is null ? new() : Kind.Read(document);
         var credentials = settings.KubeConfigFile.Length == 0 ? null : WebhookCredentials.Read(settings.KubeConfigFile, context);
         _catalog = catalog;
-        _stored = new(kind.GroupResource, Read);
+        _stored = new(kind.GroupResource, Read)
+        {
+            Changing = (old, now) => WebhookMetrics.Series.Update(Names(old), Names(now), context.Time),
+        };
         _manifests = new(plugin, settings.StaticManifestsDir, [kind], all => [.. all.Select(Read)], context);
+
+        static IEnumerable<string> Names(Webhook[][] all) => all.SelectMany(hooks => hooks, (_, hook) => hook.Name);
 
         Webhook[] Read(JsonObject configuration) =>
             [.. configuration.Objects("webhooks").Select(hook => new Webhook(configuration, hook, connections, credentials, context.Time))];

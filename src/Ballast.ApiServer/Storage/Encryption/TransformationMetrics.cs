@@ -10,11 +10,13 @@ internal static class TransformationMetrics
     public const string ToStorage = "to_storage";
     public const string FromStorage = "from_storage";
 
-    private static readonly Counter Operations = Metrics.CreateCounter(
-        "apiserver_storage_transformation_operations_total",
-        "Values encrypted and decrypted. The status is OK unless that failed.",
-        ["resource", "transformation_type", "transformer_prefix", "status"]
-    );
+    private static readonly Counter Operations = Metrics
+        .CreateCounter(
+            "apiserver_storage_transformation_operations_total",
+            "Values encrypted and decrypted. The status is OK unless that failed.",
+            ["resource", "transformation_type", "transformer_prefix", "status"]
+        )
+        .PerResource();
     private static readonly Histogram Duration = Metrics.CreateHistogram(
         "apiserver_storage_transformation_duration_seconds",
         "Time to encrypt or decrypt a value.",
