@@ -117,32 +117,24 @@ public sealed class LogFileTests : IDisposable
         Assert.Equal(mode, File.GetUnixFileMode(Assert.Single(_log.Rotated)));
     }
 
-    [Fact]
-    public async Task A_rotation_that_does_not_fit_neither_fills_the_disk_nor_displaces_a_part()
+    [Theory]
+    [InlineData(3, "the first\n", "last words")]
+    [InlineData(4, "the first\n")]
+    public async Task A_log_that_is_larger_than_the_free_space_keeps_what_fits_of_its_end(int mebibytes, params string[] parts)
     {
         Assert.Null((await new ProcessSpec("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", _folder.Path).RunAsync(Cancel)).Failure);
         try
         {
             var rotation = new LogRotation(_time, NullLogger.Instance, maxSize: 10, maxFiles: 3);
-            await File.WriteAllBytesAsync(_log.Path, new byte[10], Cancel);
+            await File.WriteAllTextAsync(_log.Path, parts[0], Cancel);
             rotation.Check([_log]);
-            await File.WriteAllBytesAsync(_log.Path, new byte[1 << 20], Cancel);
-            await File.WriteAllBytesAsync(_folder["other"], new byte[2 << 20], Cancel);
-            var untouched = DateTime.UnixEpoch;
-            rotation.Check([_log]);
-            Directory.SetLastWriteTimeUtc(_folder.Path, untouched);
-            for (var second = 0; second < 5; second++)
-            {
-                _time.Advance(TimeSpan.FromSeconds(1));
-                rotation.Check([_log]);
-            }
-            Assert.Equal(1 << 20, _log.Length);
-            Assert.Equal(untouched, Directory.GetLastWriteTimeUtc(_folder.Path));
+            await File.WriteAllTextAsync(_log.Path, "last words".PadLeft((mebibytes << 20) - Environment.SystemPageSize), Cancel);
+            _time.Advance(TimeSpan.FromSeconds(1));
 
-            File.Delete(_folder["other"]);
             rotation.Check([_log]);
 
-            Assert.Equal([10, 1 << 20], _log.Rotated.Select(part => new FileInfo(part).Length));
+            Assert.Equal(0, _log.Length);
+            Assert.Equal(parts, _log.Rotated.Select(File.ReadAllText));
         }
         finally
         {

@@ -32,14 +32,19 @@ internal sealed class LogRotation(TimeProvider time, ILogger logger, long maxSiz
     /// <summary>Notes the growth of each log, and rotates those that are full.</summary>
     public void Check(IEnumerable<LogFile> logs)
     {
-        foreach (var log in logs)
+        var running = logs.ToList();
+        foreach (var ended in _seen.Keys.Except(running.Select(log => log.Path)).ToList())
+            _seen.Remove(ended);
+        foreach (var log in running)
         {
             try
             {
                 var length = log.Length;
-                Note(log, length);
+                // Not both: a note needs room on the disk, and the rotation would delete it.
                 if (length >= maxSize)
                     Rotate(log);
+                else
+                    Note(log, length);
             }
             catch (IOException e)
             {
@@ -67,15 +72,20 @@ internal sealed class LogRotation(TimeProvider time, ILogger logger, long maxSiz
         // First, because the disk may be full.
         foreach (var old in log.Rotated.SkipLast(maxFiles - 2))
             File.Delete(old);
-        // A copy that cannot fit would fill the disk each second, and etcd may share it. Some file systems report no size.
-        if (new DriveInfo(log.Path) is { TotalSize: > 0 } disk && disk.TotalFreeSpace < log.Length)
-            throw new IOException("There is no space left on the disk for a copy of the log.");
-        CopyAndTruncate(log.Path, part);
+        // The copy must not fill the disk, which etcd may share. Some file systems report no size.
+        var room = new DriveInfo(log.Path) is { TotalSize: > 0 } disk ? disk.TotalFreeSpace / 2 : long.MaxValue;
+        var dropped = log.Length is var length && length > room ? length - Math.Min(room, maxSize) : 0;
+        if (room == 0)
+            File.WriteAllBytes(log.Path, []);
+        else
+            CopyAndTruncate(log.Path, dropped, part);
+        if (dropped > 0)
+            logger.LogWarning("The disk has no room for a copy of {Path}, so its first {Bytes} bytes are dropped", log.Path, dropped);
         File.Delete(log.TimesPath);
         _seen[log.Path] = 0;
     }
 
-    private static void CopyAndTruncate(string path, string part)
+    private static void CopyAndTruncate(string path, long from, string part)
     {
         var options = new FileStreamOptions
         {
@@ -88,6 +98,7 @@ internal sealed class LogRotation(TimeProvider time, ILogger logger, long maxSiz
         using var copy = new FileStream(part, options);
         try
         {
+            source.Position = from;
             source.CopyTo(copy);
         }
         catch (IOException)
