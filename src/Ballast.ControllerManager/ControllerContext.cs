@@ -1,5 +1,6 @@
 using Ballast.Client;
 using Ballast.Client.Controllers;
+using Ballast.Client.Discovery;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.ComponentBase.Sharing;
@@ -24,6 +25,9 @@ public sealed record ControllerContext(
 )
 {
     internal ControllerMetrics Metrics { get; init; } = new(Prometheus.Metrics.DefaultRegistry);
+
+    /// <summary>Shared by all controllers.</summary>
+    internal ResourceDiscovery Discovery { get; init; } = new(Client, Time);
 
     /// <summary>Null where nodes have no hosts.</summary>
     internal Nodes.NodeAccess? Nodes { get; init; }

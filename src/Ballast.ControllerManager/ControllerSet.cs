@@ -1,4 +1,5 @@
 using Ballast.Client;
+using Ballast.Client.Discovery;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.Client.Nodes;
@@ -85,6 +86,7 @@ public sealed class ControllerSet(
         using var kubelets = new KubeletClient(kubeconfig, context.Time);
         DrillMetrics.Expose(informers, metrics);
         RemediationMetrics.Expose(informers, metrics, context.Time);
+        var discovery = new ResourceDiscovery(client, context.Time);
         var recorders = new List<EventRecorder>();
         var controllers = new List<(string, Func<CancellationToken, Task>)>();
         foreach (var descriptor in descriptors)
@@ -101,6 +103,7 @@ public sealed class ControllerSet(
             var its = new ControllerContext(own, informers, recorder, context.Time, context.Logs, options)
             {
                 Metrics = metrics,
+                Discovery = discovery,
                 Nodes = new(client, kubelets, new RemediationGate(client, recorder, context.Time), kubeconfig),
             };
             if (descriptor.Create(its) is { } controller)

@@ -31,7 +31,11 @@ internal static class Requests
     )
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"O={organization}, CN={commonName}", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(
+            organization.Length == 0 ? $"CN={commonName}" : $"O={organization}, CN={commonName}",
+            key,
+            HashAlgorithmName.SHA256
+        );
         if (dnsNames is not null)
         {
             var names = new SubjectAlternativeNameBuilder();

@@ -6,11 +6,16 @@ using k8s.Models;
 namespace Ballast.Client.Discovery;
 
 /// <summary>Asks the API which resources it serves, custom ones included. Only the search for a kind is remembered. Thread-safe.</summary>
-public sealed class ResourceDiscovery(ApiClient client)
+public sealed class ResourceDiscovery(ApiClient client, TimeProvider? time = null)
 {
+    /// <summary>Upstream's period. A definition may stop serving a version at any time.</summary>
+    public static readonly TimeSpan RemembersFor = TimeSpan.FromSeconds(30);
+
     private static readonly GroupVersion Core = new("", "v1");
 
     private readonly ConcurrentDictionary<GroupVersionKind, DiscoveredResource?> _kinds = [];
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
+    private long _forgotten;
 
     /// <summary>Also remembers that a kind is not served. Not for a controller, which has to notice a new definition.</summary>
     public bool RemembersMisses { get; init; }
@@ -64,6 +69,8 @@ public sealed class ResourceDiscovery(ApiClient client)
     /// <summary>Null if the kind is not served in that version.</summary>
     public async Task<DiscoveredResource?> FindAsync(GroupVersionKind kind, CancellationToken cancel)
     {
+        if (_time.GetElapsedTime(_forgotten) >= RemembersFor)
+            Forget();
         if (_kinds.TryGetValue(kind, out var known))
             return known;
         var found = (await ResourcesOfAsync(kind.GroupVersion, cancel)).FirstOrDefault(resource => resource.Kind == kind.Kind);
@@ -86,7 +93,11 @@ public sealed class ResourceDiscovery(ApiClient client)
         return await FindInGroupAsync(version.Group, kind, cancel);
     }
 
-    public void Forget() => _kinds.Clear();
+    public void Forget()
+    {
+        _forgotten = _time.GetTimestamp();
+        _kinds.Clear();
+    }
 
     private async Task<DiscoveredResource?> FindInGroupAsync(string group, string kind, CancellationToken cancel)
     {

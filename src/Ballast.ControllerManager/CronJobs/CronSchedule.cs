@@ -1,3 +1,4 @@
+using Ballast.Client;
 using Ballast.ComponentBase.Flags;
 using Cronos;
 
@@ -69,7 +70,7 @@ internal sealed class CronSchedule
     /// <summary>
     /// The first time after <paramref name="now"/>, for a schedule that began at <paramref name="since"/>; null if none comes.
     /// </summary>
-    public DateTime? Next(DateTime since, DateTime now) => _fields.Length == 0 ? (Last(since, now) ?? since) + _every : After(now);
+    public DateTime? Next(DateTime since, DateTime now) => _fields.Length == 0 ? (Last(since, now) ?? since).Plus(_every) : After(now);
 
     private DateTime? After(DateTime time) => _fields.Min(fields => _next(fields, time));
 

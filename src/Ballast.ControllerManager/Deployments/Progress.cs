@@ -1,3 +1,4 @@
+using Ballast.Client;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Deployments;
@@ -76,7 +77,7 @@ internal static class Progress
             || progress.Reason == Conditions.TimedOut
         )
             return null;
-        return progress.LastUpdateTime!.Value.AddSeconds(deployment.Spec.ProgressDeadlineSeconds!.Value) - now;
+        return progress.LastUpdateTime!.Value.PlusSeconds(deployment.Spec.ProgressDeadlineSeconds!.Value) - now;
     }
 
     private static IList<V1DeploymentCondition> ProgressConditions(
@@ -134,7 +135,7 @@ internal static class Progress
         && progress.Reason != Conditions.NewReplicaSetAvailable
         && (
             progress.Reason == Conditions.TimedOut
-            || progress.LastUpdateTime!.Value.AddSeconds(deployment.Spec.ProgressDeadlineSeconds!.Value) < now
+            || progress.LastUpdateTime!.Value.PlusSeconds(deployment.Spec.ProgressDeadlineSeconds!.Value) < now
         );
 
     /// <summary>The newest ReplicaSet's failure to make pods; another's, if it has none.</summary>

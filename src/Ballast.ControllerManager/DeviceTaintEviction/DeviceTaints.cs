@@ -1,4 +1,5 @@
 using Ballast.ApiMachinery.Selectors;
+using Ballast.Client;
 using Ballast.Client.Informers;
 using k8s.Models;
 
@@ -61,6 +62,6 @@ internal sealed class DeviceTaints(Store<V1ResourceSlice> slices, Store<V1Device
             return since;
         if (matching.Exists(t => t.TolerationSeconds is null))
             return null;
-        return since.AddSeconds(Math.Clamp(matching.Min(t => t.TolerationSeconds!.Value), 0, int.MaxValue));
+        return since.PlusSeconds(Math.Clamp(matching.Min(t => t.TolerationSeconds!.Value), 0, int.MaxValue));
     }
 }

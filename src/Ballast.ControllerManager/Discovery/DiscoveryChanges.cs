@@ -9,8 +9,8 @@ namespace Ballast.ControllerManager.Discovery;
 /// </summary>
 internal sealed class DiscoveryChanges(ApiClient client, TimeProvider time)
 {
-    /// <summary>Upstream's period. The tag may lag behind an extension API server, or be that of another server.</summary>
-    private static readonly TimeSpan AtLeastEvery = TimeSpan.FromSeconds(30);
+    /// <summary>The tag may lag behind an extension API server, or be that of another server.</summary>
+    private static readonly TimeSpan AtLeastEvery = ResourceDiscovery.RemembersFor;
 
     private const string Aggregated = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";
 

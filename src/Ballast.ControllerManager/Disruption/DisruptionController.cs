@@ -113,7 +113,7 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
                 || at is not { } since
             )
                 continue;
-            var remaining = since + DeletionTimeout - Context.Now;
+            var remaining = since.Plus(DeletionTimeout) - Context.Now;
             if (remaining <= TimeSpan.Zero)
             {
                 Context.Events.Event(

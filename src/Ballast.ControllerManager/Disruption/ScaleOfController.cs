@@ -19,7 +19,7 @@ internal sealed class NoScaleException(string message) : Exception(message);
 /// <summary>Finds the object whose size counts for a pod: the Deployment above a ReplicaSet, else the controller itself.</summary>
 internal sealed class ScaleOfController(ControllerContext context)
 {
-    private readonly ResourceDiscovery _kinds = new(context.Client);
+    private readonly ResourceDiscovery _kinds = context.Discovery;
     private readonly Informer<V1ReplicaSet> _sets = context.Informers.For<V1ReplicaSet>();
     private readonly Informer<V1Deployment> _deployments = context.Informers.For<V1Deployment>();
     private readonly Informer<V1StatefulSet> _stateful = context.Informers.For<V1StatefulSet>();
@@ -60,7 +60,7 @@ internal sealed class ScaleOfController(ControllerContext context)
     /// <summary>Any other kind, custom ones included, by its scale subresource.</summary>
     private async Task<ControllerScale?> OfScaleAsync(string ns, V1OwnerReference controller, CancellationToken cancel)
     {
-        var resource = (await _kinds.FindAsync(GroupVersion.Parse(controller.ApiVersion).WithKind(controller.Kind), cancel))?.Resource
+        var resource = (await _kinds.FindReferencedAsync(controller.ApiVersion, controller.Kind, cancel))?.Resource
             ?? throw new NoScaleException($"no matches for kind \"{controller.Kind}\" in version \"{controller.ApiVersion}\"");
         try
         {

@@ -25,7 +25,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
     public HorizontalPodAutoscalerController(ControllerContext context)
         : base(context, "horizontalpodautoscaler", context.Options.Autoscaling.ConcurrentSyncs)
     {
-        _kinds = new ResourceDiscovery(context.Client);
+        _kinds = context.Discovery;
         _monitor = new AutoscalerMetrics(context.Metrics, Items, context.Time);
         _metrics = new MetricReader(new MetricsApi(context.Client, _kinds), context.Options.Autoscaling);
         _pods = context.Informers.For<V1Pod>().Store;

@@ -1,3 +1,4 @@
+using Ballast.Client;
 using Ballast.ControllerManager.Pods;
 using k8s.Models;
 
@@ -97,9 +98,9 @@ internal sealed class ReplicaCalculator(AutoscalingOptions options, DateTime now
     {
         if (pod.Condition("Ready") is not { LastTransitionTime: { } changed } ready || pod.Status.StartTime is not { } started)
             return true;
-        return started + options.CpuInitializationPeriod > now
-            ? ready.Status == "False" || metric.At < changed + metric.Window
-            : ready.Status == "False" && started + options.InitialReadinessDelay > changed; // it never was ready
+        return started.Plus(options.CpuInitializationPeriod) > now
+            ? ready.Status == "False" || metric.At < changed.Plus(metric.Window)
+            : ready.Status == "False" && started.Plus(options.InitialReadinessDelay) > changed; // it never was ready
     }
 
     private static int RoundUp(double replicas) => (int)Math.Clamp(Math.Ceiling(replicas), 0, int.MaxValue);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ballast.Client;
 using Ballast.ControllerManager.Pods;
 using k8s.Models;
 
@@ -64,7 +65,7 @@ internal sealed class JobPod
             if (Pod.Condition("Ready") is { Status: "False", LastTransitionTime: { } unready })
                 return unready;
             return Pod.Metadata.DeletionTimestamp is { } deletion
-                ? deletion.AddSeconds(-Math.Clamp(Pod.Metadata.DeletionGracePeriodSeconds ?? 0, 0, int.MaxValue))
+                ? deletion.PlusSeconds(-Math.Clamp(Pod.Metadata.DeletionGracePeriodSeconds ?? 0, 0, int.MaxValue))
                 : Pod.Metadata.CreationTimestamp ?? DateTime.UnixEpoch;
         }
     }

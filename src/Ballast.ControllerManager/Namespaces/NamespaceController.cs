@@ -26,7 +26,7 @@ public sealed class NamespaceController : IController
         _context = context;
         _client = context.Client.Resources<V1Namespace>();
         _namespaces = context.Informers.For<V1Namespace>();
-        _content = new NamespaceContent(context.Client, new ResourceDiscovery(context.Client));
+        _content = new NamespaceContent(context.Client, context.Discovery);
         _loop = context.Loop<string>("namespace", SyncAsync);
         _namespaces.AddHandler(Enqueue, (_, now) => Enqueue(now));
     }

@@ -13,7 +13,7 @@ internal sealed class ObjectCounts(ControllerContext context, Action<string> cha
     /// <summary>A resource that does not answer must not hold up the other quotas.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly ResourceDiscovery _discovery = new(context.Client);
+    private readonly ResourceDiscovery _discovery = context.Discovery;
     private readonly ILogger _logger = context.Logs.CreateLogger<ObjectCounts>();
     private readonly Lock _lock = new(); // guards both collections
     private readonly Dictionary<GroupResource, Task<Watched?>> _informers = [];
@@ -26,6 +26,20 @@ internal sealed class ObjectCounts(ControllerContext context, Action<string> cha
             return null;
         await informer.WaitForSyncAsync(cancel).WaitAsync(Timeout, context.Time, cancel);
         return informer.Store.InNamespace(ns).Count;
+    }
+
+    /// <summary>Ends the watches of all other resources.</summary>
+    public void KeepOnly(Func<GroupResource, bool> isCounted)
+    {
+        lock (_lock)
+        {
+            foreach (var (resource, started) in _informers.Where(known => known.Value.IsCompleted && !isCounted(known.Key)).ToList())
+            {
+                _informers.Remove(resource);
+                if (started is { IsCompletedSuccessfully: true, Result: { } watched })
+                    _running.Add(watched.Stop.CancelAsync());
+            }
+        }
     }
 
     /// <summary>Ends with the last watch.</summary>

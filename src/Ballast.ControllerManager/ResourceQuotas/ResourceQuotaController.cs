@@ -60,7 +60,16 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
     private static bool Differs(V1Pod old, V1Pod now) =>
         old.Metadata.Generation != now.Metadata.Generation || old.IsTerminal != now.IsTerminal || old.IsTerminating != now.IsTerminating;
 
-    private protected override void Forget(ObjectKey key) => _seen.TryRemove(key, out _);
+    private protected override void Forget(ObjectKey key)
+    {
+        _seen.TryRemove(key, out _);
+        EndUnusedWatches();
+    }
+
+    private void EndUnusedWatches() =>
+        _others.KeepOnly(resource =>
+            Items.List().Any(quota => quota.Spec.Hard?.Keys.Any(name => ObjectCount.ResourceOf(name) == resource) == true)
+        );
 
     private IEnumerable<ObjectKey> QuotasBeside(IKubernetesObject<V1ObjectMeta> item) =>
         Items.InNamespace(item.Metadata.NamespaceProperty).Select(q => ObjectKey.Of(q));
@@ -77,6 +86,8 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
     {
         var settled = WriteTime - SeenFor(quota);
         var hard = quota.Spec.Hard ?? new Dictionary<string, ResourceQuantity>();
+        if (quota.Status?.Hard?.Keys.Except(hard.Keys).Any() == true)
+            EndUnusedWatches();
         var behind = await BehindAsync(quota, hard.Keys, cancel);
         var status = new V1ResourceQuotaStatus { Hard = hard, Used = await CountAsync(quota, hard.Keys, cancel) };
         var released = Released(quota.Status?.Used, status.Used);

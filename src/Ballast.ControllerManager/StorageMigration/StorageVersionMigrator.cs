@@ -23,7 +23,7 @@ public sealed class StorageVersionMigrator(ControllerContext context)
         if (migration.Status?.Conditions?.Any(c => c is { Type: "Succeeded" or "Failed", Status: "True" }) == true)
             return;
         var target = new GroupResource(migration.Spec.Resource.Group ?? "", migration.Spec.Resource.Resource);
-        var discovered = await new ResourceDiscovery(Context.Client).DiscoverAsync(cancel);
+        var discovered = await Context.Discovery.DiscoverAsync(cancel);
         if (discovered.Resources.FirstOrDefault(r => r.Resource.GroupResource == target && r.Can("list", "patch")) is { } found)
             await MigrateAsync(migration, Context.Client.MetadataOf(found.Resource), cancel);
         else if (

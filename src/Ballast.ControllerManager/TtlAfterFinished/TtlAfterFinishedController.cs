@@ -61,6 +61,6 @@ public sealed class TtlAfterFinishedController : IController
         job.Metadata.DeletionTimestamp is null
         && job.Spec.TtlSecondsAfterFinished is { } ttl
         && job.FinishedCondition?.LastTransitionTime is { } finished
-            ? finished.AddSeconds(ttl)
+            ? finished.PlusSeconds(ttl)
             : null;
 }

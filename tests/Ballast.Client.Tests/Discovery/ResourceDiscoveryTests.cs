@@ -1,6 +1,7 @@
 using System.Net;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client.Discovery;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.Client.Tests.Discovery;
 
@@ -57,6 +58,20 @@ public sealed class ResourceDiscoveryTests : IDisposable
         Assert.Equal(remembers, await discovery.FindAsync(Widget, Cancel) is null);
         discovery.Forget();
         Assert.NotNull(await discovery.FindAsync(Widget, Cancel));
+    }
+
+    [Fact]
+    public async Task A_reference_follows_its_kind_when_its_version_is_no_longer_served()
+    {
+        _documents["/apis/example.com/v1"] = _documents["/apis/example.com/v2"] = Widgets;
+        var time = new FakeTimeProvider();
+        var discovery = new ResourceDiscovery(_client, time);
+        Assert.NotNull(await discovery.FindAsync(Widget, Cancel));
+
+        _documents.Remove("/apis/example.com/v1");
+        time.Advance(ResourceDiscovery.RemembersFor);
+
+        Assert.Equal("v2", (await discovery.FindReferencedAsync("example.com/v1", "Widget", Cancel))?.Resource.Version);
     }
 
     [Fact]
