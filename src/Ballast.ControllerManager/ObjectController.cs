@@ -27,7 +27,7 @@ public abstract class ObjectController<T> : IController
         _loop = context.Loop<ObjectKey>(name, SyncAsync);
         var informer = isOptional ? context.Informers.ForOptional<T>() : context.Informers.For<T>();
         Items = informer.Store;
-        informer.AddHandler(added => Changed(null, added), Changed, gone => Queue.Add(ObjectKey.Of(gone)));
+        informer.AddHandler(added => Changed(null, added), Changed, Deleted);
     }
 
     private protected ControllerContext Context { get; }
@@ -90,6 +90,12 @@ public abstract class ObjectController<T> : IController
     {
         if (Concerns(old, now))
             Queue.Add(ObjectKey.Of(now));
+    }
+
+    private void Deleted(T gone)
+    {
+        Queue.CancelDelay(ObjectKey.Of(gone));
+        Queue.Add(ObjectKey.Of(gone));
     }
 
     private Task SyncAsync(ObjectKey key, CancellationToken cancel)

@@ -9,7 +9,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer;
 
-/// <summary>Renews the certificate in <c>load-balancer.conf</c>: a host that is only a load balancer has no CA's key and no kubelet.</summary>
+/// <summary>
+/// Renews the certificate in <c>load-balancer.conf</c>: a host that is only a load balancer has no CA's key and no kubelet.
+/// </summary>
 internal sealed class KubeconfigRotation(string path, ApiClient api, TimeProvider time, ILogger logger)
     : CertificateRotation(Signer.LoadBalancer, api, time, Random.Shared, logger)
 {

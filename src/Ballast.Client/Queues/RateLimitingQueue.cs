@@ -83,7 +83,18 @@ public sealed class RateLimitingQueue<T> : IDisposable
                 return;
             _due[item] = due;
             _later.Enqueue(item, due);
+            CompactLocked();
             ArmLocked();
+        }
+    }
+
+    /// <summary>For the key of a deleted object, which would otherwise be kept until a deadline that may be years away.</summary>
+    public void CancelDelay(T item)
+    {
+        lock (_lock)
+        {
+            if (_due.Remove(item))
+                CompactLocked();
         }
     }
 
@@ -217,6 +228,15 @@ public sealed class RateLimitingQueue<T> : IDisposable
             }
             ArmLocked();
         }
+    }
+
+    /// <summary>A heap cannot remove what was cancelled or superseded, so it is built again when that is half of it.</summary>
+    private void CompactLocked()
+    {
+        if (_later.Count <= 2 * _due.Count)
+            return;
+        _later.Clear();
+        _later.EnqueueRange(_due.Select(delayed => (delayed.Key, delayed.Value)));
     }
 
     private void ArmLocked()

@@ -15,17 +15,17 @@ internal static class Progress
     )
     {
         var old = deployment.Status ?? new();
-        var available = all.Sum(s => s.Available);
+        var available = all.Total(s => s.Available);
         var enough = available >= deployment.MinAvailable;
         return old with
         {
             ObservedGeneration = deployment.Metadata.Generation,
-            Replicas = all.Sum(s => s.Status?.Replicas ?? 0),
+            Replicas = all.Total(s => s.Status?.Replicas ?? 0),
             UpdatedReplicas = newest?.Status?.Replicas ?? 0,
-            ReadyReplicas = all.Sum(s => s.Status?.ReadyReplicas ?? 0),
+            ReadyReplicas = all.Total(s => s.Status?.ReadyReplicas ?? 0),
             AvailableReplicas = available,
-            UnavailableReplicas = Math.Max(0, all.Sum(s => s.Size) - available),
-            TerminatingReplicas = all.Sum(s => s.Status?.TerminatingReplicas ?? 0),
+            UnavailableReplicas = Math.Max(0, all.Total(s => s.Size) - available),
+            TerminatingReplicas = all.Total(s => s.Status?.TerminatingReplicas ?? 0),
             Conditions = Conditions.With(
                 old.Conditions,
                 enough

@@ -1,3 +1,4 @@
+using Ballast.Client;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Deployments;
@@ -61,7 +62,7 @@ internal sealed class Rollout(ReplicaSetWriter writer)
     {
         var (deployment, newest) = (family.Deployment, family.Newest!);
         var sizes = new Dictionary<V1ReplicaSet, int>(ReferenceEqualityComparer.Instance);
-        var most = family.All.Sum(s => s.Size) - deployment.MinAvailable - (newest.Size - newest.Available);
+        var most = family.All.Total(s => s.Size) - deployment.MinAvailable - (newest.Size - newest.Available);
         if (family.ActiveOld.Count == 0 || most <= 0)
             return sizes;
         foreach (var set in family.ActiveOld)
@@ -73,7 +74,7 @@ internal sealed class Rollout(ReplicaSetWriter writer)
             most -= broken;
         }
         // A set that was just shrunk may still report the pods it is about to lose: those are not spare.
-        var spare = family.All.Sum(s => Math.Min(s.Available, sizes.GetValueOrDefault(s, s.Size))) - deployment.MinAvailable;
+        var spare = family.All.Total(s => Math.Min(s.Available, sizes.GetValueOrDefault(s, s.Size))) - deployment.MinAvailable;
         foreach (var set in family.ActiveOld)
         {
             var size = sizes.GetValueOrDefault(set, set.Size);

@@ -1,3 +1,4 @@
+using Ballast.Client;
 using Ballast.ControllerManager.Pods;
 using k8s.Models;
 
@@ -35,7 +36,7 @@ internal static class Sizes
     {
         if (!deployment.IsRolling)
             return deployment.Desired;
-        var room = deployment.Desired + deployment.MaxSurge - all.Sum(s => s.Size);
+        var room = deployment.Desired + deployment.MaxSurge - all.Total(s => s.Size);
         return room <= 0 ? currentSize : currentSize + Math.Min(room, deployment.Desired - currentSize);
     }
 
@@ -45,7 +46,7 @@ internal static class Sizes
     public static IEnumerable<(V1ReplicaSet Set, int Size)> InProportion(V1Deployment deployment, IReadOnlyCollection<V1ReplicaSet> active)
     {
         var allowed = deployment.Desired > 0 ? deployment.Desired + deployment.MaxSurge : 0;
-        var toAdd = allowed - active.Sum(s => s.Size);
+        var toAdd = allowed - active.Total(s => s.Size);
         // The largest first; among equals growth goes to the newest and shrinking to the oldest.
         var ordered =
             toAdd >= 0

@@ -169,7 +169,7 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
                 // The finished pods of a Job with the same labels must not block every drain.
             }
         }
-        return scales.Values.Sum();
+        return scales.Values.Total(one => one);
     }
 
     private IList<V1Condition> Conditions(V1PodDisruptionBudget budget, string reason, string status, string message)

@@ -34,7 +34,7 @@ internal sealed class MetricsApi(ApiClient client, ResourceDiscovery kinds)
             var counted = pod.Containers.Where(c => container is null || c.Name == container).ToList();
             if (counted.Count > 0 && counted.TrueForAll(c => c.Usage.ContainsKey(resource)))
                 metrics[pod.Metadata.Name] = new(
-                    counted.Sum(c => Milli(c.Usage[resource])),
+                    counted.Total(c => Milli(c.Usage[resource])),
                     pod.Timestamp ?? default,
                     WindowOf(pod.Window)
                 );

@@ -1,4 +1,5 @@
 using Ballast.ApiMachinery.Quantities;
+using Ballast.Client;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
@@ -24,7 +25,7 @@ internal sealed class ValueTarget(long average) : PodTarget
 {
     public override Measured Compare(IReadOnlyDictionary<string, long> values)
     {
-        var measured = values.Values.Sum() / values.Count;
+        var measured = values.Values.Total(one => one) / values.Count;
         return new((double)measured / average, measured);
     }
 
@@ -45,7 +46,7 @@ internal sealed class UtilizationTarget(int percent, IReadOnlyList<V1Pod> pods, 
     public override Measured Compare(IReadOnlyDictionary<string, long> values)
     {
         var known = values.Where(v => _requests.Value.ContainsKey(v.Key)).ToList();
-        var (used, requested) = (known.Sum(v => v.Value), known.Sum(v => _requests.Value[v.Key]));
+        var (used, requested) = (known.Total(v => v.Value), known.Total(v => _requests.Value[v.Key]));
         if (requested == 0)
             throw new MetricException("no metrics returned matched known pods");
         var utilization = (int)(used * 100 / requested);
@@ -69,7 +70,7 @@ internal sealed class UtilizationTarget(int percent, IReadOnlyList<V1Pod> pods, 
                 ?? counted.Select(c => Of(c.Resources)).Aggregate((long?)null, (sum, one) => sum + one ?? sum ?? one)
                 ?? throw new MetricException($"missing pod-level request for {resource} in Pod {pod.Metadata.Name}");
         }
-        return counted.Sum(c =>
+        return counted.Total(c =>
             Of(c.Resources) ?? throw new MetricException($"missing request for {resource} in container {c.Name} of Pod {pod.Metadata.Name}")
         );
 

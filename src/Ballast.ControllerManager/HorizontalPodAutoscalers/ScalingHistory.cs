@@ -1,3 +1,4 @@
+using Ballast.Client;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
@@ -101,7 +102,7 @@ internal sealed class ScalingHistory(TimeProvider time, int current)
 
     /// <summary>How many replicas there were when the policy's present period began.</summary>
     private int AtStartOf(V2HPAScalingPolicy policy, int current) =>
-        current - _changes.Where(c => time.GetElapsedTime(c.At) < TimeSpan.FromSeconds(policy.PeriodSeconds)).Sum(c => c.Change);
+        current - _changes.Where(c => time.GetElapsedTime(c.At) < TimeSpan.FromSeconds(policy.PeriodSeconds)).Total(c => c.Change);
 
     private IEnumerable<int> Since(TimeSpan window) => _recommended.Where(r => time.GetElapsedTime(r.At) < window).Select(r => r.Replicas);
 

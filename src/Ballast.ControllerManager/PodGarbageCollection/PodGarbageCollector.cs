@@ -2,6 +2,7 @@ using Ballast.Client;
 using Ballast.Client.Controllers;
 using Ballast.Client.Fencing;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Supervision;
 using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.Pods;
@@ -50,6 +51,15 @@ public sealed class PodGarbageCollector : IController
             "namespace",
             "reason"
         );
+        var series = new ObjectSeries();
+        series.Of(_deleted, "namespace");
+        series.Of(_errors, "namespace");
+        context
+            .Informers.For<V1Namespace>()
+            .AddHandler(
+                added => series.Update([], [added.Metadata.Name], context.Time),
+                deleted: gone => series.Update([gone.Metadata.Name], [], context.Time)
+            );
         _client = context.Client.Resources<V1Pod>();
         _nodeClient = context.Client.Resources<V1Node>();
         _pods = context.Informers.For<V1Pod>();

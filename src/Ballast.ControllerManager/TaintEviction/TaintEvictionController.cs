@@ -43,6 +43,7 @@ public sealed class TaintEvictionController : IController
         (_defaults, _early) = (new(context), new(context));
         _loop = context.Loop<ObjectKey>("taint_eviction", SyncAsync);
         _pods.AddHandler(EnqueueBound, OnPodUpdated, p => _since.TryRemove(p.Metadata.Uid, out _));
+        _pods.AddHandler(deleted: gone => _loop.Queue.CancelDelay(ObjectKey.Of(gone)));
         _nodes.AddHandler(EnqueuePodsOf, OnNodeUpdated);
     }
 

@@ -27,7 +27,7 @@ public sealed class TtlAfterFinishedController : IController
         _client = context.Client.Resources<V1Job>();
         _jobs = context.Informers.For<V1Job>();
         _loop = context.Loop<ObjectKey>("ttl_jobs_to_delete", SyncAsync);
-        _jobs.AddHandler(Enqueue, (_, now) => Enqueue(now));
+        _jobs.AddHandler(Enqueue, (_, now) => Enqueue(now), gone => _loop.Queue.CancelDelay(ObjectKey.Of(gone)));
     }
 
     public Task RunAsync(CancellationToken cancel) => _loop.RunAsync(_context.Options.ConcurrentTtlAfterFinishedSyncs, cancel);

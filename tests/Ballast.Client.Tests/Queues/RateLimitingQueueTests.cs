@@ -141,6 +141,20 @@ public sealed class RateLimitingQueueTests : IDisposable
     }
 
     [Fact]
+    public async Task A_cancelled_delay_adds_nothing_and_the_others_stay()
+    {
+        foreach (var item in (string[])["a", "b", "c"])
+            _queue.AddAfter(item, TimeSpan.FromHours(1));
+
+        _queue.CancelDelay("a");
+        _queue.CancelDelay("c");
+        _time.Advance(TimeSpan.FromHours(1));
+
+        Assert.Equal(1, _queue.Length);
+        Assert.Equal((true, "b"), await _queue.GetAsync(Cancel));
+    }
+
+    [Fact]
     public async Task A_delay_of_decades_stops_nothing()
     {
         _queue.AddAfter("decades", TimeSpan.FromSeconds(int.MaxValue));

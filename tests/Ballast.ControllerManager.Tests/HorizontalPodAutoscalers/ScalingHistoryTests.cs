@@ -63,6 +63,19 @@ public sealed class ScalingHistoryTests
     }
 
     [Fact]
+    public void Half_a_behavior_will_do()
+    {
+        V2HorizontalPodAutoscalerBehavior[] halves = [new() { ScaleUp = new() }, new() { ScaleDown = new() }];
+        foreach (var half in halves)
+        {
+            var history = new ScalingHistory(_time, 5);
+            Assert.Equal(6, Stabilized(history, 5, 6, half).Replicas);
+            Assert.InRange(history.Limit(5, 6, min: 1, max: 9, half).Replicas, 5, 6);
+            Assert.InRange(history.Limit(5, 4, min: 1, max: 9, half).Replicas, 4, 5);
+        }
+    }
+
+    [Fact]
     public void A_disabled_direction_stands_still()
     {
         var behavior = Behavior(up: new() { Policies = [Policy("Pods", 4)] }, down: new() { SelectPolicy = "Disabled" });
