@@ -175,6 +175,7 @@ public sealed class BackupTests(ClusterFixture fixture) : IAsyncLifetime
         failed = await Cluster.BallastAsync("etcd", "snapshot", "verify", name);
         Assert.Equal(3, failed.Code);
         Assert.Equal("failed", (string)Assert.Single(await ListAsync())!["verdict"]!);
+        Assert.Contains("the last backup could not be restored", (await Cluster.BallastAsync("status")).Output, StringComparison.Ordinal);
         Assert.Empty(Directory.EnumerateDirectories(Path.GetTempPath(), "ballast-verify-*"));
     }
 

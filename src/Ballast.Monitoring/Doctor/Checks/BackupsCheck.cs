@@ -33,13 +33,8 @@ internal sealed class BackupsCheck : ICheck
                 "there is no backup-controller",
                 $"ballast etcd snapshot schedule '0 */6 * * *' --target DIR --key FILE{flags}"
             );
-        if (history.Stored.LastOrDefault(b => b.Proof is not null) is { Proof: { Proven: false } proof } failed)
-            return new(
-                Severity.Warning,
-                "the last backup could not be restored",
-                $"{failed.Name}: {proof.Reason}",
-                $"ballast etcd snapshot verify {UntrustedText.Argument(failed.Name)}{flags}"
-            );
+        if (FailedProof(history, flags) is { } failed)
+            return failed;
         var proven = history.Stored.LastOrDefault(b => b.Proven)?.Backup.Time;
         var last = proven is null ? "no backup has been proven yet" : $"the last proven backup is from {proven:u}";
         var due = schedule.NextDue(proven ?? history.Since);
@@ -48,6 +43,16 @@ internal sealed class BackupsCheck : ICheck
             : proven is null ? new(Severity.Advice, last, $"the next is due at {due:u}", list)
             : new(Severity.Ok, last);
     }
+
+    public static Finding? FailedProof(BackupHistory history, string flags) =>
+        history.Stored.LastOrDefault(b => b.Proof is not null) is { Proof: { Proven: false } proof } failed
+            ? new(
+                Severity.Warning,
+                "the last backup could not be restored",
+                $"{failed.Name}: {proof.Reason}",
+                $"ballast etcd snapshot verify {UntrustedText.Argument(failed.Name)}{flags}"
+            )
+            : null;
 
     private static Finding JudgeK3s(ClusterFacts cluster)
     {

@@ -29,7 +29,7 @@ public static class ChangeLogCheck
         var status = await reading;
         string[] problems =
             read.OrNull is not { } history ? [read.WhyNot]
-            : Judge(history, time.GetUtcNow(), flags) is { Severity: Severity.Warning } wrong
+            : (BackupsCheck.FailedProof(history, flags) ?? Judge(history, time.GetUtcNow(), flags)) is { Severity: Severity.Warning } wrong
                 ? [$"{wrong.Summary} ({wrong.Evidence}); try: {wrong.Command}"]
             : [];
         return status with { ChangeLog = read.OrNull?.ChangeLog, Problems = [.. status.Problems, .. problems] };
