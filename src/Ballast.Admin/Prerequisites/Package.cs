@@ -78,6 +78,7 @@ internal sealed partial record Package(string Name, params IReadOnlyList<string>
         new("openssh-client", "ssh") { Dnf = "openssh-clients", Zypper = "openssh-clients" },
         new("openssh-server", "sshd") { Service = "ssh" },
         new("qemu-system-x86", "qemu-system-x86_64"),
+        new("libc6-dev", "gencat"),
         new("e2fsprogs", "mke2fs"),
         new("xfsprogs", "mkfs.xfs"),
         new("systemd", "systemctl"),

@@ -52,9 +52,14 @@ public sealed class ContainerCluster : IAsyncLifetime
             return;
         }
         _resolver = new(_cluster);
-        var archive = Path.Combine(_cluster.DataDirectory, "busybox.tar");
+        await LoadBusyboxAsync(_cluster);
+    }
+
+    public static async Task LoadBusyboxAsync(TestCluster cluster)
+    {
+        var archive = Path.Combine(cluster.DataDirectory, "busybox.tar");
         await WriteBusyboxAsync(archive, Image);
-        (await _cluster.BallastAsync("image", "load", archive)).MustSucceed();
+        (await cluster.BallastAsync("image", "load", archive)).MustSucceed();
     }
 
     public ValueTask DisposeAsync()

@@ -28,6 +28,9 @@ public sealed class TestCluster : IAsyncDisposable
 
     public string Kubeconfig { get; private set; } = "";
 
+    /// <summary>Further variables for <c>ballast</c>, which the hosts inherit.</summary>
+    public IReadOnlyDictionary<string, string>? Environment { get; set; }
+
     /// <summary>The built program.</summary>
     public static string Program { get; } = FindProgram();
 
@@ -71,16 +74,20 @@ public sealed class TestCluster : IAsyncDisposable
 
     public async Task<ShellResult> UpAgainAsync(params string[] options) =>
         (
-            await Shell.RunAsync(_program, ["up", .. Selection, "--wait", Patiently("120"), .. options], limit: TimeSpan.FromSeconds(180))
+            await Shell.RunAsync(
+                _program,
+                ["up", .. Selection, "--wait", Patiently("120"), .. options],
+                Environment,
+                limit: TimeSpan.FromSeconds(180)
+            )
         ).MustSucceed();
 
     /// <summary><c>ballast COMMAND --name … --data-dir …</c>.</summary>
-    public Task<ShellResult> BallastAsync(params string[] arguments) =>
-        Shell.RunAsync(Program, [.. arguments, .. Selection], limit: TimeSpan.FromSeconds(90));
+    public Task<ShellResult> BallastAsync(params string[] arguments) => BallastAsync(TimeSpan.FromSeconds(90), arguments);
 
     /// <summary>As above, for what takes longer.</summary>
     public Task<ShellResult> BallastAsync(TimeSpan limit, params string[] arguments) =>
-        Shell.RunAsync(Program, [.. arguments, .. Selection], limit: limit);
+        Shell.RunAsync(Program, [.. arguments, .. Selection], Environment, limit: limit);
 
     /// <summary>As above, with the build that made the cluster.</summary>
     public Task<ShellResult> OwnBuildAsync(TimeSpan limit, params string[] arguments) =>

@@ -57,9 +57,7 @@ public sealed class BrokenNodeTests(ITestOutputHelper output)
     /// <returns>The address of a Service with a pod on each worker, named after that.</returns>
     private static async Task<string> DeployAsync(TestCluster cluster)
     {
-        var archive = Path.Combine(cluster.DataDirectory, "busybox.tar");
-        await ContainerCluster.WriteBusyboxAsync(archive, ContainerCluster.Image);
-        (await cluster.BallastAsync("image", "load", archive)).MustSucceed();
+        await ContainerCluster.LoadBusyboxAsync(cluster);
         foreach (var node in Workers)
         {
             string[] options =

@@ -1,0 +1,65 @@
+using System.Runtime.InteropServices;
+using Ballast.Integration.Tests.Clusters;
+using Microsoft.Diagnostics.Runtime;
+
+namespace Ballast.Integration.Tests.Ageing;
+
+/// <summary>Counts the objects that a .NET process can still reach, in a dump of it.</summary>
+internal static class LiveObjects
+{
+    /// <summary>What only these types hold is not counted. Each has a bound, which docs/internals/testing.md gives.</summary>
+    private static readonly string[] BoundedCaches =
+    [
+        "Ballast.ComponentBase.Caching.LruCache<",
+        "Ballast.ApiServer.Storage.Caching.EventWindow",
+        "Ballast.ApiServer.Storage.RecentObjects",
+        "System.Collections.Concurrent.ConcurrentDictionary<System.String, Ballast.ApiMachinery.RegularExpressions.Pattern>",
+        "System.Buffers.SharedArrayPool",
+    ];
+
+    /// <returns>
+    /// Counts by type, and by type and the nearest field that holds it, of ours if there is one. The second says where a leak is, and
+    /// shows a few leaked strings among many others.
+    /// </returns>
+    public static async Task<Dictionary<string, int>> OfAsync(int process, string dumpFile)
+    {
+        var runtimeFolder = Path.GetDirectoryName(TestCluster.Program);
+        // For good: the library leaves destructors on our threads, which would crash once it is unloaded.
+        NativeLibrary.Load($"{runtimeFolder}/libmscordaccore.so");
+        for (var attempt = 0; attempt < 5; attempt++)
+        {
+            (await Shell.RunAsync($"{runtimeFolder}/createdump", ["-f", dumpFile, $"{process}"])).MustSucceed();
+            using var dump = DataTarget.LoadDump(dumpFile);
+            dump.FileLocator = null; // No symbol server is asked.
+            using var runtime = dump.ClrVersions.Single().CreateRuntime();
+            if (runtime.Heap.CanWalkHeap)
+                return Count(runtime.Heap);
+        }
+        throw new InvalidOperationException($"the process {process} was collecting garbage in each of its dumps");
+    }
+
+    private static Dictionary<string, int> Count(ClrHeap heap)
+    {
+        var (seen, counts) = (new HashSet<ulong>(), new Dictionary<(string Type, string Holder), int>());
+        var open = new Queue<(ClrObject Object, string Holder)>(heap.EnumerateRoots().Select(root => (root.Object, "a root")));
+        while (open.TryDequeue(out var next))
+        {
+            if (!seen.Add(next.Object.Address) || next.Object.Type?.Name is not { } type)
+                continue;
+            counts[(type, next.Holder)] = counts.GetValueOrDefault((type, next.Holder)) + 1;
+            if (BoundedCaches.Any(cache => type.StartsWith(cache, StringComparison.Ordinal)))
+                continue;
+            var isHolder =
+                !next.Object.IsArray
+                && (IsOurs(type) || !(IsOurs(next.Holder) || type.StartsWith("System.Collections", StringComparison.Ordinal)));
+            foreach (var reference in next.Object.EnumerateReferencesWithFields())
+                open.Enqueue((reference.Object, isHolder ? $"{type}.{reference.Field?.Name}" : next.Holder));
+        }
+        return counts
+            .AggregateBy(count => count.Key.Type, 0, (sum, count) => sum + count.Value)
+            .Concat(counts.Select(count => KeyValuePair.Create($"{count.Key.Type} in {count.Key.Holder}", count.Value)))
+            .ToDictionary();
+    }
+
+    private static bool IsOurs(string name) => name.StartsWith("Ballast.", StringComparison.Ordinal);
+}
