@@ -17,7 +17,7 @@ public sealed class CronJobController : ObjectController<V1CronJob>
     /// <summary>Schedules follow the wall clock and timers do not: after a jump of the clock nothing is later than this.</summary>
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(10);
 
-    private readonly IIndex<V1Job> _jobs;
+    private readonly ControllerIndex<V1Job> _jobs;
     private readonly JobControl _control;
     private readonly ReplacedVersions<V1CronJob> _replaced;
     private readonly ScheduleChanges _changes = new();
@@ -28,7 +28,7 @@ public sealed class CronJobController : ObjectController<V1CronJob>
         _control = new JobControl(context);
         _replaced = new ReplacedVersions<V1CronJob>(context.Informers.For<V1CronJob>(), Queue);
         var jobs = WakeOn<V1Job>(job => Items.OwnerOf(job) is { } owner ? [ObjectKey.Of(owner)] : []);
-        _jobs = jobs.Store.AddIndex("controllerUid", j => j.Metadata.ControllerReference is { } owner ? [owner.Uid] : []);
+        _jobs = new(jobs.Store);
     }
 
     private protected override void Forget(ObjectKey key)
@@ -42,7 +42,7 @@ public sealed class CronJobController : ObjectController<V1CronJob>
         if (_replaced.Contains(cronJob))
             return; // the version that the cache does not show yet triggers the next sync
         var changed = _changes.Note(cronJob, Context.Now);
-        var jobs = _jobs[cronJob.Metadata.Uid];
+        var jobs = _jobs[cronJob];
         var status = await ObserveAsync(cronJob, jobs, cancel);
         Exception? failure = null;
         if (cronJob.Metadata.DeletionTimestamp is null && cronJob.Spec.Suspend != true && ScheduleOf(cronJob) is { } schedule)

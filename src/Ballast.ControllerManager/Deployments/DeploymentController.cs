@@ -13,7 +13,7 @@ public sealed class DeploymentController : ObjectController<V1Deployment>
 {
     private readonly ResourceClient<V1ReplicaSet> _setClient;
     private readonly Informer<V1ReplicaSet> _sets;
-    private readonly IIndex<V1Pod> _podsByController;
+    private readonly ControllerIndex<V1Pod> _podsByController;
     private readonly ReplicaSetWriter _writer;
     private readonly Rollout _rollout;
 
@@ -127,7 +127,7 @@ public sealed class DeploymentController : ObjectController<V1Deployment>
     private static bool IsScaling(Family family) =>
         family.Active.Any(s => Annotations.Desired(s) is { } desired && desired != family.Deployment.Desired);
 
-    private bool OldPodsRun(Family family) => family.Old.SelectMany(s => _podsByController[s.Metadata.Uid]).Any(p => !p.IsTerminal);
+    private bool OldPodsRun(Family family) => family.Old.SelectMany(s => _podsByController[s]).Any(p => !p.IsTerminal);
 
     /// <summary>The progress deadline is suspended while paused. The condition records that, and the deadline restarts on resume.</summary>
     private async Task<Family> NotePauseAsync(Family family, CancellationToken cancel)

@@ -27,7 +27,7 @@ internal sealed class AbandonedPods
         _pods.AddHandler(Look, (_, pod) => Look(pod));
         _jobs.AddHandler(deleted: job =>
         {
-            foreach (var pod in byController[job.Metadata.Uid])
+            foreach (var pod in byController[job])
                 Look(pod);
         });
     }

@@ -23,7 +23,8 @@ public static class OwnerReferences
             }
         }
 
-        public bool IsControlledBy(IKubernetesObject<V1ObjectMeta> owner) => metadata.ControllerReference?.Uid == owner.Metadata.Uid;
+        public bool IsControlledBy(IKubernetesObject<V1ObjectMeta> owner) =>
+            metadata.ControllerReference?.Uid == owner.Metadata.Uid && metadata.NamespaceProperty == owner.Metadata.NamespaceProperty;
     }
 
     /// <summary>The object in the store that controls <paramref name="dependent"/>; null if that is another one, or none.</summary>

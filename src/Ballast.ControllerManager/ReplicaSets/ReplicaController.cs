@@ -17,7 +17,7 @@ public abstract class ReplicaController<T> : ObjectController<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
     private readonly Histogram _ageRatios;
-    private readonly IIndex<T> _itemsByController;
+    private readonly ControllerIndex<T> _itemsByController;
     private readonly ControllerExpectations _expectations;
     private readonly OwnedPods<T> _pods;
     private readonly PodControl _control;
@@ -25,7 +25,7 @@ public abstract class ReplicaController<T> : ObjectController<T>
     private protected ReplicaController(ControllerContext context, string name, int workers)
         : base(context, name, workers)
     {
-        _itemsByController = Items.AddIndex("controllerUid", s => s.Metadata.ControllerReference is { } owner ? [owner.Uid] : []);
+        _itemsByController = new(Items);
         _expectations = new ControllerExpectations(context.Client, context.Informers.For<V1Pod>());
         _control = new PodControl(context, _expectations);
         _ageRatios = context.Metrics.Histogram(
@@ -81,7 +81,7 @@ public abstract class ReplicaController<T> : ObjectController<T>
 
     private IEnumerable<V1Pod> SiblingPods(T item)
     {
-        var siblings = item.Metadata.ControllerReference is { } owner ? _itemsByController[owner.Uid] : [];
+        var siblings = _itemsByController.SiblingsOf(item);
         return siblings.SelectMany(s => _pods[s]).Where(p => p.IsActive);
     }
 

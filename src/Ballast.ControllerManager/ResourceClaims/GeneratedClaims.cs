@@ -22,9 +22,7 @@ internal sealed class GeneratedClaims(
 
     /// <summary>Claims created but not yet seen by the watch, keyed by pod uid and entry.</summary>
     private readonly ConcurrentDictionary<(string Pod, string Entry), string> _unseen = [];
-    private readonly IIndex<Resourcev1ResourceClaim> _byPod = claims.AddIndex("controllerUid", c =>
-        [c.Metadata.ControllerReference?.Uid ?? ""]
-    );
+    private readonly ControllerIndex<Resourcev1ResourceClaim> _byPod = new(claims);
 
     /// <returns>The name of the claim if the pod's status does not have it yet; null if nothing is left to do.</returns>
     /// <exception cref="InvalidOperationException">There is no such template.</exception>
@@ -72,8 +70,7 @@ internal sealed class GeneratedClaims(
 
     /// <remarks>In this order: a claim is in the cache before it stops being unseen.</remarks>
     private string? Find(V1Pod pod, V1PodResourceClaim entry) =>
-        _unseen.GetValueOrDefault(KeyOf(pod, entry.Name))
-        ?? _byPod[pod.Metadata.Uid].FirstOrDefault(c => EntryOf(c) == entry.Name)?.Metadata.Name;
+        _unseen.GetValueOrDefault(KeyOf(pod, entry.Name)) ?? _byPod[pod].FirstOrDefault(c => EntryOf(c) == entry.Name)?.Metadata.Name;
 
     private async Task<Resourcev1ResourceClaim> CreateAsync(
         V1Pod pod,

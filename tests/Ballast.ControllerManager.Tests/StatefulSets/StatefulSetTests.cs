@@ -1,6 +1,7 @@
 using Ballast.ControllerManager.ClaimProtection;
 using Ballast.ControllerManager.GarbageCollection;
 using Ballast.ControllerManager.StatefulSets;
+using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;
 
@@ -289,6 +290,55 @@ public sealed class StatefulSetTests : IAsyncDisposable
         await StatusAsync(s => s.AvailableReplicas == 1);
         await _cluster.Events.UntilAsync("Warning ConflictingController PersistentVolumeClaim data-web-0 *");
         Assert.Equal(["Database db"], await OwnersAsync("data-web-0"));
+    }
+
+    [Fact]
+    public async Task A_copy_of_its_pod_in_another_namespace_is_not_its_own()
+    {
+        await StartAsync();
+        await CreateAsync(Make.StatefulSet("web", 1, "OrderedReady"));
+        await StatusAsync(s => s.ReadyReplicas == 1);
+        var (pods, own) = (_cluster.Client.Resources<V1Pod>(), await _cluster.GetAsync<V1Pod>("web-0"));
+        await pods.CreateAsync(
+            own with
+            {
+                Metadata = own.Metadata with { NamespaceProperty = "other", Uid = null, ResourceVersion = null, Finalizers = ["a.io/b"] },
+            },
+            Cluster.Cancel
+        );
+
+        await pods.DeleteAsync(own.Namespace(), "web-0", new() { GracePeriodSeconds = 0 }, Cluster.Cancel);
+
+        await _cluster.UntilAsync(
+            async () => await pods.FindAsync(own.Namespace(), "web-0", Cluster.Cancel) is { } now && now.Uid() != own.Uid(),
+            "its own is replaced"
+        );
+    }
+
+    [Fact]
+    public async Task A_revision_cannot_choose_the_namespace_of_a_pod()
+    {
+        await StartAsync();
+        var set = Make.StatefulSet("web", 1, "OrderedReady");
+        set.Spec.Template.Metadata.NamespaceProperty = "kube-system";
+        await CreateAsync(set);
+        await StatusAsync(s => s.ReadyReplicas == 1);
+        var revision = Assert.Single(await _cluster.ListAsync<V1ControllerRevision>());
+        await _cluster
+            .Client.Resources<V1ControllerRevision>()
+            .MergePatchAsync(
+                revision.Namespace(),
+                revision.Name(),
+                """{"data":{"metadata":{"namespace":"kube-system"}}}""",
+                Cluster.Cancel
+            );
+
+        await _cluster
+            .Client.Resources<V1StatefulSet>()
+            .MergePatchAsync(revision.Namespace(), "web", """{"spec":{"replicas":2}}""", Cluster.Cancel);
+
+        await StatusAsync(s => s.ReadyReplicas == 2);
+        Assert.Empty((await _cluster.Client.Resources<V1Pod>().ListAsync(new("kube-system"), Cluster.Cancel)).Items);
     }
 
     [Fact]
