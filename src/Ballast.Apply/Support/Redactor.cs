@@ -38,6 +38,7 @@ internal sealed partial class Redactor
 
     public string Text(string text)
     {
+        text = RuntimeError().Replace(text, "${kept}" + Mask);
         text = Named()
             .Replace(PrivateKey().Replace(AuditEvent().Replace(text, ""), Mask), found =>
                 found.Value[found.Groups["kept"].Length..] is "true" or "false" or "forbidden"
@@ -102,6 +103,10 @@ internal sealed partial class Redactor
 
     [GeneratedRegex(@"-----BEGIN [A-Z ]*PRIVATE KEY-----[A-Za-z0-9+/=\\\s]*(-----END [A-Z ]*-----)?", Linear)]
     private static partial Regex PrivateKey();
+
+    /// <summary>From its first quote on: runc and crun quote variables and commands, into which Secrets have been expanded.</summary>
+    [GeneratedRegex("""(?<kept>(OCI runtime \w+ failed|unable to start container process)[^"'`\\\n]*)["'`\\].*(\n\t.*)*""", Linear)]
+    private static partial Regex RuntimeError();
 
     /// <summary>A JWT, or a bootstrap token.</summary>
     [GeneratedRegex(@"eyJ[\w-]+\.[\w-]+\.[\w-]*|\b[a-z0-9]{6}\.[a-z0-9]{16}\b", Linear)]

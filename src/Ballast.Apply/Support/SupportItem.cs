@@ -74,12 +74,15 @@ internal sealed record SupportItem(string Name, string Script)
     private static SupportItem Report(string name, string command, string needed) =>
         new(name, $"""[ ! -e {needed} ] || "$ballast" {command} --root-dir "$PWD" """);
 
+    /// <summary>Only a static pod has a uid of 32 characters. Ours has the shortest name: a user's may be <c>etcd-backup</c>.</summary>
     /// <param name="start">1 for the last start, 2 for the one before it.</param>
     private static SupportItem PodLog(string name, string pod, int start) =>
         new(
             name,
             $"""
-            log=$(ls -t var/log/pods/kube-system_{pod}-*/{pod}/*.log 2>/dev/null | sed -n {start}p)
+            logs=$(ls -t var/log/pods/kube-system_{pod}-*_{new string('?', 32)}/{pod}/*.log 2>/dev/null)
+            own=$(echo "$logs" | cut -d_ -f2 | while read -r name; do echo "$(echo "$name" | wc -c) $name"; done | sort -n | sed 's/.* //;q')
+            log=$(echo "$logs" | grep -F "_$own"_ | sed -n {start}p)
             [ -z "$log" ] || gzip -cdf $(ls "$log".* 2>/dev/null | tail -n 1) "$log"
             """
         );

@@ -10,7 +10,8 @@ namespace Ballast.Apply.Tests.Support;
 public sealed class SupportBundleTests : IDisposable
 {
     private const int Limit = 1 << 20;
-    private const string Log = "var/log/pods/kube-system_kube-apiserver-cp_1/kube-apiserver/0.log";
+    private const string StaticUid = "0123456789abcdef0123456789abcdef";
+    private const string Log = $"var/log/pods/kube-system_kube-apiserver-cp_{StaticUid}/kube-apiserver/0.log";
 
     private readonly string _root = Directory.CreateTempSubdirectory("ballast support '").FullName;
     private readonly SupportBundle _bundle = new(Limit, new Substeps(Assert.Fail), TimeProvider.System);
@@ -69,9 +70,14 @@ public sealed class SupportBundleTests : IDisposable
             Authorization: Token planted http://u:planted/3@proxy --oidc-client-secret planted DB_PASS=planted SECRET_KEY_BASE=planted
             {"name":"DB_PASSWORD","value":"planted"} EnvVar{Name:DB_PASSWORD,Value:planted,} exec?command=planted
             {"kind":"Event","auditID":"1","requestURI":"planted"}
+            OCI runtime create failed: error during container init: invalid environment variable: contains null(\x00): "A=planted\x00"
+            error="OCI runtime create failed: unable to start container process: exec: \"db -p planted\": stat db -p planted: no such file"
             quoted: planted in a file, planted-s3, planted-chart, https://hooks.example.com/planted
             """
         );
+
+        foreach (var pod in (string[])[$"a_{Guid.NewGuid()}", $"backup-cp_{StaticUid}"])
+            Write($"var/log/pods/kube-system_kube-apiserver-{pod}/kube-apiserver/0.log", "planted");
 
         var all = string.Join('\n', (await GatherAsync(Host)).Values);
 
