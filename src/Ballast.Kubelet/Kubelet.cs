@@ -78,7 +78,10 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         if (api is not null && server.Revocations is { } revocations)
             _ = supervisor.Start(
                 "revocations",
-                new RevocationFollower(api, revocations, _time, _logs.CreateLogger<RevocationFollower>()).RunAsync
+                new RevocationFollower(api, revocations, _time, _logs.CreateLogger<RevocationFollower>())
+                {
+                    Changed = revoked => objects?.Follow(revoked, options.NodeName),
+                }.RunAsync
             );
         if (options.ManifestPath is { } path)
         {

@@ -55,6 +55,8 @@ public static class KubeletCommand
         await using var beside = new Supervisor(logger, cancel);
         if (options.Keeper is { } keeper)
             _ = beside.Start("keeper", keeper.RunAsync);
+        if (options.GuardsLocalnet && runtimes.Containers is not null)
+            _ = beside.Start("firewall", new LocalnetFirewall(context.Time, logger).RunAsync);
         await new Kubelet(options, runtimes, api, context).RunAsync(cancel);
         return 0;
     }

@@ -2,10 +2,12 @@ using Ballast.Admin.Bird;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Processes;
 using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
@@ -83,6 +85,13 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         );
         if (HostProxy.CleanUp(paths) is { } failure)
             steps.Warn($"{failure}; try again with: ballast kube-proxy --cleanup");
+        if (
+            paths.Root == "/"
+            && !mayPodsRun
+            && InstalledPrograms.Find("nft") is { } nft
+            && new ProcessSpec(nft, LocalnetRule.Removal).Run().Failure is { } kept
+        )
+            steps.Warn($"the nftables table {LocalnetRule.Table} stays: {kept}");
         new HostBird(paths).CleanUp();
         if (!mayPodsRun && !LeavesNodeToCaller)
             await steps.RunAsync("Remove the node", token => RemoveNodeAsync(api, token), cancel);

@@ -11,7 +11,8 @@ namespace Ballast.ApiServer.Aggregation;
 /// <summary>How this server introduces itself and its clients to extension API servers.</summary>
 /// <param name="Certificate"><c>--proxy-client-cert-file</c>; null for none.</param>
 /// <param name="Headers">The <c>--requestheader-*</c> flags.</param>
-internal sealed record ProxyIdentity(Func<X509Certificate2>? Certificate, RequestHeaderOptions Headers);
+/// <param name="RejectsRedirects"><c>--aggregator-reject-forwarding-redirect</c>.</param>
+internal sealed record ProxyIdentity(Func<X509Certificate2>? Certificate, RequestHeaderOptions Headers, bool RejectsRedirects);
 
 /// <summary>The connections to the server behind one APIService.</summary>
 internal sealed class ExtensionServer(JsonObject spec, BackendConnections connections, ProxyIdentity proxy)
@@ -37,7 +38,7 @@ internal sealed class ExtensionServer(JsonObject spec, BackendConnections connec
                 http,
                 request.Http,
                 Url(request.Info.Path, request.Http.Request.QueryString.Value),
-                refusal: null,
+                (answer, _) => Task.FromResult(proxy.RejectsRedirects ? HttpForwarding.RefusalOfRedirect(answer) : null),
                 links: null,
                 end.Token
             );

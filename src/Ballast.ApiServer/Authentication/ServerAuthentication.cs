@@ -46,9 +46,14 @@ public sealed class ServerAuthentication
         var log = logs.CreateLogger("Authentication");
         (_options, _catalog, _time) = (options, catalog, time);
         OldKeyUses = new(options.ServiceAccounts.Signing.Kid, time);
+        Certificates = options.ClientCaFile is { } clients ? new(new CertificateAuthorities(clients, time, log), time, log) : null;
         List<ITokenAuthenticator> kinds =
         [
-            new ServiceAccountTokenAuthenticator(options.ServiceAccounts, catalog, time) { OldKeyUses = OldKeyUses },
+            new ServiceAccountTokenAuthenticator(options.ServiceAccounts, catalog, time)
+            {
+                OldKeyUses = OldKeyUses,
+                Revocations = Certificates?.Authorities.Revocations,
+            },
             new SecretTokenAuthenticator(options.ServiceAccounts, catalog, time, log) { OldKeyUses = OldKeyUses },
         ];
         if (options.BootstrapTokens)
@@ -62,8 +67,8 @@ public sealed class ServerAuthentication
         List<IAuthenticator> ways = [];
         if (options.RequestHeaderCaFile is { } proxies)
             ways.Add(new RequestHeaderAuthenticator(options.RequestHeader, new CertificateAuthorities(proxies, time, log)));
-        if (options.ClientCaFile is { } clients)
-            ways.Add(Certificates = new(new CertificateAuthorities(clients, time, log), time, log));
+        if (Certificates is not null)
+            ways.Add(Certificates);
         ways.Add(new BearerTokenAuthenticator(_tokens, options.ServiceAccounts.ApiAudiences));
         Authenticator = new AuthenticatorChain(ways) { IsOpen = _configured.AllowsAnonymous };
     }

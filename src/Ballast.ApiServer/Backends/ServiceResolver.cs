@@ -36,7 +36,7 @@ internal sealed class ServiceResolver(IResourceCatalog catalog)
             ?? throw new NoEndpointsException("ServiceNotFound", $"service \"{reference.Name}\" not found");
         var found =
             service.Text("spec", "type") == "ExternalName"
-                ? [(service.Text("spec", "externalName").TrimEnd('.'), reference.Port)]
+                ? [(service.Text("spec", "externalName").TrimEnd('.'), reference.Port, null)]
                 : await ReadyAsync(reference, PortName(service, reference), cancel);
         DnsEndPoint[] endpoints =
         [
@@ -55,7 +55,7 @@ internal sealed class ServiceResolver(IResourceCatalog catalog)
         ?? throw new NoEndpointsException("ServicePortError", $"no service port {reference.Port} found for service \"{reference.Name}\"");
 
     /// <summary>The ready endpoints of the port with that name.</summary>
-    public async Task<IEnumerable<(string Host, long Port)>> ReadyAsync(
+    public async Task<IEnumerable<(string Host, long Port, JsonObject? Target)>> ReadyAsync(
         ServiceReference reference,
         string portName,
         CancellationToken cancel
@@ -72,14 +72,14 @@ internal sealed class ServiceResolver(IResourceCatalog catalog)
                 from port in Port(slice)
                 from endpoint in slice.Objects("endpoints")
                 where endpoint.Bool("conditions", "ready") != false
-                select (endpoint.Strings("addresses").FirstOrDefault(""), port);
+                select (endpoint.Strings("addresses").FirstOrDefault(""), port, endpoint.Object("targetRef"));
 
-        // Endpoints that were written by hand have no slice until a controller mirrors them.
+        // Endpoints that were written by a user have no slice until a controller mirrors them.
         var endpoints = await GetAsync("endpoints", reference, cancel);
         return from subset in endpoints.Objects("subsets")
             from port in Port(subset)
             from address in subset.Objects("addresses")
-            select (address.Text("ip"), port);
+            select (address.Text("ip"), port, address.Object("targetRef"));
 
         IEnumerable<long> Port(JsonObject set) =>
             set.Objects("ports").Where(p => p.Text("name") == portName).Take(1).Select(p => p.Long("port") ?? 0);

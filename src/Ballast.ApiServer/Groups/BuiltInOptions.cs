@@ -11,6 +11,9 @@ public sealed record BuiltInOptions(TimeSpan EventTtl, PortRange NodePorts)
 {
     public static BuiltInOptions Default { get; } = new(TimeSpan.FromHours(1), new(30000, 32767));
 
+    /// <summary>The server advertises a loopback address, so the whole cluster is on this machine.</summary>
+    public bool IsOnLoopback { get; init; }
+
     /// <summary>With the version of Kubernetes.</summary>
     public FeatureGates Gates { get; init; } = FeatureGates.DefaultsOf(KubernetesVersion.Latest);
 

@@ -148,6 +148,7 @@ public sealed class ApiServer : IAsyncDisposable
             {
                 Gates = gates,
                 Issuance = issuance,
+                IsOnLoopback = System.Net.IPAddress.IsLoopback(options.AdvertiseAddress),
             },
             _storage.Raw,
             context.Time

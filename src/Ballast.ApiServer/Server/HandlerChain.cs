@@ -12,6 +12,7 @@ using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Tracing;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -94,6 +95,9 @@ public sealed class HandlerChain(
 
             // Authenticate before spending any resources on the client.
             var user = await AuthenticateAsync(request);
+            // Strangers get no further streams, which they could open and reset without end (CVE-2023-44487).
+            if ((user is null || ReferenceEquals(user, UserInfo.Anonymous)) && HttpProtocol.IsHttp2(http.Request.Protocol))
+                http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
 
             // The trace, once it is known whether the client may ask for one.
             span = Tracing?.Begin(request, user, time.GetElapsedTime(started));
@@ -191,7 +195,7 @@ public sealed class HandlerChain(
     }
 
     private IDisposable? AbortWhenRevoked(UserInfo user, HttpContext http) =>
-        user.Certificate is { } used && !ClientCertificateAuthenticator.OutlivesRevocation(used, http.Request)
+        (user.Certificate ?? user.NodeCertificate) is { } used && !ClientCertificateAuthenticator.OutlivesRevocation(used, http.Request)
             ? Certificates?.Revocations.AbortWhenRevoked(used, http)
             : null;
 

@@ -43,7 +43,7 @@ internal sealed class ServerExtensions
         Aggregator = new(
             catalog,
             Backends,
-            new(ProxyCertificate(options.Extensions, context), headers),
+            new(ProxyCertificate(options.Extensions, context), headers, options.Extensions.RejectsRedirects),
             time,
             logs.CreateLogger<Aggregator>()
         );

@@ -8,7 +8,7 @@ namespace Ballast.ComponentBase.Revocations;
 public sealed record Revocation(string Id, string User, DateTimeOffset Time)
 {
     /// <summary>Signers backdate by five minutes, and the clock of the one that issues the replacement may be as far behind.</summary>
-    private static readonly TimeSpan Backdating = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan Backdating = TimeSpan.FromMinutes(10);
 
     /// <summary>It revokes every certificate of the user whose <c>notBefore</c> is earlier, also those that nobody has recorded.</summary>
     public DateTimeOffset? ValidBefore { get; init; }

@@ -1,5 +1,6 @@
 using Ballast.Client;
 using Ballast.Client.Informers;
+using Ballast.ComponentBase.Revocations;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Volumes;
 using k8s.Autorest;
@@ -19,6 +20,11 @@ internal sealed class ClusterObjects(ApiClient api, TimeProvider time, ILoggerFa
         time,
         logs.CreateLogger<Informer<V1Service>>()
     );
+
+    public int OwnRevocations { get; private set; }
+
+    public void Follow(RevocationSet revoked, string node) =>
+        OwnRevocations = revoked.Entries.Count(entry => entry.User == $"system:node:{node}");
 
     public Task RunAsync(CancellationToken cancel) => _services.RunAsync(cancel);
 

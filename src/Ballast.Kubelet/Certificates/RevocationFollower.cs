@@ -14,6 +14,9 @@ internal sealed class RevocationFollower(ApiClient api, RevocationList revocatio
     /// <summary>Upstream's API servers and older ones have no revocations.</summary>
     private static readonly Backoff WhenRefused = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
+    /// <summary>Gets all of them, whenever the API has told of more.</summary>
+    public Action<RevocationSet>? Changed { get; init; }
+
     public async Task RunAsync(CancellationToken stop)
     {
         for (var failures = 1; ; failures++)
@@ -44,6 +47,7 @@ internal sealed class RevocationFollower(ApiClient api, RevocationList revocatio
         while (await lines.ReadLineAsync(stop) is { } line)
         {
             revocations.Add(RevocationApi.ParseEntries(line));
+            Changed?.Invoke(revocations.Current);
             revocations.Save();
         }
     }

@@ -35,6 +35,12 @@ internal sealed class KubeletFlags(Settings settings)
         false,
         "Warn of kernel settings that differ from what the kubelet wants, instead of changing them."
     );
+    private readonly Setting<bool> _guardsLocalnet = settings.Bool(
+        "make-iptables-util-chains",
+        "makeIPTablesUtilChains",
+        true,
+        "Keep an nftables rule that drops what pods and other hosts send to 127.0.0.0/8."
+    );
     private readonly Setting<bool> _rotate = settings.Bool(
         "rotate-certificates",
         "rotateCertificates",
@@ -274,6 +280,7 @@ internal sealed class KubeletFlags(Settings settings)
             DefaultPodNetwork = _defaultNetwork.Value,
             BootstrapKubeconfigPath = NullIfEmpty(_bootstrapKubeconfig.Value),
             ProtectKernelDefaults = _protectKernel.Value,
+            GuardsLocalnet = _guardsLocalnet.Value,
             RotateCertificates = _rotate.Value,
             SecondaryNodeIP = given.ElementAtOrDefault(1),
             ClusterDns = _clusterDns.Value,

@@ -75,6 +75,8 @@ internal sealed record KubeletOptions(
     /// <summary>Kernel settings that differ from upstream's are reported, and not changed.</summary>
     public bool ProtectKernelDefaults { get; init; }
 
+    public bool GuardsLocalnet { get; init; } = true;
+
     /// <summary>Request a new client certificate before the current one expires.</summary>
     public bool RotateCertificates { get; init; }
 

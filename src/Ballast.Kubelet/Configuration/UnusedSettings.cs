@@ -13,7 +13,7 @@ internal static class UnusedSettings
     private const string NotThrottled = "requests are not throttled";
     private const string NoManagers = "there is no memory or topology manager";
     private const string OnlyPods = "the kubelet manages only the cgroups of pods";
-    private const string NoRules = "the kubelet writes no firewall rules";
+    private const string NoMarks = "the kubelet marks no packets";
     private const string Reviews = "reviews are cached for as long as upstream's default";
     private const string Pulls = "pulls are not limited";
     private const string NoProfiler = "there is no profiler";
@@ -97,9 +97,8 @@ internal static class UnusedSettings
         new("failCgroupV1", "fail-cgroupv1", "the kubelet runs with cgroup v1", "true", "false"),
         new("maxOpenFiles", "max-open-files", "the kubelet's unit sets the limit", "1000000", "0"),
         new("hairpinMode", "hairpin-mode", "the network plugin decides", "promiscuous-bridge", "hairpin-veth"),
-        new("makeIPTablesUtilChains", "make-iptables-util-chains", NoRules, "true", "false"),
-        new("iptablesMasqueradeBit", null, NoRules, "14"),
-        new("iptablesDropBit", null, NoRules, "15"),
+        new("iptablesMasqueradeBit", null, NoMarks, "14"),
+        new("iptablesDropBit", null, NoMarks, "15"),
         new("volumePluginDir", "volume-plugin-dir", "there are no FlexVolumes", "/usr/libexec/kubernetes/kubelet-plugins/volume/exec/"),
         new(
             "featureGates",

@@ -20,6 +20,9 @@ internal interface IClusterObjects
     /// <summary>A token of the pod's service account, which is bound to the pod.</summary>
     Task<V1TokenRequestStatus> CreateTokenAsync(V1Pod pod, V1ServiceAccountTokenProjection projection, CancellationToken cancel);
 
+    /// <summary>How many revocations name this node. Each may have ended the tokens that it was given.</summary>
+    int OwnRevocations => 0;
+
     /// <summary>The handler of a RuntimeClass, which must exist.</summary>
     Task<string> RuntimeHandlerAsync(string runtimeClass, CancellationToken cancel);
 

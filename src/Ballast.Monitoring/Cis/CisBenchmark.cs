@@ -1,4 +1,5 @@
 using Ballast.Admin.Hosts;
+using Ballast.ComponentBase.Linux;
 using static Ballast.Monitoring.Cis.CisCheck;
 
 namespace Ballast.Monitoring.Cis;
@@ -93,18 +94,8 @@ public static class CisBenchmark
             "The kubelet verifies client certificates",
             Setting("client-ca-file", "authentication.x509.clientCAFile", IsSet)
         ),
-        new(
-            "4.2.6",
-            Kubelet,
-            "The kubelet may manage iptables",
-            Setting("make-iptables-util-chains", "makeIPTablesUtilChains", Not(IsFalse))
-        ),
-        new(
-            "4.2.10",
-            Kubelet,
-            "Certificate rotation is not turned off",
-            Setting("rotate-certificates", "rotateCertificates", Not(IsFalse))
-        ),
+        new("4.2.6", Kubelet, "The kubelet keeps pods from 127.0.0.1", GuardsLocalnet),
+        new("4.2.10", Kubelet, "Certificate rotation is not turned off", RotatesCertificates),
         new(
             "4.3.1",
             "kube-proxy",
@@ -125,6 +116,29 @@ public static class CisBenchmark
             ? null
             : "Standbys probe the leader at this address, and replace a dead one before its Lease expires. Prometheus scrapes it too. "
                 + "Without authorization, it serves only its health.";
+
+    private static (bool, string) GuardsLocalnet(CisHost host, string component) =>
+        Setting("make-iptables-util-chains", "makeIPTablesUtilChains", Not(IsFalse))(host, component) is (false, var off)
+            ? (false, off)
+            : host.Localnet() switch
+            {
+                var kernel when kernel.Contains(LocalnetRule.Drop, StringComparison.Ordinal) => (
+                    true,
+                    $"nftables has: {LocalnetRule.Drop}"
+                ),
+                var kernel when kernel.Contains("route_localnet", StringComparison.Ordinal) => (
+                    false,
+                    "route_localnet is on, and the kubelet's rule is missing"
+                ),
+                _ => (true, "no interface has route_localnet"),
+            };
+
+    /// <summary>It is off by default. A kubelet without an API has no certificate to rotate.</summary>
+    private static (bool, string) RotatesCertificates(CisHost host, string component) =>
+        Setting("rotate-certificates", "rotateCertificates", host[component].Flag("kubeconfig") is null ? Not(IsFalse) : IsTrue)(
+            host,
+            component
+        );
 
     private static bool EndsServingRotation(string gate) => gate.Split('=') is ["RotateKubeletServerCertificate", var on] && IsFalse(on);
 

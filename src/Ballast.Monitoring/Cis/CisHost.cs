@@ -1,4 +1,5 @@
 using Ballast.Admin.Hosts;
+using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Monitoring.Cis;
@@ -10,6 +11,9 @@ internal sealed record CisHost(
     Func<string, bool, IReadOnlyList<FileAccessRights>> Stat
 )
 {
+    /// <summary>Prints the kubelet's table, and the interfaces that route to 127.0.0.0/8.</summary>
+    public Func<string> Localnet { get; init; } = () => ReadLocalnet(Paths);
+
     public static CisHost Of(HostPaths paths)
     {
         var processes = new HostProcesses(paths).List();
@@ -30,6 +34,22 @@ internal sealed record CisHost(
 
     /// <exception cref="NoEvidenceException">It does not run.</exception>
     public RunningComponent this[string component] => Find(component) ?? throw new NoEvidenceException($"{component} does not run");
+
+    private static string ReadLocalnet(HostPaths paths)
+    {
+        string[] command =
+        [
+            "sh",
+            "-c",
+            $"nft list table ip {LocalnetRule.Table}; grep -lx 1 /proc/sys/net/ipv4/conf/*/route_localnet; [ $? -le 1 ]",
+        ];
+        var read = (
+            File.Exists(paths.NetworkNamespace)
+                ? new ProcessSpec("nsenter", [$"--net={paths.NetworkNamespace}", .. command])
+                : new("env", command)
+        ).Run();
+        return read.Failure is { } failure ? throw new NoEvidenceException(failure) : read.Output;
+    }
 
     private static List<FileAccessRights> RightsOf(string path, bool withContent)
     {

@@ -173,6 +173,28 @@ public sealed class NodeRestrictionTests : AdmissionTests
     }
 
     [Fact]
+    public async Task A_mirror_pod_may_name_no_ResourceClaim() =>
+        await Any_other_pod_may_not(
+            null,
+            "n1",
+            Owner,
+            ""","resourceClaims":[{"name":"a","resourceClaimName":"a"}]""",
+            "node \"n1\" can not create pods that reference resourceclaims"
+        );
+
+    [Fact]
+    public Task A_node_may_not_change_its_owners() =>
+        RefusedAsync("nodes \"n1\" is forbidden: node \"n1\" is not allowed to modify ownerReferences", () =>
+            UpdateAsync(
+                Plugin,
+                "nodes",
+                """{"metadata":{"name":"n1"}}""",
+                $$"""{"metadata":{"name":"n1","ownerReferences":[{{Owner}}]} }""",
+                user: Node
+            )
+        );
+
+    [Fact]
     public async Task It_binds_no_pods() =>
         await RefusedAsync(
             "pods \"p\" is forbidden: unexpected pod subresource \"binding\", only 'status' and 'eviction' are allowed",

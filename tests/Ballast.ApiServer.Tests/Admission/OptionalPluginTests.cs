@@ -143,6 +143,39 @@ public sealed class OptionalPluginTests(FakeBackend backend) : AdmissionTests
             );
     }
 
+    [Theory]
+    [InlineData("volumes: [{secret: {secretName: S}}]", "volume with secret.secretName")]
+    [InlineData("containers: [{name: a, env: [{name: A, valueFrom: {secretKeyRef: {name: S}}}]}]", "container a with envVar A")]
+    [InlineData("containers: [{name: a, envFrom: [{secretRef: {name: S}}]}]", "container a with envFrom")]
+    [InlineData("initContainers: [{name: a, envFrom: [{secretRef: {name: S}}]}]", "init container a with envFrom")]
+    [InlineData("ephemeralContainers: [{name: a, envFrom: [{secretRef: {name: S}}]}]", "ephemeral container a with envFrom")]
+    [InlineData("imagePullSecrets: [{name: S}]", "imagePullSecrets[0].name")]
+    public async Task An_account_can_limit_its_pods_to_the_Secrets_that_it_lists(string spec, string refusal)
+    {
+        foreach (var enforces in (string[])["true", "false"])
+            await Catalog["serviceaccounts"]
+                .AddAsync(
+                    Json(
+                        $$"""
+                        metadata: {name: is-{{enforces}}, namespace: ns, annotations: {kubernetes.io/enforce-mountable-secrets: "{{enforces}}"} }
+                        secrets: [{name: listed}]
+                        imagePullSecrets: [{name: listed}]
+                        """
+                    )
+                );
+
+        await WriteAsync("is-true", "listed");
+        await WriteAsync("is-false", "other");
+        var refused = await Assert.ThrowsAsync<StatusException>(() => WriteAsync("is-true", "other"));
+
+        Assert.StartsWith(Forbidden + refusal, refused.Message, StringComparison.Ordinal);
+
+        Task WriteAsync(string account, string secret) =>
+            With($"serviceAccountName: {account}, {spec.Replace(": S", $": {secret}")}") is var pod && spec[0] == 'e'
+                ? UpdateAsync("ServiceAccount", "pods", pod, pod, subresource: "ephemeralcontainers")
+                : CreateAsync("ServiceAccount", "pods", pod);
+    }
+
     [Fact]
     public async Task ImagePolicyWebhook_decides_and_fails_closed_unless_told_otherwise()
     {
@@ -159,6 +192,9 @@ public sealed class OptionalPluginTests(FakeBackend backend) : AdmissionTests
         await CreateAsync(plugin, "pods", With("containers: [{image: good}]"));
         await RefusedAsync(Forbidden + "image policy webhook backend denied one or more images: unsigned", () =>
             CreateAsync(plugin, "pods", With("containers: [{image: bad}]"))
+        );
+        await RefusedAsync(Forbidden + "image policy webhook backend denied one or more images: unsigned", () =>
+            UpdateAsync(plugin, "pods", With(""), With("ephemeralContainers: [{image: bad}]"), subresource: "ephemeralcontainers")
         );
         await Assert.ThrowsAsync<StatusException>(() => CreateAsync(plugin, "pods", With("containers: [{image: other}]")));
         Enable(plugin, "{imagePolicy: {defaultAllow: true, kubeConfigFile: " + kubeconfig + "}}");

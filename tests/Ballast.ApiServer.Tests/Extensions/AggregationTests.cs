@@ -137,6 +137,14 @@ public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(f
     }
 
     [Fact]
+    public async Task A_redirect_does_not_reach_the_client()
+    {
+        await RegisterAsync();
+
+        (await SendAsync("GET", Flunders + "?moved=1")).Refused(502, "the backend attempted to redirect");
+    }
+
+    [Fact]
     public async Task Extension_servers_can_read_whom_to_trust()
     {
         const string Path = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication";
@@ -223,6 +231,8 @@ public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(f
             await connection.CopyToAsync(connection, http.RequestAborted);
             return;
         }
+        if (http.Request.Query.ContainsKey("moved"))
+            http.Response.Redirect("/version");
         using var body = new StreamReader(http.Request.Body);
         var seen = new JsonObject
         {

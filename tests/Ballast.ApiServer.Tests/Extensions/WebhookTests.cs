@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
+using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Tests.Extensions;
 
@@ -261,6 +262,35 @@ public sealed class WebhookTests(ExtensionFixture fixture) : ExtensionTest(fixtu
         await WebhooksAsync(kind, Hook("who", changes: changes));
         await CreateAsync(ConfigMaps, Map);
         Assert.Equal(expected, shown);
+    }
+
+    [Fact]
+    public async Task A_redirect_is_not_followed()
+    {
+        Serve("see", Allowed);
+        Fixture.Handlers["moved"] = http =>
+        {
+            http.Response.Redirect("/see", permanent: false, preserveMethod: true);
+            return Task.CompletedTask;
+        };
+        await WebhooksAsync("validating", Hook("moved"));
+
+        (await PostAsync(ConfigMaps, Map)).Refused(500, "307");
+
+        Assert.Empty(Reviews);
+    }
+
+    [Fact]
+    public async Task The_old_Node_is_shown_as_it_was()
+    {
+        await CreateAsync("/api/v1/nodes", $"metadata: {{name: {Namespace}, labels: {{a: old}}}}");
+        Serve("see", Allowed);
+        await WebhooksAsync("validating", Hook("see", "nodes"));
+
+        (await SendAsync("PATCH", $"/api/v1/nodes/{Namespace}", "{metadata: {labels: {a: new}}, spec: {unschedulable: true}}")).Succeeded();
+
+        var old = Reviews.Single().Object("oldObject");
+        Assert.Equal(("old", null), (old.Text("metadata", "labels", "a"), old.Bool("spec", "unschedulable")));
     }
 
     [Theory]

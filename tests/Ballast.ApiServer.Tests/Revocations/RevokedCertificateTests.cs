@@ -3,7 +3,9 @@ using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Ballast.ApiServer.Tests.Compatibility;
 using Ballast.ApiServer.Tests.Server;
+using Ballast.ApiServer.Tests.Versions;
 using Ballast.ComponentBase.Revocations;
 using Ballast.Testing;
 using Ballast.Testing.ApiServer;
@@ -126,6 +128,40 @@ public sealed class RevokedCertificateTests(ApiServerFixture fixture)
 
         Assert.Contains(id, await follower.ReadLineAsync(Cancel), StringComparison.Ordinal);
         Assert.False(await WorksAsync(node));
+    }
+
+    /// <param name="asksItself">If not, the token names no certificate, like those of older servers.</param>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_nodes_revocation_ends_the_tokens_that_it_was_given(bool asksItself)
+    {
+        var user = $"system:node:n{Guid.NewGuid():N}";
+        var (pod, _) = await Server.CreateAsync("pods", $"spec: {{nodeName: {user.Split(':')[^1]}, containers: [{{name: a, image: a}}]}}");
+        var stolen = Server.Pki.Client(user, Masters);
+        var old = await PodsClientAsync(asksItself ? Server.ClientWith(stolen) : Server.Admin);
+        var watch = await old.GetStreamAsync("/readyz?heartbeat=1s", Cancel);
+        var unused = await PodsClientAsync(asksItself ? Server.ClientWith(stolen) : Server.Admin);
+
+        if (!asksItself)
+            FolderOf(Server).Add([Revocation.OfOlder(user, DateTimeOffset.UtcNow)]);
+        await RevokeAsync(Server, stolen);
+
+        Assert.False(await WorksAsync(unused));
+        await Assert.ThrowsAnyAsync<IOException>(() => watch.CopyToAsync(Stream.Null, Cancel).WaitAsync(Patience.Seconds(20), Cancel));
+        if (asksItself)
+            Assert.True(await WorksAsync(await PodsClientAsync(Server.ClientFor(user, Masters))));
+
+        async Task<HttpClient> PodsClientAsync(HttpClient requester)
+        {
+            var answer = await requester.PostYamlAsync(
+                $"/api/v1/namespaces/{pod.Body["metadata"]!["namespace"]}/serviceaccounts/default/token",
+                "spec: {boundObjectRef: {apiVersion: v1, kind: Pod, name: x}}"
+            );
+            var client = Server.ClientWith(null);
+            client.DefaultRequestHeaders.Authorization = new("Bearer", (string?)answer.Body["status"]!["token"]);
+            return client;
+        }
     }
 
     [Fact]

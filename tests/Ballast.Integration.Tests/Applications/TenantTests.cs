@@ -60,6 +60,45 @@ public sealed class TenantTests(ContainerCluster fixture) : ApplicationTest(fixt
     }
 
     [Fact]
+    public async Task A_host_port_opens_the_nodes_loopback_to_no_pod()
+    {
+        var network = $"--net={new HostPaths(Cluster.HostFolder("worker-1")).NetworkNamespace}";
+        await AllowPrivilegedAsync();
+        await CreatePodAsync(
+            "private",
+            "worker-1",
+            "exec httpd -f -p 127.0.0.9:8099",
+            "readinessProbe: {tcpSocket: {host: 127.0.0.9, port: 8099}, periodSeconds: 1}",
+            "hostNetwork: true"
+        );
+        await CreatePodAsync(
+            "app",
+            "worker-1",
+            "exec httpd -f",
+            "ports: [{containerPort: 80, hostPort: 8098}], securityContext: {privileged: true}"
+        );
+        await Task.WhenAll(ReadyAsync("private"), ReadyAsync("app"));
+        await KubectlAsync("exec", "app", "--", "sh", "-ec", "ip address flush dev lo; echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet");
+
+        Assert.Equal("closed\n", await KnockAsync());
+        await OnNodeAsync("busybox nc -w 5 127.0.0.1 8098 -e true");
+        await OnNodeAsync("grep -x 0 /proc/sys/net/ipv6/conf/cni0/accept_ra");
+
+        // With as many rules as before, the kubelet leaves the table alone.
+        await OnNodeAsync($"nft '{LocalnetRule.Script.Replace("drop", "accept", StringComparison.Ordinal)}'");
+        Assert.Equal("open\n", await KnockAsync());
+        Assert.Contains("the kubelet's rule is missing", (await Cluster.BallastAsync("doctor", "--cis")).Output, StringComparison.Ordinal);
+        await OnNodeAsync($"nft '{LocalnetRule.Removal}'");
+        await TestCluster.EventuallyAsync(async () => await KnockAsync() == "closed\n", Timeout, "the rule is back");
+        Assert.DoesNotContain("rule is missing", (await Cluster.BallastAsync("doctor", "--cis")).Output, StringComparison.Ordinal);
+
+        Task<string> KnockAsync() =>
+            KubectlAsync("exec", "app", "--", "sh", "-c", "nc -w 2 127.0.0.9 8099 -e true && echo open || echo closed");
+
+        async Task OnNodeAsync(string script) => (await Shell.RunAsync("nsenter", [network, "sh", "-c", script])).MustSucceed();
+    }
+
+    [Fact]
     [Trait("Category", "Long")]
     public async Task An_external_IP_gets_no_address_of_a_pod_and_one_on_the_subnet_only_where_a_node_has_it()
     {

@@ -199,6 +199,18 @@ public sealed class PodSettingsTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task A_container_runs_as_the_user_of_its_image_at_every_start()
+    {
+        Fake.Images["image"].Uid = new() { Value = 1234 };
+        await RunAsync("containers: [{name: app, image: image, imagePullPolicy: Never}]");
+
+        Fake.End(Fake.Containers.Keys.Single(), 1, "Error");
+        await Until("default", "pod", pod => pod!.Status.ContainerStatuses[0].RestartCount == 1, "its restart");
+
+        Assert.Equal([1234, 1234], Fake.Containers.Values.Select(run => run.Config.Linux.SecurityContext.RunAsUser.Value));
+    }
+
+    [Fact]
     public async Task A_pod_that_fails_in_an_init_container_names_it()
     {
         Run(Runtime);

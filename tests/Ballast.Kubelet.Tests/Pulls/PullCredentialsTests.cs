@@ -1,5 +1,6 @@
 using System.Text;
 using Ballast.Kubelet.Pulls;
+using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 using NSubstitute;
@@ -51,6 +52,18 @@ public sealed class PullCredentialsTests : IDisposable
         };
         _cluster.Objects.FindSecretAsync("default", "s", Arg.Any<CancellationToken>()).Returns(secret);
         Assert.Equal(expected, await PasswordsAsync(pod, "example.test/app"));
+    }
+
+    [Fact]
+    public async Task A_broken_secret_is_not_quoted_in_the_log()
+    {
+        var (pod, log, secret) = (_cluster.Pod(("s", "", "")), new Journal(), PodsWithSecrets.Secret("s", "", ""));
+        secret.Data[".dockerconfigjson"] = [.. """{"auths": {"sesame": "sesame"""u8];
+        _cluster.Objects.FindSecretAsync("default", "s", Arg.Any<CancellationToken>()).Returns(secret);
+
+        await new PullCredentials([], [], log).ForAsync(_cluster.Objects, pod, "example.test/app", TestContext.Current.CancellationToken);
+
+        Assert.DoesNotContain("sesame", Assert.Single(log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Text;
 using Ballast.ComponentBase.Processes;
+using Ballast.ComponentBase.Revocations;
 using Ballast.Kubelet.Api;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Stats;
@@ -136,7 +137,8 @@ public sealed class VolumeFileTests : IDisposable
             return Task.FromResult<HttpResponseMessage?>(new() { Content = JsonContent.Create(new { status }) });
         };
         using var api = server.CreateClient();
-        var content = new VolumeContent(new ClusterObjects(api, time, NullLoggerFactory.Instance), time);
+        var objects = new ClusterObjects(api, time, NullLoggerFactory.Instance);
+        var content = new VolumeContent(objects, time);
         var volume = KubernetesYaml.Deserialize<V1Volume>("{name: v, projected: {sources: [{serviceAccountToken: {path: token}}]}}");
 
         Assert.Equal("token-1", await AfterAsync(0));
@@ -148,6 +150,12 @@ public sealed class VolumeFileTests : IDisposable
         pod.SetAnnotation("ballast.dev/token-key", "new");
         Assert.Equal("token-3", await AfterAsync(1));
         Assert.Equal("token-3", await AfterAsync(1));
+
+        var revoked = RevocationSet.Empty.With([Revocation.OfOlder("system:node:own", time.GetUtcNow())]);
+        objects.Follow(revoked, "another");
+        Assert.Equal("token-3", await AfterAsync(1));
+        objects.Follow(revoked, "own");
+        Assert.Equal("token-4", await AfterAsync(1));
 
         async Task<string> AfterAsync(int minutes)
         {

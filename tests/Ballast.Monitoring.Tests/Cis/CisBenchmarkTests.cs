@@ -121,6 +121,16 @@ public sealed class CisBenchmarkTests : IDisposable
         Assert.Equal(["1.2.7"], With(CisStatus.Fail, ControlPlane("kube-apiserver", $"--authorization-config={_paths.Root}/authz")));
     }
 
+    [Theory]
+    [InlineData("", "4.2.6")]
+    [InlineData(LocalnetRule.Drop)]
+    public void A_node_that_routes_to_its_loopback_needs_the_rule(string rules, params string[] failed) =>
+        Assert.Equal(failed, With(CisStatus.Fail, ControlPlane() with { Localnet = () => $"{rules}\ncni0/route_localnet" }));
+
+    [Fact]
+    public void Rotation_that_nobody_has_turned_on_is_off() =>
+        Assert.Equal(["4.2.10"], With(CisStatus.Fail, ControlPlane("rotateCertificates: true", "")));
+
     [Fact]
     public void The_mode_of_a_link_is_that_of_its_file()
     {
@@ -157,7 +167,10 @@ public sealed class CisBenchmarkTests : IDisposable
             _paths,
             name => new(commands[name], variable => variable == where ? what : null, DateTime.UtcNow),
             (path, withContent) => [RightsOf(withContent ? $"{path}/etcd/ca.key" : path)]
-        );
+        )
+        {
+            Localnet = () => "",
+        };
 
         FileAccessRights RightsOf(string path)
         {

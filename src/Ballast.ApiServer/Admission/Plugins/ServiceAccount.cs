@@ -21,12 +21,12 @@ internal sealed class ServiceAccount(AdmissionObjects objects, TimeProvider time
 
     public string Name => "ServiceAccount";
 
-    public bool Handles(AdmissionOperation operation) => operation == AdmissionOperation.Create;
+    public bool Handles(AdmissionOperation operation) => operation is AdmissionOperation.Create or AdmissionOperation.Update;
 
     public async ValueTask AdmitAsync(AdmissionAttributes attributes, CancellationToken cancel)
     {
         // A mirror pod is shown as the kubelet runs it: nothing is added.
-        if (!attributes.Is("", "pods") || attributes.Document is not { } pod || MirrorPodAnnotation.IsOn(pod))
+        if (NewPodOf(attributes) is not { } pod || MirrorPodAnnotation.IsOn(pod))
             return;
         var spec = pod.ObjectAt("spec");
         if (spec.StringAt("serviceAccountName") is null or "")
@@ -44,7 +44,9 @@ internal sealed class ServiceAccount(AdmissionObjects objects, TimeProvider time
 
     public async ValueTask ValidateAsync(AdmissionAttributes attributes, CancellationToken cancel)
     {
-        if (!attributes.Is("", "pods") || attributes.Document is not { } pod)
+        if (attributes.Is("", "pods", "ephemeralcontainers"))
+            await CheckEphemeralContainersAsync(attributes, cancel);
+        if (NewPodOf(attributes) is not { } pod)
             return;
         var spec = pod["spec"] as JsonObject ?? [];
         if (MirrorPodAnnotation.IsOn(pod))
@@ -54,7 +56,21 @@ internal sealed class ServiceAccount(AdmissionObjects objects, TimeProvider time
         }
         if (spec.StringAt("serviceAccountName") is null or "")
             throw attributes.Forbid($"no service account specified for pod {attributes.Request.Namespace}/{pod.Name}");
-        _ = await AccountOfAsync(attributes, spec, cancel);
+        if (MountableSecrets.Of(await AccountOfAsync(attributes, spec, cancel))?.RefusalOfPod(spec) is { } refusal)
+            throw attributes.Forbid(refusal);
+    }
+
+    private static JsonObject? NewPodOf(AdmissionAttributes attributes) =>
+        attributes.Operation == AdmissionOperation.Create && attributes.Is("", "pods") ? attributes.Document : null;
+
+    private async Task CheckEphemeralContainersAsync(AdmissionAttributes attributes, CancellationToken cancel)
+    {
+        if (
+            attributes.Document.Object("spec") is { } spec
+            && spec.Text("serviceAccountName").Length > 0
+            && MountableSecrets.Of(await AccountOfAsync(attributes, spec, cancel))?.RefusalOfEphemeralContainers(spec) is { } refusal
+        )
+            throw attributes.Forbid(refusal);
     }
 
     private static void CheckMirror(AdmissionAttributes attributes, JsonObject spec)

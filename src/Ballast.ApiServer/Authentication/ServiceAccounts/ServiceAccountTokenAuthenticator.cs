@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using Ballast.ComponentBase.Revocations;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
@@ -24,6 +25,8 @@ public sealed class ServiceAccountTokenAuthenticator(ServiceAccountOptions optio
 
     internal OldKeyUses? OldKeyUses { get; init; }
 
+    internal RevocationList? Revocations { get; init; }
+
     public async ValueTask<TokenIdentity?> AuthenticateAsync(string token, IReadOnlyList<string> audiences, CancellationToken cancel)
     {
         if (TryRead(token) is not { } read || !options.Issuers.Contains(read.Issuer))
@@ -42,9 +45,12 @@ public sealed class ServiceAccountTokenAuthenticator(ServiceAccountOptions optio
             );
         var jwt = (JsonWebToken)result.SecurityToken;
         var identity = IdentityOf(jwt);
+        var node = NodeTokens.CertificateOf(jwt, identity);
+        if (node is not null && Revocations?.Current.Covers(node) == true)
+            throw Refuse("service account token has been revoked with the certificate of its node");
         await CheckBoundAsync(identity, jwt.IssuedAt, cancel);
         OldKeyUses?.Note(jwt.Kid, identity);
-        return new TokenIdentity(identity.ToUser(jwt.Id), [.. audiences.Intersect(jwt.Audiences)]);
+        return new TokenIdentity(identity.ToUser(jwt.Id) with { NodeCertificate = node }, [.. audiences.Intersect(jwt.Audiences)]);
     }
 
     private TokenValidationParameters Parameters(IReadOnlyList<string> audiences) =>

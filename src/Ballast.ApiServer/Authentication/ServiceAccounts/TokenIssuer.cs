@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Revocations;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
@@ -12,7 +13,13 @@ public sealed class TokenIssuer(ServiceAccountOptions options, TimeProvider time
     /// <param name="audiences">Who may accept it.</param>
     /// <param name="lifetime">From now until it expires.</param>
     /// <param name="warnAfter">If the lifetime was extended: the one that was asked for.</param>
-    public string Issue(ServiceAccountIdentity identity, IReadOnlyList<string> audiences, TimeSpan lifetime, TimeSpan? warnAfter)
+    public string Issue(
+        ServiceAccountIdentity identity,
+        IReadOnlyList<string> audiences,
+        TimeSpan lifetime,
+        TimeSpan? warnAfter,
+        ClientCertificate? requester = null
+    )
     {
         var now = time.GetUtcNow();
         var claim = new Dictionary<string, object> { ["namespace"] = identity.Namespace, ["serviceaccount"] = Reference(identity.Account) };
@@ -24,23 +31,19 @@ public sealed class TokenIssuer(ServiceAccountOptions options, TimeProvider time
             claim["node"] = Reference(identity.Node);
         if (warnAfter is { } warn)
             claim["warnafter"] = (now + warn).ToUnixTimeSeconds();
-        return _handler.CreateToken(
-            new SecurityTokenDescriptor
-            {
-                SigningCredentials = options.Signing,
-                Claims = new Dictionary<string, object>
-                {
-                    ["iss"] = options.Issuers[0],
-                    ["sub"] = identity.Subject,
-                    ["aud"] = audiences,
-                    ["iat"] = now.ToUnixTimeSeconds(),
-                    ["nbf"] = now.ToUnixTimeSeconds(),
-                    ["exp"] = (now + lifetime).ToUnixTimeSeconds(),
-                    ["jti"] = Guid.NewGuid().ToString(),
-                    ["kubernetes.io"] = claim,
-                },
-            }
-        );
+        var claims = new Dictionary<string, object>
+        {
+            ["iss"] = options.Issuers[0],
+            ["sub"] = identity.Subject,
+            ["aud"] = audiences,
+            ["iat"] = now.ToUnixTimeSeconds(),
+            ["nbf"] = now.ToUnixTimeSeconds(),
+            ["exp"] = (now + lifetime).ToUnixTimeSeconds(),
+            ["jti"] = Guid.NewGuid().ToString(),
+            ["kubernetes.io"] = claim,
+        };
+        NodeTokens.AddClaim(claims, identity, requester);
+        return _handler.CreateToken(new SecurityTokenDescriptor { SigningCredentials = options.Signing, Claims = claims });
     }
 
     private static Dictionary<string, object> Reference(BoundObject bound)

@@ -55,7 +55,13 @@ internal sealed class TokenRequestSubresource(
         body.Metadata["creationTimestamp"] = KubernetesTime.Format(time.GetUtcNow());
         body["status"] = new JsonObject
         {
-            ["token"] = issuer.Issue(identity, audiences, extends ? ExtendedLifetime : asked, extends ? asked : null),
+            ["token"] = issuer.Issue(
+                identity,
+                audiences,
+                extends ? ExtendedLifetime : asked,
+                extends ? asked : null,
+                request.User.Certificate
+            ),
             ["expirationTimestamp"] = KubernetesTime.Format(time.GetUtcNow() + asked),
         };
         return body;

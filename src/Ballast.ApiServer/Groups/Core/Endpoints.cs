@@ -6,13 +6,13 @@ namespace Ballast.ApiServer.Groups.Core;
 
 internal static class Endpoints
 {
-    public static ResourceDefinition Definition { get; } =
+    public static ResourceDefinition Definition(EndpointAddresses allowed) =>
         BuiltIn
             .Namespaced(
                 "v1",
                 "endpoints",
                 "Endpoints",
-                new EndpointsStrategy(),
+                new EndpointsStrategy(allowed),
                 [
                     Column.ObjectName,
                     Column.Text("Endpoints", "subsets", d => d.Has("subsets") ? Cells.FirstThree([.. Addresses(d)]) : Cells.None),

@@ -5,10 +5,7 @@ using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.Core;
 
-/// <summary>
-/// Upstream refuses loopback addresses here. They are allowed: the hosts of a cluster on one machine are loopback addresses.
-/// </summary>
-internal sealed class EndpointsStrategy : ResourceStrategy
+internal sealed class EndpointsStrategy(EndpointAddresses allowed) : ResourceStrategy
 {
     public override void Default(JsonObject document)
     {
@@ -16,8 +13,15 @@ internal sealed class EndpointsStrategy : ResourceStrategy
             port.SetDefault("protocol", "TCP");
     }
 
-    protected override void Check(Field document)
+    protected override void Check(Field document) => CheckUpdate(document, []);
+
+    protected override void CheckUpdate(Field document, JsonObject old)
     {
+        string[] lists = ["addresses", "notReadyAddresses"];
+        allowed.Check(
+            document["subsets"].Items.SelectMany(subset => lists.SelectMany(list => subset[list].Items), (_, address) => address["ip"]),
+            old.Objects("subsets").SelectMany(subset => lists.SelectMany(list => subset.Objects(list)), (_, address) => address.Text("ip"))
+        );
         foreach (var subset in document["subsets"].Items)
         {
             if (subset["addresses"].IsEmpty && subset["notReadyAddresses"].IsEmpty)

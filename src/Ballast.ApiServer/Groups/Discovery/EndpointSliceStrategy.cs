@@ -1,13 +1,13 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
+using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.Discovery;
 
-/// <summary>Loopback addresses are allowed, as in Endpoints.</summary>
-internal sealed class EndpointSliceStrategy : ResourceStrategy
+internal sealed class EndpointSliceStrategy(EndpointAddresses allowed) : ResourceStrategy
 {
     private const int MaxEndpoints = 1000;
     private const int MaxAddresses = 100;
@@ -22,13 +22,19 @@ internal sealed class EndpointSliceStrategy : ResourceStrategy
         }
     }
 
-    protected override void Check(Field document)
+    protected override void Check(Field document) => Check(document, old: null);
+
+    private void Check(Field document, JsonObject? old)
     {
         var type = document["addressType"];
         type.RequiredOneOf("FQDN", "IPv4", "IPv6");
         document["endpoints"].MaxItems(MaxEndpoints);
         foreach (var endpoint in document["endpoints"].Items)
             CheckEndpoint(endpoint, type.Text);
+        allowed.Check(
+            document["endpoints"].Items.SelectMany(endpoint => endpoint["addresses"].Items),
+            old.Objects("endpoints").SelectMany(endpoint => endpoint.Strings("addresses"))
+        );
 
         document["ports"].MaxItems(MaxPorts);
         var names = new HashSet<string>();
@@ -44,7 +50,7 @@ internal sealed class EndpointSliceStrategy : ResourceStrategy
 
     protected override void CheckUpdate(Field document, JsonObject old)
     {
-        Check(document);
+        Check(document, old);
         document["addressType"].Immutable(old["addressType"]);
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Tables;
 
@@ -6,12 +7,12 @@ namespace Ballast.ApiServer.Groups.Discovery;
 
 internal static class EndpointSlices
 {
-    public static ResourceDefinition Definition { get; } =
+    public static ResourceDefinition Definition(EndpointAddresses allowed) =>
         BuiltIn.Namespaced(
             "discovery.k8s.io/v1",
             "endpointslices",
             "EndpointSlice",
-            new EndpointSliceStrategy { HasGeneration = true },
+            new EndpointSliceStrategy(allowed) { HasGeneration = true },
             [
                 Column.ObjectName,
                 Column.Text("AddressType", "addressType", d => d.Text("addressType")),

@@ -79,6 +79,8 @@ internal static class HttpForwarding
         using var answer = await SendAsync(http, request, cancel);
         if (refusal is not null && await refusal(answer, cancel) is { } refused)
             throw refused;
+        if (upgrade && RefusalOfRedirect(answer) is { } redirect)
+            throw redirect;
         // Only an upgrade that the backend accepted becomes a tunnel. Otherwise the client could go on as this server (CVE-2018-1002105).
         if (answer.StatusCode != HttpStatusCode.SwitchingProtocols)
             await CopyAsync(answer, context.Response, links, cancel);
@@ -87,6 +89,12 @@ internal static class HttpForwarding
         else
             throw StatusException.ServiceUnavailable("error trying to reach service: it switched protocols without being asked to");
     }
+
+    /// <summary>A client would repeat its request, with its credentials, where the backend wants. Null for another answer.</summary>
+    public static StatusException? RefusalOfRedirect(HttpResponseMessage answer) =>
+        (int)answer.StatusCode is >= 300 and < 400 && answer.Headers.NonValidated.Contains("Location")
+            ? StatusException.Denied(502, "InternalError", "the backend attempted to redirect this request, which is not permitted", null)
+            : null;
 
     /// <summary>The start of an error's body, as text.</summary>
     public static async Task<string> ReadErrorAsync(HttpResponseMessage answer, CancellationToken cancel)

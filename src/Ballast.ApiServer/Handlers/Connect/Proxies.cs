@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Backends;
@@ -80,7 +79,7 @@ internal sealed class PodProxy(IResourceCatalog catalog, HttpMessageInvoker http
     }
 }
 
-/// <summary><c>services/proxy</c>: a port of one of the endpoints that are ready.</summary>
+/// <summary><c>services/proxy</c>: a port of one of the Service's ready pods.</summary>
 internal sealed class ServiceProxy(IResourceCatalog catalog, HttpMessageInvoker http) : ProxySubresource("services", http)
 {
     protected override async Task<Uri> LocateAsync(ResourceRequest request, string path, QueryString query, CancellationToken cancel)
@@ -93,13 +92,22 @@ internal sealed class ServiceProxy(IResourceCatalog catalog, HttpMessageInvoker 
         ).ToDocument();
         var portName = PortNameOf(service, target.Port);
         var ready = await new ServiceResolver(catalog).ReadyAsync(new(request.Namespace, target.Name, 0), portName, cancel);
-        // A slice may also hold names of hosts.
-        var choices = ready.Where(endpoint => IPAddress.TryParse(endpoint.Host, out _)).ToArray();
-        if (choices.Length == 0)
-            throw StatusException.ServiceUnavailable($"no endpoints available for service \"{target.Name}\"");
-        var (address, port) = choices[Random.Shared.Next(choices.Length)];
-        return new ForwardTarget(target.Scheme, address, port).Uri(path, query);
+        foreach (var (address, port, pod) in ready.Shuffle())
+        {
+            if (
+                pod.Text("namespace") == request.Namespace
+                && await HasAddressAsync($"{request.Namespace}/{pod.Text("name")}", address, cancel)
+            )
+                return new ForwardTarget(target.Scheme, address, port).Uri(path, query);
+        }
+        throw StatusException.ServiceUnavailable($"no endpoints available for service \"{target.Name}\"");
     }
+
+    /// <summary>Whoever may write endpoints could otherwise reach any host through this server.</summary>
+    private async Task<bool> HasAddressAsync(string pod, string address, CancellationToken cancel) =>
+        await catalog.Find(new GroupResource("", "pods"))!.Objects.GetAsync(pod, ReadConsistency.Any, cancel) is { } found
+        && found.ToDocument().Object("status") is var status
+        && (status.Text("podIP") == address || status.Objects("podIPs").Any(own => own.Text("ip") == address));
 
     /// <summary>Maps a service port number to its name, which the endpoints use.</summary>
     private static string PortNameOf(JsonObject service, string asked)

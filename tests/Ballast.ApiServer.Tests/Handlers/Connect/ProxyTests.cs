@@ -70,24 +70,56 @@ public sealed class ProxyTests(FakeNode node) : IClassFixture<FakeNode>, IAsyncL
     }
 
     [Theory]
-    [InlineData("api/v1", "endpoints", """ "subsets":[{"addresses":[{"ip":"127.0.0.1"}],"ports":[{"port":PORT}]}]""")]
+    [InlineData("api/v1", "endpoints", """ "subsets":[{"addresses":[{"ip":"127.0.0.1",REF}],"ports":[{"port":PORT}]}]""")]
     [InlineData(
         "apis/discovery.k8s.io/v1",
         "endpointslices",
-        """ "addressType":"IPv4","endpoints":[{"addresses":["127.0.0.1"]}],"ports":[{"port":PORT}]"""
+        """ "addressType":"IPv4","endpoints":[{"addresses":["127.0.0.1"],REF}],"ports":[{"port":PORT}]"""
     )]
-    public async Task A_service_leads_to_its_endpoints_of_either_kind(string api, string resource, string fields)
+    public async Task A_service_leads_only_to_endpoints_that_are_its_namespaces_pods(string api, string resource, string fields)
     {
-        await node.CreateAsync(_namespace + "/services", """{"metadata":{"name":"web"},"spec":{"ports":[{"port":80}]}}""");
+        var (ns, port) = (_namespace.Split('/')[^1], $"{new Uri(_backend.Urls.Single()).Port}");
         await node.CreateAsync(
-            $"{_namespace.Replace("api/v1", api)}/{resource}",
-            $$"""{"metadata":{"name":"web","labels":{"kubernetes.io/service-name":"web"} },{{fields.Replace("PORT", $"{new Uri(_backend.Urls.Single()).Port}")}} }"""
+            _namespace + "/pods",
+            """{"metadata":{"name":"other"},"spec":{"containers":[{"name":"c","image":"i"}]}}""",
+            """{"podIP":"127.0.0.2"}"""
         );
+        (string Service, string Namespace, string Pod)[] all =
+        [
+            ("none", "", ""),
+            ("foreign", "default", "proxy"),
+            ("other", ns, "other"),
+            ("own", ns, "proxy"),
+        ];
+        foreach (var (name, space, pod) in all)
+        {
+            var endpoints = fields.Replace("PORT", port).Replace("REF", $$""" "targetRef":{"namespace":"{{space}}","name":"{{pod}}"}""");
+            await node.CreateAsync(_namespace + "/services", $$"""{"metadata":{"name":"{{name}}"},"spec":{"ports":[{"port":80}]} }""");
+            await node.CreateAsync(
+                $"{_namespace.Replace("api/v1", api)}/{resource}",
+                $$"""{"metadata":{"name":"{{name}}","labels":{"kubernetes.io/service-name":"{{name}}"} },{{endpoints}} }"""
+            );
+        }
 
-        await Eventually.TrueAsync(
-            async () => (await _client.GetAsync(_namespace + "/services/web/proxy/", Cancel)).IsSuccessStatusCode,
-            "the service's proxy"
-        );
+        await Eventually.TrueAsync(async () => await CodeAsync("own") == HttpStatusCode.OK, "the service's proxy");
+        foreach (var refused in all[..^1])
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, await CodeAsync(refused.Service));
+
+        async Task<HttpStatusCode> CodeAsync(string service) =>
+            (await SendAsync("GET", $"{_namespace}/services/{service}/proxy/")).StatusCode;
+    }
+
+    [Theory]
+    [InlineData("pod")]
+    [InlineData("node")]
+    public async Task A_redirect_of_an_upgrade_is_neither_followed_nor_passed_on(string kind)
+    {
+        _client.DefaultRequestHeaders.Add("Connection", "Upgrade");
+        _client.DefaultRequestHeaders.Add("Upgrade", "SPDY/3.1");
+
+        using var answer = await SendAsync("GET", Root(kind) + "/moved");
+
+        Assert.Equal((HttpStatusCode.BadGateway, null), (answer.StatusCode, answer.Headers.Location));
     }
 
     [Fact]
