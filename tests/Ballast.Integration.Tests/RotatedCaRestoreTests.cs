@@ -48,4 +48,26 @@ public sealed class RotatedCaRestoreTests
                 $"{name} has the new CA"
             );
     }
+
+    [Fact]
+    public async Task A_restore_names_the_tokens_that_are_back_and_encrypts_Secrets_again()
+    {
+        await using var cluster = await TestCluster.UpAsync("--control-planes", "1", "--workers", "0");
+        var snapshot = Path.Combine(cluster.DataDirectory, "old.db");
+        await cluster.KubectlAsync("create", "serviceaccount", "robot");
+        await cluster.KubectlWithAsync(Robot, "create", "-f", "-");
+        await cluster.KubectlAsync("create", "secret", "generic", "plain");
+        (await cluster.BallastAsync("etcd", "snapshot", "save", snapshot)).MustSucceed();
+        await cluster.KubectlAsync("delete", "secret", "robot");
+        (await cluster.BallastAsync(TimeSpan.FromMinutes(6), "keys", "rotate", "secrets", "--yes")).MustSucceed();
+
+        var restore = (await cluster.BallastAsync(TimeSpan.FromMinutes(3), "etcd", "snapshot", "restore", snapshot, "--yes")).MustSucceed();
+
+        Assert.Matches("(?s)encrypted again.*secret/robot -n default", restore.Output + restore.Error);
+        Assert.StartsWith(
+            "k8s:enc:",
+            (await cluster.EtcdctlAsync("get", "/registry/secrets/default/plain", "--print-value-only")).Output,
+            StringComparison.Ordinal
+        );
+    }
 }

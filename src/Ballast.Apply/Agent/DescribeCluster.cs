@@ -10,6 +10,7 @@ using Ballast.Admin.Rotations.Keys;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Upgrades;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Revocations;
 using Ballast.Client;
 using Ballast.Client.Nodes;
 using k8s.Models;
@@ -44,6 +45,7 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
                 Endpoints = Cluster is null ? null : await new EndpointSurvey(agent, api, current).RunAsync(Cluster.Read(), cancel),
                 Authorities = [.. Authorities.In(agent.Paths.Pki("ca.crt")), .. Authorities.In(agent.Paths.Pki("etcd/ca.crt"))],
                 Hosts = [.. hosts, .. alone.Select(member => new KnownHost(member.Called, AddressOf(member), role, null, FactsOf(member)))],
+                FormerNodes = [.. (await RevokeFormerNode.CertifiedAsync(agent, api, cancel)).Except(nodes.Select(node => node.Name()))],
                 ExternalEtcd = current.ExternalEtcd?.Endpoints,
                 OverridesEtcdServers = current.ApiServerArguments.Any(flag => flag.Key == ControlPlaneEtcd.Flag),
                 NodeAddresses = await new NodeAddressRecord(api).ReadAsync(cancel),

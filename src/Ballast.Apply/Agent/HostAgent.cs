@@ -111,6 +111,7 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(ListAccess), nameof(ListAccess))]
 [JsonDerivedType(typeof(RenewCertificates), nameof(RenewCertificates))]
 [JsonDerivedType(typeof(AddRevocations), nameof(AddRevocations))]
+[JsonDerivedType(typeof(RevokeFormerNode), nameof(RevokeFormerNode))]
 [JsonDerivedType(typeof(AwaitRevocations), nameof(AwaitRevocations))]
 [JsonDerivedType(typeof(AwaitReplicas), nameof(AwaitReplicas))]
 [JsonDerivedType(typeof(DrainNode), nameof(DrainNode))]

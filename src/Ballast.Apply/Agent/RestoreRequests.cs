@@ -3,6 +3,7 @@ using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Rotations.Keys;
 using Ballast.Admin.Upgrades;
 using Ballast.Backups;
 using Ballast.Backups.Restore;
@@ -83,7 +84,7 @@ internal sealed record StartControlPlane(IReadOnlyList<string> Members, RestoreJ
 }
 
 /// <param name="Revision">The first of the restored store.</param>
-internal sealed record AwaitControlPlane(long Revision) : Request<bool>
+internal sealed record AwaitControlPlane(long Revision, bool MendsSecrets = false) : Request<bool>
 {
     protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
     {
@@ -100,6 +101,8 @@ internal sealed record AwaitControlPlane(long Revision) : Request<bool>
         using var api = agent.Api();
         await new RestoredLeases(api, Revision, agent.Time).HandOverAsync(agent.Steps, cancel);
         await RestoredTrust.MendAsync(agent.Paths.Kubeconfig("admin.conf"), agent.Paths, agent.Steps, cancel);
+        if (MendsSecrets)
+            await new RestoredSecrets(agent.Paths, agent.Steps, agent.Time).MendAsync(agent.Paths.Kubeconfig("admin.conf"), cancel);
         return true;
     }
 }

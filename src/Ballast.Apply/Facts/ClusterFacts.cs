@@ -17,6 +17,9 @@ internal sealed record ClusterFacts
 
     public IReadOnlyList<KnownHost> Hosts { get; init; } = [];
 
+    /// <summary>Their Nodes are deleted, and their certificates still work.</summary>
+    public IReadOnlyList<string> FormerNodes { get; init; } = [];
+
     /// <summary>Whether the file's flags differ from those that the cluster has stored.</summary>
     public bool HasOtherConfiguration { get; init; }
 

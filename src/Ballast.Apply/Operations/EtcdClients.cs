@@ -97,7 +97,16 @@ internal sealed class EtcdClients(ClusterMachines machines, ISteps steps)
             async token =>
             {
                 await AskAsync(_held, new StartControlPlane([.. members.Select(UrlOf)], restored), token);
-                await AskAsync(_held, new AwaitControlPlane(restored?.Revision ?? 0), token);
+                await Task.WhenAll(
+                    _held.Select(
+                        (host, i) =>
+                            AskAsync(
+                                [host],
+                                new AwaitControlPlane(restored?.Revision ?? 0, MendsSecrets: i == 0 && restored is not null),
+                                token
+                            )
+                    )
+                );
                 await ReleaseAsync(token);
                 return "";
             },

@@ -52,6 +52,7 @@ public enum StepAction
 
     /// <summary>Takes the etcd member or the Node of a machine that is gone out of the cluster.</summary>
     Forget,
+    Revoke,
 
     /// <summary>Drains a host and resets it.</summary>
     Remove,

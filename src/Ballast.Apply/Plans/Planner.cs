@@ -70,6 +70,7 @@ internal sealed class Planner
         _steps.AddRange(monitoring.Installs());
         ForgetReplaced();
         Remove(_roster.Unlisted.Where(k => !k.IsAlive));
+        RevokeFormerNodes();
         Create();
         _steps.AddRange(kubelets.Record());
         _steps.AddRange(bgp.Steps());
@@ -151,6 +152,19 @@ internal sealed class Planner
             : gone.Member is null ? "node"
             : "etcd member and node";
         _steps.Add(new(gone.Name, StepAction.Forget, $"Remove its {what}{Revocation(gone)}: {why}") { Known = gone });
+    }
+
+    /// <summary>Before a new machine joins under such a name. There is no plan while a host without a Node is silent.</summary>
+    private void RevokeFormerNodes()
+    {
+        var inUse = _survey
+            .Hosts.Where(h => h.Facts is not { IsEmpty: true })
+            .SelectMany(h => new[] { h.Name, h.Facts?.Setup?.Name })
+            .Concat(_roster.Unlisted.Where(known => known.IsAlive).Select(known => known.Name))
+            .ToHashSet();
+
+        foreach (var name in (_survey.Cluster?.FormerNodes ?? []).Where(name => _survey.Prunes(PruneScope.Hosts) && !inUse.Contains(name)))
+            _steps.Add(new(name, StepAction.Revoke, "Revoke its kubelet's certificates: its Node was deleted"));
     }
 
     private static string Revocation(KnownHost gone) => gone.Node is null ? "" : ", and revoke its kubelet's certificates";

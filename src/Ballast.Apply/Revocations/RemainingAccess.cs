@@ -1,3 +1,4 @@
+using Ballast.Admin.Rotations.Keys;
 using Ballast.Apply.Agent;
 using Ballast.Client;
 using k8s.Models;
@@ -11,8 +12,6 @@ public sealed record RemainingAccess(IReadOnlyList<string> Bindings, IReadOnlyLi
 
 internal sealed record ListAccess(string[] Users, string[] Groups) : Request<RemainingAccess>
 {
-    private static readonly string[] TokenTypes = ["bootstrap.kubernetes.io/token", "kubernetes.io/service-account-token"];
-
     protected override async Task<RemainingAccess> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
@@ -21,9 +20,7 @@ internal sealed record ListAccess(string[] Users, string[] Groups) : Request<Rem
             .ToList();
         var local = (await api.Resources<V1RoleBinding>().ListCachedAsync(ListScope.All, cancel)).Where(b => Names(b.Subjects)).ToList();
         var namespaces = local.Select(binding => binding.Namespace()).ToHashSet();
-        List<PartialObjectMetadata> tokens = [];
-        foreach (var type in TokenTypes)
-            tokens.AddRange(await api.MetadataOf(new("", "v1", "secrets")).ListCachedAsync(new(FieldSelector: $"type={type}"), cancel));
+        var tokens = await RestoredSecrets.TokensAsync(api, cancel);
         return new(
             [
                 .. wide.Select(b => $"clusterrolebinding/{b.Name()}{Shared(b.Subjects)}"),

@@ -6,6 +6,7 @@ using Ballast.Apply.AddOns;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
+using Ballast.Apply.Revocations;
 using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Apply.Steps;
@@ -38,6 +39,7 @@ internal sealed class PlanRunner(
         return stage[0].Action switch
         {
             StepAction.Forget => EachAsync(stage, 1, step => ForgetAsync(step.Known!, cancel)),
+            StepAction.Revoke => EachAsync(stage, 1, step => hosts.ControlPlane.AskAsync(new RevokeFormerNode(step.Host), cancel)),
             StepAction.Remove => EachAsync(stage, 1, step => RemoveAsync(step.Known!, cancel)),
             StepAction.CopyEtcdKey or StepAction.AddEtcdMember or StepAction.UseEtcdMembers or StepAction.RemoveEtcdMember => EachAsync(
                 stage,

@@ -2,6 +2,7 @@ using Ballast.Admin;
 using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
+using Ballast.Admin.Rotations.Keys;
 using Ballast.Client;
 
 namespace Ballast.Backups.Restore;
@@ -61,6 +62,7 @@ public sealed class SnapshotRestore(EtcdHosts etcdHosts, ISteps steps, TimeProvi
                 var leases = new RestoredLeases(api, journal.Revision, time);
                 await steps.RunAsync("Wait for new leaders", token => leases.HandOverAsync(steps, token), cancel);
                 await RestoredTrust.MendAsync(etcdHosts.Kubeconfig, etcdHosts.First, steps, cancel);
+                await new RestoredSecrets(etcdHosts.First, steps, time).MendAsync(etcdHosts.Kubeconfig, cancel);
             }
             swap.Finished();
         }

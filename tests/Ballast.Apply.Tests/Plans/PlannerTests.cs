@@ -334,6 +334,17 @@ public sealed class PlannerTests
     }
 
     [Fact]
+    public void The_certificates_of_a_deleted_Node_are_revoked_unless_a_host_may_need_them()
+    {
+        var deleted = Five.WithCluster(c => c with { Hosts = [.. c.Hosts.Where(known => known.Name != "w2")], FormerNodes = ["w2"] });
+
+        Assert.Equal("Revoke w2", deleted.Drop("w2").Pruned.Steps);
+        Assert.Matches("Revoke w2.*JoinWorker w2", deleted.Wiped("w2").Pruned.Steps);
+        Survey[] spared = [deleted.Drop("w2"), deleted.Pruned, deleted.Dead("w2").Host("w2", h => h with { Name = h.Address }).Pruned];
+        Assert.All(spared, survey => Assert.DoesNotContain(survey.Plan.Steps, step => step.Action == StepAction.Revoke));
+    }
+
+    [Fact]
     public void A_file_that_says_nothing_of_backups_leaves_them_in_their_bucket()
     {
         var bucket = new BackupSetup(new("0 0 * * *", 7, "s3://bucket/prod"), "key", "credentials");

@@ -48,7 +48,7 @@ public static class RestoredTrust
         {
             await api.Resources<V1Secret>().DeleteIfExistsAsync("kube-system", UploadedCertificates.Certificates.Name, cancel);
             steps.Warn(
-                "the data is older than the hosts' CAs, which stay. Token Secrets of a replaced key get new tokens, so copy those again. Join tokens and bindings that you have deleted since are back"
+                "the data is older than the hosts' CAs, which stay. Token Secrets of a replaced key get new tokens, so copy those again"
             );
         }
         if (isOrphaned)

@@ -18,9 +18,10 @@ internal sealed class SecretRewrite(ApiClient api, IKeyValues etcd, string prefi
     private readonly string _folder = $"/{prefix.Trim('/')}/secrets/";
 
     /// <summary>Ends only when a whole pass over etcd has found none.</summary>
+    /// <param name="keyName">Null if any key will do.</param>
     /// <returns>How many were rewritten.</returns>
     /// <exception cref="ClusterException">Names those that are left, and why.</exception>
-    public async Task<int> RunAsync(string keyName, CancellationToken cancel)
+    public async Task<int> RunAsync(string? keyName, CancellationToken cancel)
     {
         Dictionary<string, string?> refusals = [];
         for (var pass = 1; await FindStaleAsync(keyName, cancel) is [_, ..] stale; pass++)
@@ -58,18 +59,21 @@ internal sealed class SecretRewrite(ApiClient api, IKeyValues etcd, string prefi
         }
     }
 
-    private async Task<List<string>> FindStaleAsync(string keyName, CancellationToken cancel)
+    private async Task<List<string>> FindStaleAsync(string? keyName, CancellationToken cancel)
     {
         List<string> stale = [];
         for (var range = KeyRange.Prefix(_folder); ; )
         {
             var page = await etcd.RangeAsync(range, new(Limit: PageSize), cancel);
-            stale.AddRange(page.KeyValues.Where(stored => KeyNameOf(stored.Value.Span) != keyName).Select(s => s.Key[_folder.Length..]));
+            stale.AddRange(page.KeyValues.Where(stored => IsStale(stored.Value.Span, keyName)).Select(s => s.Key[_folder.Length..]));
             if (!page.More)
                 return stale;
             range = range with { Start = page.KeyValues[^1].Key + "\0" };
         }
     }
+
+    private static bool IsStale(ReadOnlySpan<byte> value, string? keyName) =>
+        keyName is null ? !value.StartsWith("k8s:enc:"u8) : KeyNameOf(value) != keyName;
 
     private static string? KeyNameOf(ReadOnlySpan<byte> value) =>
         Encoding.ASCII.GetString(value[..Math.Min(value.Length, 64)]).Split(':') is ["k8s", "enc", _, _, var name, _, ..] ? name : null;
