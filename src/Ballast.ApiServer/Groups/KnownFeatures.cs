@@ -13,6 +13,7 @@ namespace Ballast.ApiServer.Groups;
 /// <summary>The server's feature gates. Most decide what an object may contain.</summary>
 internal static class KnownFeatures
 {
+    public const string Http2Mitigation = "UnauthenticatedHTTP2DOSMitigation";
     public const string UnsafeDeletion = "AllowUnsafeMalformedObjectDeletion";
     public const string WatchListCompression = "WatchListCompression";
 
@@ -69,6 +70,7 @@ internal static class KnownFeatures
         "ResourceHealthStatus",
         "ResourceHealthStatusMessage",
         "RestartAllContainersOnContainerExits",
+        Http2Mitigation,
     ];
 
     /// <summary>Alpha features that no component here has. Their fields are always dropped.</summary>

@@ -226,6 +226,7 @@ public sealed class ApiServer : IAsyncDisposable
             context.Logs.CreateLogger<HandlerChain>()
         )
         {
+            LimitsStrangers = gates.IsEnabled(KnownFeatures.Http2Mitigation),
             Auditor = _auditor,
             Interceptor = embedding?.Interceptor,
             Freshness = _storage.Freshness,
@@ -378,7 +379,7 @@ public sealed class ApiServer : IAsyncDisposable
     {
         // The endpoints have their own limit, and their own error message.
         kestrel.Limits.MaxRequestBodySize = null;
-        kestrel.Limits.Http2.MaxStreamsPerConnection = 250;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = ClientConnections.MaxStreams;
         kestrel.Limits.Http2.InitialConnectionWindowSize = 1024 * 1024;
         kestrel.Limits.Http2.InitialStreamWindowSize = 256 * 1024;
         kestrel.ResponseHeaderEncodingSelector = _ => Encoding.UTF8;

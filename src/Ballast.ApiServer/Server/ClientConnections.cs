@@ -17,6 +17,7 @@ namespace Ballast.ApiServer.Server;
 internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider time)
 {
     public const string Path = "/goaway";
+    public const int MaxStreams = 250;
 
     // Whoever asks through a load balancer has that one's address. It must not be able to keep all its clients reconnecting.
     private static readonly TimeSpan LongestDeparture = TimeSpan.FromSeconds(3);
@@ -36,6 +37,9 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
     /// <summary>The request is the last of its connection.</summary>
     public static void SendAway(HttpContext http) => http.Features.Get<Connection>()?.SendAway();
 
+    /// <summary>Without credentials, nobody may open and reset HTTP/2 streams without end (CVE-2023-44487).</summary>
+    public static void LimitStranger(HttpContext http) => http.Features.Get<Connection>()?.LimitStranger();
+
     public void SendAllAway()
     {
         foreach (var connection in _open.Keys)
@@ -47,7 +51,7 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
 
     public async Task TrackAsync(ConnectionContext context, ConnectionDelegate next)
     {
-        var connection = new Connection(context.Features.Get<IConnectionLifetimeNotificationFeature>());
+        var connection = new Connection(context, context.Features.Get<IConnectionLifetimeNotificationFeature>());
         context.Features.Set(connection);
         context.Features.Set<IWatchedConnection>(connection);
         await using var draining = lifecycle.Draining.UnsafeRegister(_ => connection.EndWatches(), null);
@@ -99,12 +103,15 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
     }
 
     [SuppressMessage("Design", "CA1001", Justification = "The source has no timer and no parent: nothing is held.")]
-    private sealed class Connection(IConnectionLifetimeNotificationFeature? lifetime) : IMovableConnection, IWatchedConnection
+    private sealed class Connection(ConnectionContext context, IConnectionLifetimeNotificationFeature? lifetime)
+        : IMovableConnection,
+            IWatchedConnection
     {
         private readonly CancellationTokenSource _draining = new();
         private volatile bool _isUsed;
         private volatile bool _hasWatched;
         private volatile bool _mightRelist;
+        private int _unauthenticated;
 
         public bool IsHttp2 { get; private set; }
 
@@ -130,6 +137,16 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
                 return;
             lifetime?.RequestClose();
             EndWatches();
+        }
+
+        /// <summary>Kestrel goes on serving a client that ignores GOAWAY. One that obeys it may have all its streams under way.</summary>
+        public void LimitStranger()
+        {
+            if (!IsHttp2)
+                return;
+            lifetime?.RequestClose();
+            if (Interlocked.Increment(ref _unauthenticated) > 2 * MaxStreams)
+                context.Abort();
         }
 
         public void EndWatches() => _ = _draining.CancelAsync();

@@ -12,7 +12,6 @@ using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Storage.Caching;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Tracing;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -50,6 +49,8 @@ public sealed class HandlerChain(
 {
     /// <summary>Finds the extension API server that a request is for; null if it is for this server.</summary>
     public Func<RequestInfo, Func<ApiRequest, Task>?> Extensions { get; init; } = _ => null;
+
+    internal bool LimitsStrangers { get; init; }
 
     internal Auditor? Auditor { get; init; }
 
@@ -95,9 +96,8 @@ public sealed class HandlerChain(
 
             // Authenticate before spending any resources on the client.
             var user = await AuthenticateAsync(request);
-            // Strangers get no further streams, which they could open and reset without end (CVE-2023-44487).
-            if ((user is null || ReferenceEquals(user, UserInfo.Anonymous)) && HttpProtocol.IsHttp2(http.Request.Protocol))
-                http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+            if (LimitsStrangers && (user is null || ReferenceEquals(user, UserInfo.Anonymous)))
+                ClientConnections.LimitStranger(http);
 
             // The trace, once it is known whether the client may ask for one.
             span = Tracing?.Begin(request, user, time.GetElapsedTime(started));

@@ -15,6 +15,7 @@ public sealed class RawConnectionTests(ApiServerFixture fixture)
     private const byte Headers = 1;
     private const byte Settings = 4;
     private const byte GoAway = 7;
+    private const byte WindowUpdate = 8;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -24,32 +25,7 @@ public sealed class RawConnectionTests(ApiServerFixture fixture)
     public async Task A_stranger_loses_its_HTTP_2_connection_after_a_request(string path)
     {
         await using var stream = await ConnectAsync(SslApplicationProtocol.Http2);
-        // HPACK's static table has GET, https, and the names of the path and the authority.
-        byte[] get = [0x82, 0x87, 4, (byte)path.Length, .. Encoding.ASCII.GetBytes(path), 1, 1, (byte)'a'];
-        byte[] sent =
-        [
-            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
-            0,
-            0,
-            0,
-            Settings,
-            0,
-            0,
-            0,
-            0,
-            0,
-            0,
-            0,
-            (byte)get.Length,
-            Headers,
-            5,
-            0,
-            0,
-            0,
-            1,
-            .. get,
-        ];
-        await stream.WriteAsync(sent, Cancel);
+        await stream.WriteAsync((byte[])[.. Preface, .. Get(path, 1)], Cancel);
 
         using var received = new MemoryStream();
         await stream.CopyToAsync(received, Cancel).WaitAsync(Patience.Seconds(20), Cancel);
@@ -58,6 +34,30 @@ public sealed class RawConnectionTests(ApiServerFixture fixture)
         for (var rest = received.ToArray(); rest.Length > 0; rest = rest[(9 + rest[1] * 256 + rest[2])..])
             frames.Add(rest[3]);
         Assert.Superset(new HashSet<byte> { Headers, GoAway }, frames);
+    }
+
+    [Fact]
+    public async Task A_stranger_who_ignores_GOAWAY_is_cut_off()
+    {
+        await using var stream = await ConnectAsync(SslApplicationProtocol.Http2);
+        // No window for the first answer, so the connection always has a stream that Kestrel waits for.
+        await stream.WriteAsync((byte[])[.. Preface, .. Frame(Settings, 0, 0, [0, 4, 0, 0, 0, 0]), .. Get("/livez", 1)], Cancel);
+        var (header, answers) = (new byte[9], 0);
+
+        await Assert.ThrowsAnyAsync<IOException>(async () =>
+        {
+            for (var id = 3; answers < 1000; id += 2, answers++)
+            {
+                await stream.WriteAsync((byte[])[.. Get("/livez", id), .. Frame(WindowUpdate, 0, id, [0, 0, 16, 0])], Cancel);
+                do
+                {
+                    await stream.ReadExactlyAsync(header, Cancel).AsTask().WaitAsync(Patience.Seconds(20), Cancel);
+                    await stream.ReadExactlyAsync(new byte[header[1] * 256 + header[2]], Cancel);
+                } while (header[3] != Headers);
+            }
+        });
+
+        Assert.True(answers >= 250, $"only {answers} requests were answered, and 250 may be under way");
     }
 
     [Fact]
@@ -82,6 +82,15 @@ public sealed class RawConnectionTests(ApiServerFixture fixture)
         Assert.Equal([admin.Thumbprint], chain.IntermediateCertificates.Select(sent => sent.Thumbprint));
         Assert.StartsWith("HTTP/1.1 401", await GetAsync("/livez", "", chain), StringComparison.Ordinal);
     }
+
+    private static byte[] Preface => [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Frame(Settings, 0, 0, [])];
+
+    /// <summary>HPACK's static table has GET, https, and the names of the path and the authority.</summary>
+    private static byte[] Get(string path, int stream) =>
+        Frame(Headers, 5, stream, [0x82, 0x87, 4, (byte)path.Length, .. Encoding.ASCII.GetBytes(path), 1, 1, (byte)'a']);
+
+    private static byte[] Frame(byte type, byte flags, int stream, byte[] payload) =>
+        [0, 0, (byte)payload.Length, type, flags, 0, 0, (byte)(stream >> 8), (byte)stream, .. payload];
 
     private async Task<string?> GetAsync(string path, string headers, SslStreamCertificateContext? own)
     {

@@ -84,7 +84,10 @@ public sealed partial class FieldNameTests
         }
         Assert.Equal(
             KnownFeatures.OffByDefault.Concat(KnownFeatures.OnByDefault).Concat(KnownFeatures.NeverOn).Order(),
-            features.Select(f => f.feature.Gate).Union([KnownFeatures.UnsafeDeletion, KnownFeatures.WatchListCompression]).Order()
+            features
+                .Select(f => f.feature.Gate)
+                .Union([KnownFeatures.Http2Mitigation, KnownFeatures.UnsafeDeletion, KnownFeatures.WatchListCompression])
+                .Order()
         );
 
         static bool Leads(Schema? schema, string[] path) =>
